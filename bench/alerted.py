@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from incident_agents.diagnosis.case import telling
+from incident_agents.diagnosis.case import filter_problem_alerts
 from incident_agents.diagnosis.engine import Workup, work_up
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.replay import read_evidence
@@ -13,10 +13,10 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Alert, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.evidence import entrances, fields
+from incident_commander.evidence import fields, ingress_controllers
 from incident_commander.evidence.evidence import target_of
 from incident_commander.evidence.listing import SYSTEM
-from incident_commander.evidence.log_places import called_by, worth_reading
+from incident_commander.evidence.log_selection import called_by, select_logs
 from incident_commander.evidence.owners import pods_of
 from incident_commander.evidence.scope import DEFAULT_LIMITS
 from incident_commander.evidence.topology import Topology
@@ -30,7 +30,7 @@ def as_alerted(bundle: Bundle, beside: Sequence[Alert]) -> Workup | None:
     All objects, series and notes stay available, so the result is slightly optimistic.
     """
     evidence = read_evidence(bundle)
-    alerts = list(telling(evidence.alerts or beside)[:1])
+    alerts = list(filter_problem_alerts(evidence.alerts or beside)[:1])
     named = _find_alert_target(Topology(evidence.objects), alerts[0]) if alerts else None
     if named is None:
         return None
@@ -38,13 +38,13 @@ def as_alerted(bundle: Bundle, beside: Sequence[Alert]) -> Workup | None:
     namespace = target.namespace or OPERATOR_NAMESPACE
     seen = [pod for pod in evidence.of(kinds.POD) if fields.namespace(pod) in (namespace, SYSTEM) or pod in target_pods]
     if any(fields.namespace(ingress) == namespace for ingress in evidence.of(kinds.INGRESS)):
-        seen += [pod for pod in entrances.controllers(evidence.of(kinds.POD), namespace) if pod not in seen]
+        seen += [pod for pod in ingress_controllers.controllers(evidence.of(kinds.POD), namespace) if pod not in seen]
     called = [pod for pod in called_by(target_pods, evidence.objects) if pod in seen]
     read = {
         (source.namespace, source.pod)
-        for source in worth_reading(seen, target_pods, True, DEFAULT_LIMITS, namespace, called)[0]
+        for source in select_logs(seen, target_pods, True, DEFAULT_LIMITS, namespace, called)[0]
     }
-    logs = entrances.narrowed(
+    logs = ingress_controllers.filter_logs_to_namespace(
         [log for log in evidence.logs if (log.namespace, log.pod) in read], evidence.objects, namespace
     )
     incident = Incident(

@@ -28,12 +28,12 @@ from bench.expected import Answer, Expected, Marks, Unusable, judged, read
 from incident_agents.diagnosis.report.report import Report, Root, report_of
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
-from incident_commander.adapters.bundle.folder import Broken
+from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.parsing import alerts_of
 from incident_commander.adapters.bundle.pasted.paste import pasted
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert
-from incident_commander.cli.diagnose.terminal import own_words
+from incident_commander.cli.diagnose.terminal import find_log_quote
 from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.errors import BundleError
 
@@ -125,7 +125,7 @@ def _said(report: Report) -> Answer:
         verdict=report.verdict,
         cause=str(first.cause.cause),
         object=str(first.cause.object or ""),
-        headline=" | ".join(filter(None, (report.headline, first.cause.summary, own_words(first.cause)))),
+        headline=" | ".join(filter(None, (report.headline, first.cause.summary, find_log_quote(first.cause)))),
         advice=_advice(first),
         all_advice=" | ".join(map(_advice, report.roots)),
         to_change=str(first.to_change.object) if first.to_change is not None else "",
@@ -142,7 +142,7 @@ def alerts_beside(case: Path) -> list[Alert]:
     for path in sorted(case.glob("webhook*.json")):
         try:
             found += alerts_of(path.name, path.read_bytes())[0]
-        except Broken as error:
+        except BundleFileError as error:
             print(f"{case}: {error}", file=sys.stderr)
     return found
 

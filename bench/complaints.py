@@ -23,7 +23,7 @@ import numpy as np
 
 from bench.cases import alerts_beside, cases_in
 from bench.expected import Expected, any_of
-from incident_agents.diagnosis.complaints.heard import Complaint, heard
+from incident_agents.diagnosis.complaints.collection import Complaint, collect_error_messages
 from incident_agents.diagnosis.complaints.signs import FILE, signs
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.pasted.paste import pasted
@@ -111,7 +111,7 @@ def _choices(place: Path) -> list[Choice]:
 def _choice(given: Path, expected: Expected) -> Choice | None:
     bundle = Bundle(given) if given.is_dir() else pasted([(given.name, given.read_bytes())], datetime.now(UTC))
     case = diagnose_bundle(bundle, alerts=alerts_beside(given.parent)).case
-    complaints = heard(case)
+    complaints = collect_error_messages(case)
     right = [not expected.healthy and _is_right(one, expected) for one in complaints]
     counts = _HEALTHY_WEIGHT if expected.healthy else 1.0 if any(right) else _UNSTATED_WEIGHT
     told = [signs(case, one) for one in complaints]

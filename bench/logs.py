@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from bench.proc import peak_mib
-from incident_commander.evidence.logs import Limits, Room, excerpt, sampled, summarise
+from incident_commander.evidence.logs import ExcerptLimits, Limits, excerpt, sample_lines, summarise
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.templates import Miner
 from incident_commander.evidence.scope import RECORDED_LIMITS
@@ -27,7 +27,7 @@ MEGABYTES = 100
 GOAL_SECONDS = 10.0
 GOAL_LINES_PER_SECOND = 20_000
 GOAL_MIB = 200.0
-ROOM = Room(RECORDED_LIMITS.log_lines, RECORDED_LIMITS.log_bytes)
+ROOM = ExcerptLimits(RECORDED_LIMITS.log_lines, RECORDED_LIMITS.log_bytes)
 """The size limit of a recorded log's excerpt."""
 MEMORY = ("stream", "excerpt", "huge", "words")
 _HUGE = 10 * 1024**3
@@ -165,7 +165,7 @@ def _work(work: str) -> float:
             excerpt(bounded(), ROOM)
     elif work == "huge":
         file: Any = _Endless(_HUGE)
-        summarise(sampled(file, _HUGE, max_bytes=_SAMPLE))
+        summarise(sample_lines(file, _HUGE, max_bytes=_SAMPLE))
     else:
         summarise(itertools.islice(words(8), 400_000))
     return peak_mib(os.getpid())
@@ -221,7 +221,7 @@ def run(*, say: Callable[[str], None], drain3: bool = False) -> dict[str, Any]:
     file: Any = _Endless(_HUGE)
     say("logs: a sample of 10 GiB")
     began = time.process_time()
-    summarise(sampled(file, _HUGE, max_bytes=_SAMPLE))
+    summarise(sample_lines(file, _HUGE, max_bytes=_SAMPLE))
     result["huge"] = {"seconds": round(time.process_time() - began, 2)}
     records = list(itertools.islice(services(3), 50_000))
     result["grouping_accuracy"] = round(grouping_accuracy(_ours, records), 4)

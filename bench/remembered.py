@@ -40,18 +40,18 @@ from incident_commander.adapters.bundle.pasted.paste import pasted
 from incident_commander.adapters.llm.embeddings import Embedded, Endpoint
 from incident_commander.adapters.memory.embedded import EmbeddedStore
 from incident_commander.api.causes import Cause
-from incident_commander.api.explanation import MOST_COMPARED
+from incident_commander.api.explanation import MAX_COMPARED
 from incident_commander.api.incident import Incident
-from incident_commander.api.pattern import MOST_NAMES, Pattern
+from incident_commander.api.pattern import MAX_PATTERN_NAMES, Pattern
 from incident_commander.api.statement import CitationKind
 from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.errors import BundleError, NotAnswered
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.terms import ALIKE, as_written, rarity, terms
-from incident_commander.evidence.texts import Search, near
-from incident_commander.history.meaning import ordered
+from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, as_written, rarity, terms
+from incident_commander.evidence.texts import Search, find_similar_texts
+from incident_commander.history.meaning import rerank_by_embedding
 from incident_commander.llm.comparison import COMPARISON
-from incident_commander.llm.inquiry import Around
+from incident_commander.llm.inquiry import InquiryContext
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_commander.ports import LanguageModel, Options, Similar
 from tests import realmodel
@@ -130,7 +130,7 @@ class _CachingEndpoint(Endpoint):
 
 async def _likenesses(to: Pattern, found: Sequence[Similar], model: LanguageModel) -> dict[str, int]:
     """Return the model's similarity scores, computed as the coordinator does."""
-    around = Around(patterns=[to, *(one.pattern for one in found[:MOST_COMPARED])])
+    around = InquiryContext(patterns=[to, *(one.pattern for one in found[:MAX_COMPARED])])
     evidence = COMPARISON.evidence(_ANY, around)
     if not evidence:
         return {}
@@ -171,7 +171,7 @@ async def _recall(store: EmbeddedStore, patterns: Sequence[Pattern]) -> float:
     for one in _patterns(_COMPARED, seed=2):
         asked = as_written(one.text)
         search = Search(asked, {term: rarity(term, len(all_), having[term]) for term in asked}, usual)
-        exact = [share for share in nlargest(10, map(search.share, all_.values())) if share >= ALIKE]
+        exact = [share for share in nlargest(10, map(search.share, all_.values())) if share >= MIN_TEXT_SIMILARITY]
         wanted += len(exact)
         found += sum(search.share(all_[it.pattern.uid]) >= exact[-1] for it in await store.nearest(one.text, 10))
     return found / wanted
@@ -257,7 +257,7 @@ def _question(given: Path, expected: Expected) -> Question | None:
     case, about = given.parent.name, first.object
     seen = _pattern(
         case,
-        alerts=[*alerts][:MOST_NAMES],
+        alerts=[*alerts][:MAX_PATTERN_NAMES],
         target=f"{about.kind}/{about.name}" if about is not None else "",
         says=next(logs, "")[:250],
     )
@@ -288,10 +288,12 @@ def told(
     past = [one.post_mortem for one in remembered]
     result = {"asked": 0, "first_right": 0, "told": 0, "told_right": 0}
     for one, seen in asked:
-        found = sorted(near(seen.text, past, 0), key=lambda it: it.share, reverse=True)
+        found = sorted(find_similar_texts(seen.text, past, 0), key=lambda it: it.share, reverse=True)
         means = asyncio.run(_likenesses(seen, found, model)) if model is not None else {}
-        shown = [it for it in found if it.share >= ALIKE]
-        first, first_shown = ([runbooks[it.pattern.uid] for it in ordered(some, means)[:1]] for some in (found, shown))
+        shown = [it for it in found if it.share >= MIN_TEXT_SIMILARITY]
+        first, first_shown = (
+            [runbooks[it.pattern.uid] for it in rerank_by_embedding(some, means)[:1]] for some in (found, shown)
+        )
         result["asked"] += 1
         result["first_right"] += first == [one.runbook]
         result["told"] += bool(shown)
@@ -320,7 +322,7 @@ def handful(all_: Sequence[Question]) -> dict[str, int]:
         some = chance.sample(apart, _FEW)
         past, runbooks = [one.post_mortem for one in some], {one.runbook for one in some}
         for one in [*some, *(one for one in chance.sample(apart, _FEW) if one.runbook not in runbooks)]:
-            nearest = max(near(one.diagnosed.text, past), key=lambda it: it.share, default=None)
+            nearest = max(find_similar_texts(one.diagnosed.text, past), key=lambda it: it.share, default=None)
             if one in some:
                 result["asked"] += 1
                 result["found"] += nearest is not None and nearest.pattern.uid == one.case

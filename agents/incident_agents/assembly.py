@@ -20,7 +20,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
-from incident_commander.evidence.scope import FULL, JUDGED
+from incident_commander.evidence.scope import FULL, VOTER_SCOPE
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 
 
@@ -42,7 +42,7 @@ def build_agent(
     Prometheus, and ``history`` is None without a change journal.
     """
     is_diagnosis = role is Role.DIAGNOSIS
-    full_scope = FULL if is_diagnosis else JUDGED
+    full_scope = FULL if is_diagnosis else VOTER_SCOPE
     if ActionName.REVERT_CHANGE not in disabled_actions:
         full_scope = replace(full_scope, kinds=tuple(dict.fromkeys((*full_scope.kinds, CONFIG_MAP))))
     evidence = source or EvidenceSource(

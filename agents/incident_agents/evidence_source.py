@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
 
-from incident_agents.diagnosis.certainty import SURE, certain, needed
+from incident_agents.diagnosis.certainty import MIN_CERTAIN_CONFIDENCE, confirm_cause, get_required_kinds
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentSpec
@@ -89,12 +89,14 @@ class EvidenceSource:
         Return None if a full diagnosis is needed. The confidence in the Incident's status is not trusted: it only
         decides whether this shortcut is attempted.
         """
-        needed_kinds = needed(cause, logs=self._full_scope.logs) if self._allow_partial else ()
-        if not needed_kinds or not any(h.cause is cause and h.confidence >= SURE for h in incident.status.hypotheses):
+        needed_kinds = get_required_kinds(cause, logs=self._full_scope.logs) if self._allow_partial else ()
+        if not needed_kinds or not any(
+            h.cause is cause and h.confidence >= MIN_CERTAIN_CONFIDENCE for h in incident.status.hypotheses
+        ):
             return None
         kinds = tuple(kind for kind in self._full_scope.kinds if kind in needed_kinds)
         evidence = await self.evidence(incident, Scope(kinds, logs=False, metrics=False))
-        hypotheses = certain(evidence, incident, self._clock.now(), cause)
+        hypotheses = confirm_cause(evidence, incident, self._clock.now(), cause)
         return (evidence, hypotheses) if hypotheses else None
 
     async def diagnosis(self, incident: Incident, *, changes: bool = False) -> tuple[Evidence, Diagnosis]:

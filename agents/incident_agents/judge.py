@@ -13,11 +13,11 @@ from decimal import Decimal
 
 from incident_agents.agent import Agent, Ballot, Case
 from incident_agents.diagnosis.engine import case_of
-from incident_agents.diagnosis.ranking import BAR, EQUAL
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_agents.diagnosis.symptoms.health import is_starting
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import Rulebook, RulebookReader
-from incident_agents.resolution.propose import merged
+from incident_agents.resolution.propose import merge_runbooks
 from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import RUNBOOK
@@ -27,7 +27,7 @@ from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.evidence.relevance import concern
+from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.planning.blast_radius import find_unrecorded
 from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.planner import Candidates, object_of
@@ -38,9 +38,9 @@ from incident_commander.planning.runbooks import runbooks_of
 from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster, Object
 
-MOVES = Decimal("0.1")
+RELATIVE_TOLERANCE = Decimal("0.1")
 """The relative difference allowed between two readings of a measured quantity."""
-AMOUNTS = {"cpu": 0, "memory": 0, "maxReplicas": 1}
+ABSOLUTE_TOLERANCES = {"cpu": 0, "memory": 0, "maxReplicas": 1}
 """Parameters that hold a measured quantity, with the absolute difference allowed for rounding."""
 
 
@@ -66,11 +66,11 @@ class Judge:
         (evidence, diagnosis), runbook_objects = await asyncio.gather(
             self._source.diagnosis(case.incident, changes=reverts), self._cluster.list(RUNBOOK)
         )
-        support = supported(plan, diagnosis, case)
+        support = find_supporting_hypothesis(plan, diagnosis, case)
         if isinstance(support, Ballot):
             unknown = support.reason == VoteReason.CAUSE_UNKNOWN
             return replace(support, early=unknown and is_starting(case_of(evidence, case.incident, case.now)))
-        involvement = concern(evidence, plan.object)
+        involvement = assess_relevance(evidence, plan.object)
         if not involvement.concerned:
             unknown = involvement.concerned is None
             reason = VoteReason.OBJECT_UNKNOWN if unknown else VoteReason.HEALTHY_BYSTANDER
@@ -80,8 +80,8 @@ class Judge:
     async def _is_confirmed_by_partial_evidence(self, case: Case, plan: Plan) -> bool:
         """Return True if partial evidence is enough to re-derive the plan. False is inconclusive."""
         confirmed = await self._source.certain(case.incident, plan.cause)
-        hypotheses = about(plan, confirmed[1], case) if confirmed is not None else []
-        if confirmed is None or not hypotheses or not concern(confirmed[0], plan.object).concerned:
+        hypotheses = filter_by_plan_object(plan, confirmed[1], case) if confirmed is not None else []
+        if confirmed is None or not hypotheses or not assess_relevance(confirmed[0], plan.object).concerned:
             return False
         return await self._rederive_plan(case, plan, hypotheses[0], await self._cluster.list(RUNBOOK)) is None
 
@@ -90,31 +90,31 @@ class Judge:
     ) -> Ballot | None:
         """Plan for the hypothesis, and return an objection if the result differs from ``plan``."""
         incident, hypothesis = case.incident, add_reported_config_error(hypothesis, case.diagnosis())
-        runbooks = merged(runbooks_of(runbook_objects)[0], self._packaged)
+        runbooks = merge_runbooks(runbooks_of(runbook_objects)[0], self._packaged)
         tried = tried_runbooks(incident.status.consensus.history, incident.status.execution.attempts)
         derived, rulebook = await self._rules.candidates(
             incident, [hypothesis], runbooks, tried, case.now, plan.issued_at
         )
-        return compared(case, plan, derived, runbooks, rulebook)
+        return compare_with_candidates(case, plan, derived, runbooks, rulebook)
 
 
-def about(plan: Plan, hypotheses: Sequence[Hypothesis], case: Case) -> list[Hypothesis]:
+def filter_by_plan_object(plan: Plan, hypotheses: Sequence[Hypothesis], case: Case) -> list[Hypothesis]:
     """Return the hypotheses about the plan's object."""
     refs = ((hypothesis, object_of(case.incident, hypothesis)) for hypothesis in hypotheses)
     return [hypothesis for hypothesis, ref in refs if ref is not None and same_object(ref, plan.object)]
 
 
-def supported(plan: Plan, diagnosis: Diagnosis, case: Case) -> Hypothesis | Ballot:
+def find_supporting_hypothesis(plan: Plan, diagnosis: Diagnosis, case: Case) -> Hypothesis | Ballot:
     """Return a top-ranked hypothesis about the plan's object, or an objection if there is none.
 
     A voter with less evidence may name a different cause. That is acceptable if it leads to the same fix.
     """
     top = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
-    if top is None or top.cause is Cause.UNKNOWN or top.confidence < BAR:
+    if top is None or top.cause is Cause.UNKNOWN or top.confidence < CONFIDENCE_THRESHOLD:
         summary = top.summary if top is not None else "no hypothesis"
         return Ballot(Decision.ABSTAIN, VoteReason.CAUSE_UNKNOWN, f"the current evidence shows no cause: {summary}")
-    top_ranked = [h for h in diagnosis.hypotheses if h.confidence >= top.confidence - EQUAL]
-    if matching := about(plan, top_ranked, case):
+    top_ranked = [h for h in diagnosis.hypotheses if h.confidence >= top.confidence - TIE_MARGIN]
+    if matching := filter_by_plan_object(plan, top_ranked, case):
         return next((h for h in matching if h.cause is plan.cause), matching[0])
     message = (
         f"the evidence does not support {plan.cause} of {plan.object}; it indicates {top.cause} ({top.confidence}): "
@@ -123,7 +123,9 @@ def supported(plan: Plan, diagnosis: Diagnosis, case: Case) -> Hypothesis | Ball
     return Ballot(Decision.REJECT, VoteReason.CAUSE_NOT_SUPPORTED, message, tuple(top.evidence[:6]))
 
 
-def compared(case: Case, plan: Plan, found: Candidates, runbooks: Sequence[Runbook], book: Rulebook) -> Ballot | None:
+def compare_with_candidates(
+    case: Case, plan: Plan, found: Candidates, runbooks: Sequence[Runbook], book: Rulebook
+) -> Ballot | None:
     """Return an objection if the plan differs from ``found``, the voter's own candidates."""
     expected = found.plans[0] if found.plans else None
     # A different cause can lead to the same fix through another Runbook, so compare the steps.
@@ -182,7 +184,9 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
             )
         for name, value in expected_step.parameters.items():
             given = step.parameters[name]
-            if given != value and not (name in AMOUNTS and _is_within_tolerance(given, value, AMOUNTS[name])):
+            if given != value and not (
+                name in ABSOLUTE_TOLERANCES and _is_within_tolerance(given, value, ABSOLUTE_TOLERANCES[name])
+            ):
                 raise Refusal("Differs", f"step {expected_step.name}: {name} should be {value}, not {given}")
         confirm_step(plan, step, rulebook.situations[str(step.target)], bounds_of(rulebook.policy))
 
@@ -196,7 +200,7 @@ def _is_within_tolerance(left: str, right: str, min_tolerance: int) -> bool:
         first, second = parse_quantity(left), parse_quantity(right)
     except ValueError:
         return False
-    return abs(first - second) <= max(Decimal(min_tolerance), MOVES * max(abs(first), abs(second)))
+    return abs(first - second) <= max(Decimal(min_tolerance), RELATIVE_TOLERANCE * max(abs(first), abs(second)))
 
 
 class JudgingAgent:

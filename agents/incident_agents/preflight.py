@@ -31,18 +31,18 @@ from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
-from incident_commander.guards.enabled import how_to_enable, switched_off
+from incident_commander.guards.enabled import explain_disabled_action, how_to_enable
 from incident_commander.guards.gather import attempts_of, read_breaker, read_history, read_policies
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
 from incident_commander.planning.blast_radius import compute_impact
-from incident_commander.planning.planner import Candidates, Declined, candidates, matching, moved, targets
+from incident_commander.planning.planner import Candidates, Declined, candidates, list_drained_pods, matching, targets
 from incident_commander.planning.policy import mode_of, select_policy
 from incident_commander.ports import ChangeHistory, Cluster, Object
 
-PATIENCE = timedelta(minutes=5)
+MAX_GUARD_WAIT = timedelta(minutes=5)
 """How long the executor can wait for a guard before votes expire. Shorter delays do not cause a rejection."""
 
-HISTORY_FRESH = timedelta(seconds=5)
+HISTORY_TTL = timedelta(seconds=5)
 """How long the listed attempts of all Incidents are cached."""
 
 _MAX_CONCURRENT_VOTES = 8
@@ -88,7 +88,7 @@ class Rulebook:
         In Observe mode and for proposal-only plans, the only possible denial is a disabled action.
         """
         for step in plan.steps:
-            if problem := switched_off(step, self.disabled_actions):
+            if problem := explain_disabled_action(step, self.disabled_actions):
                 return [deny(Reason.ACTION_DISABLED, f"step {step.name}: {problem}", guard="enabled")]
         if self.mode is Mode.OBSERVE or plan.proposal_only:
             return []
@@ -131,7 +131,9 @@ class Rulebook:
 
     def certain(self, plan: Plan) -> GuardVerdict | None:
         """Return a denial that will outlast the votes, or None."""
-        return next((o for o in self.objections(plan) if o.retry_at is None or o.retry_at > self.now + PATIENCE), None)
+        return next(
+            (o for o in self.objections(plan) if o.retry_at is None or o.retry_at > self.now + MAX_GUARD_WAIT), None
+        )
 
     def passing(self, plan: Plan) -> GuardVerdict | None:
         """Return the temporary denial that lasts longest, or None."""
@@ -248,7 +250,7 @@ class RulebookReader:
         runbooks = [runbook for runbook in runbooks if runbook not in disabled]
         refs = targets(incident, hypotheses, runbooks, tried)
         rulebook = await self.read(incident, refs, now)
-        if pods := moved(incident, hypotheses, runbooks, tried, rulebook.situations):
+        if pods := list_drained_pods(incident, hypotheses, runbooks, tried, rulebook.situations):
             rulebook = await self.read(incident, [*refs, *pods], now)
         derived = candidates(
             incident=incident,
@@ -268,7 +270,7 @@ class RulebookReader:
         async with self._lock:
             if self._history_expires_at is None or now >= self._history_expires_at:
                 self._history = await read_history(self._cluster, self._operator_namespace)
-                self._history_expires_at = now + HISTORY_FRESH
+                self._history_expires_at = now + HISTORY_TTL
         others = [past for past in self._history if past.incident_uid != incident.metadata.uid]
         return [*others, *attempts_of(incident)]
 

@@ -23,23 +23,23 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Body, Statement, Vote
-from incident_commander.consensus.citation import refutable
+from incident_commander.consensus.citation import select_refutable_citation
 from incident_commander.consensus.digest import plan_digest
-from incident_commander.consensus.envelope import key_counts, open_envelope, open_signed, sign
+from incident_commander.consensus.envelope import is_key_valid, open_envelope, open_signed, sign
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import InvalidStatement, NotFound
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.planning.policy import needs_approval
-from incident_commander.ports import Clock, Cluster, PatchType, Telemetry, Uncounted
+from incident_commander.ports import Clock, Cluster, NullTelemetry, PatchType, Telemetry
 
 STATEMENT_VALIDITY = timedelta(hours=6)
 VOTE_VALIDITY = timedelta(minutes=10)
-LOOK_AGAIN_SECONDS = 10.0
+REQUEUE_SECONDS = 10.0
 NO_KEY_SECONDS = 30.0
-NOT_IN_CHARGE_SECONDS = 5.0
+STANDBY_REQUEUE_SECONDS = 5.0
 _EARLY_BALLOT_DELAY = timedelta(seconds=4)
 """The delay before a ballot marked ``early`` is evaluated again."""
-REMEMBERED_VOTES = 256
+MAX_CACHED_VOTES = 256
 
 _log = structlog.get_logger("incident_agents.runtime")
 
@@ -84,7 +84,7 @@ class AgentRunner:
         self._cluster = cluster
         self._clock = clock
         self._roster = roster or Roster(cluster, clock)
-        self._telemetry = telemetry or Uncounted()
+        self._telemetry = telemetry or NullTelemetry()
         self._is_leader = in_charge
         self._signed_votes: OrderedDict[str, _SignedVote] = OrderedDict()
 
@@ -94,7 +94,7 @@ class AgentRunner:
         May raise ``ClusterError``. Retrying is safe whether or not the write succeeded.
         """
         if not self._is_leader():
-            return NOT_IN_CHARGE_SECONDS
+            return STANDBY_REQUEUE_SECONDS
         incident = await self._read(namespace, name)
         if incident is None or incident.metadata.deletion_timestamp is not None:
             return None
@@ -116,11 +116,11 @@ class AgentRunner:
                 statement = self._sign_statement(incident, body, STATEMENT_VALIDITY)
             except InvalidStatement as error:
                 _log.error("Cannot sign statement", incident=incident.key, reason=error.reason, error=str(error))
-                return LOOK_AGAIN_SECONDS
+                return REQUEUE_SECONDS
             if await self._write(incident, {statement_annotation(self._identity.name): statement}):
                 self._telemetry.statement_made(self._agent.role, body.type)
                 _log.info("Statement published", incident=incident.key, step=body.type, agent=self._identity.name)
-        return LOOK_AGAIN_SECONDS
+        return REQUEUE_SECONDS
 
     async def _vote(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
         plan = self._find_votable_plan(incident, agents, self._clock.now())
@@ -148,7 +148,7 @@ class AgentRunner:
             decision=ballot.decision,
             reason=str(ballot.reason),
             message=ballot.message[:1024],
-            evidence=refutable(ballot.evidence),
+            evidence=select_refutable_citation(ballot.evidence),
         )
         annotations = {
             vote_annotation(self._identity.name): self._sign_statement(fresh, vote, await self._vote_validity(fresh))
@@ -162,7 +162,7 @@ class AgentRunner:
     def _cache_vote(self, uid: str, signed: _SignedVote) -> None:
         self._signed_votes[uid] = signed
         self._signed_votes.move_to_end(uid)
-        while len(self._signed_votes) > REMEMBERED_VOTES:
+        while len(self._signed_votes) > MAX_CACHED_VOTES:
             self._signed_votes.popitem(last=False)
 
     def _find_votable_plan(self, incident: Incident, agents: Sequence[AgentResource], now: datetime) -> Plan | None:
@@ -266,7 +266,7 @@ class AgentRunner:
         if resource.spec.role != self._agent.role:
             _log.warning("The Agent resource's role does not match this process", agent=name, role=resource.spec.role)
             return False
-        if not any(key.key_id == key_id and key_counts(key, now) for key in resource.spec.public_keys):
+        if not any(key.key_id == key_id and is_key_valid(key, now) for key in resource.spec.public_keys):
             _log.warning("The Agent resource does not list this key as valid now", agent=name, key_id=key_id)
             return False
         return True

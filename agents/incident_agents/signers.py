@@ -8,7 +8,7 @@ from pydantic import ValidationError
 from incident_commander.api.agent import Agent
 from incident_commander.api.kinds import AGENT
 from incident_commander.ports import Clock, Cluster
-from incident_commander.ports.cache import Remembered
+from incident_commander.ports.cache import LoadingCache
 
 _CACHE_TTL_SECONDS = 10.0
 """Old and new keys overlap during rotation, so a slightly stale list is safe."""
@@ -21,7 +21,7 @@ class Roster:
 
     def __init__(self, cluster: Cluster, clock: Clock) -> None:
         self._cluster = cluster
-        self._cache: Remembered[None, list[Agent]] = Remembered(clock, 1, lambda _: _CACHE_TTL_SECONDS)
+        self._cache: LoadingCache[None, list[Agent]] = LoadingCache(clock, 1, lambda _: _CACHE_TTL_SECONDS)
 
     async def agents(self) -> list[Agent]:
         """Return all Agents that can be parsed. May raise ``ClusterError``."""

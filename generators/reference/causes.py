@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.causes.facts import COMMON, OF_SEVERAL
+from incident_commander.api.causes.facts import COMMON, SHARED_FACTS
 
 _HEAD = """\
 # Causes and their facts
@@ -38,7 +38,7 @@ def page() -> str:
             "\n## Common workload facts\n\nA cause of a workload or its pods may also have:\n\n",
             _format_table(COMMON),
             "\n## Fact values\n\nThe policy's limits apply to everything that is suggested.\n\n",
-            _format_table(OF_SEVERAL),
+            _format_table(SHARED_FACTS),
             *values,
         ]
     )

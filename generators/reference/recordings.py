@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_agents.diagnosis.metrics.exporters import readings
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
-from incident_agents.diagnosis.metrics.subjects import NODE_LABELS, PLACE_LABELS, WORKLOAD_LABELS
+from incident_agents.diagnosis.metrics.subjects import NAMESPACE_LABELS, NODE_LABELS, WORKLOAD_LABELS
 from incident_commander.ports import Series
 
 _HEAD = """\
@@ -101,7 +101,7 @@ def page() -> str:
     for subject, labels in (
         ("workloads", WORKLOAD_LABELS),
         ("nodes (any port suffix is removed)", NODE_LABELS),
-        ("the namespace", PLACE_LABELS),
+        ("the namespace", NAMESPACE_LABELS),
     ):
         parts.append(f"| {subject} | {', '.join(f'`{label}`' for label in labels)} |\n")
     return "".join(parts)

@@ -180,5 +180,5 @@ class ConfigurationError(IncidentCommanderError):
     """A setting is missing or inconsistent. The message names the setting and the fix."""
 
 
-class PartEnded(IncidentCommanderError):
+class BackgroundTaskExited(IncidentCommanderError):
     """A background task, such as a watch, exited unexpectedly."""

@@ -34,10 +34,10 @@ from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.history.changes.memory import Memory
 from incident_commander.intake.payload import parse_notification
 from incident_commander.notifier.delivery import Delivery
-from incident_commander.notifier.policies import otherwise
-from incident_commander.notifier.schedule import Rules, settled
+from incident_commander.notifier.policies import build_default_policy
+from incident_commander.notifier.schedule import Rules, find_idle_cursors
 from incident_commander.planning.runbooks import builtin_runbooks
-from incident_commander.ports import Destination, Uncounted
+from incident_commander.ports import Destination, NullTelemetry
 from incident_rehearsal.engine import Engine
 from incident_rehearsal.identities import agent_account, service_account
 from incident_rehearsal.journals import remember
@@ -73,7 +73,7 @@ class RehearsedSystem:
     ) -> None:
         self.world = world
         self.destinations = destinations
-        self.rules = Rules(tuple(notify), otherwise(destinations))
+        self.rules = Rules(tuple(notify), build_default_policy(destinations))
         self.disabled_actions = disabled_actions
         self.doubts: Sequence[str] = ()
         """``Cause/runbook`` of those that failed before, as if the records said so."""
@@ -141,7 +141,7 @@ class RehearsedSystem:
             clock=self.world.clock,
             destinations=self.destinations.keys(),
             audience=lambda incident: frozenset(one.metadata.name for one in self.rules.of(incident)),
-            settled=lambda incident: settled(self.rules, incident, self.destinations, self.world.clock.now()),
+            settled=lambda incident: find_idle_cursors(self.rules, incident, self.destinations, self.world.clock.now()),
             doubts=lambda: self.doubts,
         )
 
@@ -158,7 +158,7 @@ class RehearsedSystem:
             to,
             cluster=cluster,
             clock=self.world.clock,
-            telemetry=Uncounted(),
+            telemetry=NullTelemetry(),
             rules=lambda: self.rules,
             history=Memory(cluster, self.world.clock.now, OPERATOR_NAMESPACE),
         )

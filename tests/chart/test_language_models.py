@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from charts.helm import HelmError, template
-from incident_commander.runtime.language_models import parsed
+from incident_commander.runtime.language_models import parse_model_config
 from tests.chart.conftest import Manifest
 
 SECRET = {"name": "aws", "key": "file"}
@@ -31,10 +31,10 @@ def render(folder: Path, **values: Any) -> dict[tuple[str, str], Manifest]:
 def test_the_file_is_one_that_is_understood(tmp_path: Path) -> None:
     limits = {"day": {"dollars": 3, "tokens": 20_000_000}, "namespaces": {"*": {"hour": {"dollars": 0.1}}}}
     found = render(tmp_path, models={"aws": AWS}, limits=limits, guardrail=AWS)
-    told = parsed(found["ConfigMap", "language-models"]["data"]["language-models.yaml"])
+    told = parse_model_config(found["ConfigMap", "language-models"]["data"]["language-models.yaml"])
     assert (len(told.models), told.guardrail is not None, *told.limits.namespaces) == (4, True, "*")
     none = render(tmp_path, models={"aws": AWS})
-    assert parsed(none["ConfigMap", "language-models"]["data"]["language-models.yaml"]).guardrail is None
+    assert parse_model_config(none["ConfigMap", "language-models"]["data"]["language-models.yaml"]).guardrail is None
 
 
 def test_the_guardrail_has_credentials_of_its_own(tmp_path: Path) -> None:
@@ -85,5 +85,5 @@ def test_a_value_that_means_nothing_is_refused(tmp_path: Path, wrong: dict[str, 
 def test_a_task_may_name_one_of_the_models_that_a_region_stands_for(tmp_path: Path) -> None:
     tasks = {"explain": ["aws-pro"], "classify": ["aws"], "summary": [], "compare": ["near"]}
     found = render(tmp_path, models={"aws": AWS, "near": EMBEDS}, tasks=tasks)
-    told = parsed(found["ConfigMap", "language-models"]["data"]["language-models.yaml"])
+    told = parse_model_config(found["ConfigMap", "language-models"]["data"]["language-models.yaml"])
     assert (told.routes["explain"], told.routes["summary"]) == (["aws-pro"], [])

@@ -20,9 +20,9 @@ from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api.incident import ApprovalState
 from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE, ROLES
 from incident_commander.cli.work import guarded
-from incident_commander.cli.work.crds import wanted
+from incident_commander.cli.work.crds import load_shipped_crds
 from incident_commander.notifier.decisions.decisions import Decisions
-from incident_commander.notifier.decisions.people import people_of
+from incident_commander.notifier.decisions.people import parse_user_mapping
 from incident_commander.ports import Press
 from tests.chart.conftest import Manifest
 from tests.chart.test_rendered import EXAMPLES, pods
@@ -43,7 +43,7 @@ HASTY = (
 )
 """The same, but that it asks again at once."""
 CRD_PATH = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-OUR_CRDS = len(wanted())
+OUR_CRDS = len(load_shipped_crds())
 FOREIGN = {
     "ServiceMonitor": "monitoring.coreos.com",
     "Certificate": "cert-manager.io",
@@ -386,7 +386,7 @@ def table(cluster: Installed) -> Iterator[Table]:
     status = {key: value for key, value in found["status"].items() if key != "execution"}
     cluster.service_account("coordinator").request("PATCH", f"{WAITING}/status", {"status": status}, MERGE_PATCH)
     (stored,) = [m for m in yaml.safe_load_all(text) if m and m["kind"] == "ConfigMap"]
-    yield people_of(yaml.safe_load(stored["data"]["people.yaml"]))
+    yield parse_user_mapping(yaml.safe_load(stored["data"]["people.yaml"]))
     cluster.kubectl("delete", "--wait=false", "-f", "-", stdin=text)
 
 

@@ -14,7 +14,7 @@ from incident_commander.api.names import ROLES
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.cli.work import guarded
 from incident_commander.runtime import event_sinks
-from incident_commander.runtime.destinations import parsed
+from incident_commander.runtime.destinations import parse_destinations
 from tests.chart.conftest import Manifest
 
 PROCESSES = ("gateway", "coordinator", "executor", *(f"agent-{role}" for role in ROLES))
@@ -108,7 +108,7 @@ class TestIdentities:
         (written,) = [
             m for m in of_kind(manifests, "ConfigMap") if m["metadata"]["name"] == "notification-destinations"
         ]
-        ((name, found),) = parsed(written["data"]["destinations.yaml"]).items()
+        ((name, found),) = parse_destinations(written["data"]["destinations.yaml"]).items()
         pod = pods(manifests)[teller]
         (mount,) = [m for m in pod["containers"][0]["volumeMounts"] if m["name"] == "destinations"]
         (volume,) = [v["projected"]["sources"] for v in pod["volumes"] if v["name"] == "destinations"]
@@ -411,7 +411,7 @@ class TestAuditRecord:
             *layout,
         )
         (written,) = [m for m in of_kind(manifests, "ConfigMap") if m["metadata"]["name"] == event_sinks.CONFIG_MAP]
-        found = event_sinks.parsed(written["data"][event_sinks.FILE])
+        found = event_sinks.parse_sinks(written["data"][event_sinks.FILE])
         pod = pods(manifests)[teller]
         mounts = {mount["name"]: mount["mountPath"] for mount in pod["containers"][0]["volumeMounts"]}
         volumes = {volume["name"]: volume for volume in pod["volumes"]}

@@ -14,7 +14,7 @@ from charts.helm import CHART, ROOT, helm, template
 from generators import chart_schema, chart_values, manifests
 from incident_commander.adapters.destinations import BY_FORMAT
 from incident_commander.api.plan import ActionName
-from incident_commander.cli.work.crds import wanted
+from incident_commander.cli.work.crds import load_shipped_crds
 from tests.chart.conftest import Manifest
 
 VALUES = yaml.safe_load((CHART / "values.yaml").read_text())
@@ -60,7 +60,7 @@ def test_the_setup_hook_knows_every_crd() -> None:
     (named,) = [
         r["resourceNames"] for r in rules if r["resources"] == ["customresourcedefinitions"] and "get" in r["verbs"]
     ]
-    assert named == [crd["metadata"]["name"] for crd in wanted()]
+    assert named == [crd["metadata"]["name"] for crd in load_shipped_crds()]
 
 
 def test_the_actions_are_those_of_the_catalogue() -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.evidence.namespace_queries import MOST_NODES, around
+from incident_commander.evidence.namespace_queries import MAX_QUERIED_NODES, build_namespace_queries
 from incident_commander.ports import Query
 from incident_rehearsal.prometheus.syntax import parse
 from tests.rules import promtool
@@ -72,7 +72,7 @@ _OTHER = {"labels": "nothing_of_that_name", "value": -1}
 
 
 def query(name: str) -> Query:
-    return next(q for q in around(NS, [NODE]) if q.name == name)
+    return next(q for q in build_namespace_queries(NS, [NODE]) if q.name == name)
 
 
 def evaluated(promql: str, given: dict[str, str], tmp_path: Path) -> list[float]:
@@ -208,12 +208,12 @@ def test_another_namespace_and_another_node_are_left_out(tmp_path: Path) -> None
 
 def test_the_queries_are_few_and_none_asks_for_all_nodes_of_a_large_cluster() -> None:
     nodes = [node(f"node-{n}") for n in range(500)]
-    found = list(around(NS, nodes))
+    found = list(build_namespace_queries(NS, nodes))
     assert len(found) == 12
-    assert all(len(set(re.findall(r"node\\\\-\d+", q.promql))) <= MOST_NODES for q in found)
-    assert len(list(around(NS, []))) == 9
+    assert all(len(set(re.findall(r"node\\\\-\d+", q.promql))) <= MAX_QUERIED_NODES for q in found)
+    assert len(list(build_namespace_queries(NS, []))) == 9
 
 
 def test_the_rehearsal_understands_them_all() -> None:
-    for one in around(NS, [NODE]):
+    for one in build_namespace_queries(NS, [NODE]):
         parse(one.promql)

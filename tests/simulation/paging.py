@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from incident_commander.adapters.destinations.content import Stage, meaning
+from incident_commander.adapters.destinations.content import Stage, classify_notice
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.ports import Notice
 from incident_rehearsal.system import RehearsedSystem
@@ -28,7 +28,7 @@ class Pager:
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
         self.notices.append(notice)
         self.keys.append(key)
-        stage = meaning(notice)[1]
+        stage = classify_notice(notice)[1]
         if stage is Stage.CALL:
             self.pages_opened += notice.uid not in self.open
             self.open[notice.uid] = stage

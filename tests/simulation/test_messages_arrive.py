@@ -15,9 +15,9 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.policy import Mode
 from incident_commander.errors import NotDelivered
 from incident_commander.notifier.delivery import Delivery
-from incident_commander.notifier.policies import otherwise
+from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules
-from incident_commander.ports import Notice, Uncounted
+from incident_commander.ports import Notice, NullTelemetry
 from incident_rehearsal.engine import Engine
 from incident_rehearsal.faults import Crash
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
@@ -106,7 +106,7 @@ class Crowded(Pager):
         """Whoever sends is a new process, which cannot know what became of the last message."""
         self.uncertain += self.size
         clock, cluster = system.world.clock, system.world.cluster(COORDINATOR)
-        return Delivery("chat", self, cluster=cluster, clock=clock, telemetry=Uncounted(), rules=lambda: rules)
+        return Delivery("chat", self, cluster=cluster, clock=clock, telemetry=NullTelemetry(), rules=lambda: rules)
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
         self.size = int(notice.target.split()[0]) if notice.event == "Digest" else 1
@@ -126,7 +126,7 @@ async def test_of_thousands_of_messages_none_comes_twice_but_where_a_crash_left_
 ) -> None:
     rng, world = random.Random(f"{trouble}{digest}"), World(7)
     pager, engine, wanted = Crowded(rng, trouble), Engine(world), 0
-    rules = Rules((notification(notify=[{"destination": "chat"}], digest=digest),), otherwise([]))
+    rules = Rules((notification(notify=[{"destination": "chat"}], digest=digest),), build_default_policy([]))
     engine.add("notifier", lambda: pager.reborn(engine, rules))
     for wave in range(10):
         world.add_namespace(f"wave-{wave}")

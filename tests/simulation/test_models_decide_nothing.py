@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.api.explanation import MOST_SURE
+from incident_commander.api.explanation import MAX_SUGGESTION_CONFIDENCE
 from tests.simulation.persuasion.obedient import Obedient, Silent, listen
 from tests.simulation.run import Run, hold, rehearse
 
@@ -37,5 +37,5 @@ async def test_its_conviction_is_on_record_and_capped() -> None:
     (incident,) = (await run_with(liar, "drain-blocked")).incidents
     found = incident.status.explanation
     assert found is not None
-    assert all(one.confidence <= MOST_SURE for one in found.hypotheses)
+    assert all(one.confidence <= MAX_SUGGESTION_CONFIDENCE for one in found.hypotheses)
     assert {answer.prompt.partition("/")[0] for answer in found.answers} == {question.task for question in liar.asked}

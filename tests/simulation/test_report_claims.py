@@ -7,14 +7,14 @@ from incident_commander.api.impact import ByHand
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
-from incident_commander.coordinator.accounts import Accounts
+from incident_commander.coordinator.accounts import ImpactRecorder
 from incident_commander.history.record import record_of
-from incident_commander.history.reports.by_hand import held_against_people
+from incident_commander.history.reports.by_hand import compare_with_baselines
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.markdown import markdown
 from incident_commander.history.reports.month import month_report
-from incident_commander.history.reports.surroundings import Surroundings
-from incident_commander.history.reports.verdicts import over_at, verdict
+from incident_commander.history.reports.surroundings import ReportContext
+from incident_commander.history.reports.verdicts import get_outage_end, verdict
 from tests.simulation.outage_shop import Shop
 
 
@@ -23,14 +23,14 @@ async def calculate_impact(shop: Shop) -> Incident:
     if world.api.store.get(kinds.NAMESPACE, None, OPERATOR_NAMESPACE) is None:
         world.add_namespace(OPERATOR_NAMESPACE)
     (incident,) = shop.system.incidents()
-    accounts = Accounts(world.cluster("admin"), world.metrics("admin"), world.clock, OPERATOR_NAMESPACE)
+    accounts = ImpactRecorder(world.cluster("admin"), world.metrics("admin"), world.clock, OPERATOR_NAMESPACE)
     await accounts.reconcile("shop", incident.metadata.name)
     return shop.system.incidents()[0]
 
 
 def render(shop: Shop, incident: Incident) -> str:
     now = shop.world.clock.now()
-    return markdown(incident_report(incident, Surroundings(now, now), now))
+    return markdown(incident_report(incident, ReportContext(now, now), now))
 
 
 async def start_outage() -> Shop:
@@ -64,7 +64,7 @@ async def test_an_alert_resolved_by_a_scrape_gap_does_not_end_the_outage() -> No
     incident = await calculate_impact(shop)
     assert incident.status.impact is not None
     assert incident.status.impact.end_unconfirmed
-    assert (over_at(incident) or fixed_at) >= fixed_at
+    assert (get_outage_end(incident) or fixed_at) >= fixed_at
     assert "until recovery" not in render(shop, incident)
 
 
@@ -105,7 +105,7 @@ async def test_no_time_is_avoided_without_impact() -> None:
     assert "Avoided" not in render(shop, incident)
     record = record_of(incident, impact, None, followed=None)
     assert record is not None
-    assert not held_against_people([record], [record]).total
+    assert not compare_with_baselines([record], [record]).total
 
 
 async def test_a_manual_incident_involves_a_human_and_no_alert() -> None:

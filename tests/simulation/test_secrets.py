@@ -17,20 +17,20 @@ import structlog
 from incident_commander.actions import steps
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
-from incident_commander.api.incident import Incident, Outcome, Phase, Recorded, StepOutcome
+from incident_commander.api.incident import AuditSinkStatus, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
 from incident_commander.consensus.audit import audit
 from incident_commander.history.audit import pending
 from incident_commander.history.changes.memory import Memory
-from incident_commander.history.memory import question_of
+from incident_commander.history.memory import build_search_pattern
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.markdown import markdown
 from incident_commander.history.reports.page import page
-from incident_commander.history.reports.surroundings import changed_before, surroundings
+from incident_commander.history.reports.surroundings import changed_before, read_report_context
 from incident_commander.llm.inquiries import INQUIRIES
-from incident_commander.llm.inquiry import Around
+from incident_commander.llm.inquiry import InquiryContext
 from incident_commander.log_level import LogLevel
 from incident_commander.ports import Notice, PatchType
 from incident_commander.runtime import log_setup
@@ -141,11 +141,13 @@ class Outage:
 
     async def render_outputs(self) -> dict[str, str]:
         incident, now = self.incident, self.world.clock.now()
-        around = await surroundings(incident, now=now, history=self.history, cluster=self.world.cluster(USER))
+        around = await read_report_context(incident, now=now, history=self.history, cluster=self.world.cluster(USER))
         assert around.changes
         report = incident_report(incident, around, now)
-        events, mark = [], Recorded()
-        while isinstance(step := pending.following(incident.to_json(), mark, "test", now + timedelta(1)), pending.Step):
+        events, mark = [], AuditSinkStatus()
+        while isinstance(
+            step := pending.next_audit_step(incident.to_json(), mark, "test", now + timedelta(1)), pending.Step
+        ):
             events.append(step.event.text)
             mark = step.mark
         return {
@@ -153,8 +155,8 @@ class Outage:
             "reports": markdown(report) + page(report),
             "changes": json.dumps([edit.to_json() for edit in around.changes]),
             "audit events": "".join(events),
-            "memory": repr(question_of(incident)),
-            "prompts": "".join(i.task.question(i.evidence(incident, Around("de"))).evidence for i in INQUIRIES),
+            "memory": repr(build_search_pattern(incident)),
+            "prompts": "".join(i.task.question(i.evidence(incident, InquiryContext("de"))).evidence for i in INQUIRIES),
         }
 
     def assert_verifiable(self) -> None:

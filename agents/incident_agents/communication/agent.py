@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from incident_agents.agent import Ballot, Case
-from incident_agents.communication.story import account
+from incident_agents.communication.story import build_account
 from incident_agents.communication.vote import vote
 from incident_agents.preflight import RulebookReader
 from incident_commander.api.incident import Phase
@@ -38,5 +38,5 @@ class CommunicationAgent:
             objects["target"] = rulebook.situations[str(ref)].target
         if ref is not None and ref.namespace and ref.namespace in rulebook.namespaces:
             objects["namespace"] = rulebook.namespaces[ref.namespace]
-        summary = account(case, plan, rulebook.policy, denial, objects)
+        summary = build_account(case, plan, rulebook.policy, denial, objects)
         return replace(vote(rulebook.policy, denial, plan), aside=summary)

@@ -19,7 +19,7 @@ from incident_commander.planning.policy import mode_of, needs_approval
 from incident_commander.ports import Object
 
 
-def account(
+def build_account(
     case: Case, plan: Plan, policy: RemediationPolicy | None, found: GuardVerdict | None, objects: Mapping[str, Object]
 ) -> Account:
     """Build the summary of a plan. ``found`` is the guard denial that blocks it, if any.

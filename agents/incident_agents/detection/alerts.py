@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from itertools import pairwise
 
-from incident_commander.api.evaluation import proves_end
+from incident_commander.api.evaluation import confirms_recovery
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import AlertState
 from incident_commander.evidence.alert_history import STEP_SECONDS, Presence, presence
@@ -48,7 +48,7 @@ def state_of(views: Sequence[AlertView]) -> AlertState:
         return AlertState.FIRING
     gone = (
         not view.blind
-        and (view.presence is Presence.ABSENT or (view.presence is Presence.UNHEARD and proves_end(view.alert)))
+        and (view.presence is Presence.ABSENT or (view.presence is Presence.UNHEARD and confirms_recovery(view.alert)))
         for view in views
     )
     return AlertState.GONE if all(gone) else AlertState.UNKNOWN

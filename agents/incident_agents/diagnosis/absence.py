@@ -7,7 +7,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import Evidence
 
 
-def all_read(evidence: Evidence, kind: Kind, namespace: str | None = None) -> bool:
+def is_fully_listed(evidence: Evidence, kind: Kind, namespace: str | None = None) -> bool:
     """Return True if the evidence contains every object of the kind in the namespace.
 
     ``Evidence.asked`` is weaker: it is also true for a single pasted object or a truncated list.
@@ -21,6 +21,6 @@ def all_read(evidence: Evidence, kind: Kind, namespace: str | None = None) -> bo
     return evidence.namespace in (None, namespace)
 
 
-def lacks(evidence: Evidence, kind: Kind, namespace: str, name: str) -> bool:
+def is_known_absent(evidence: Evidence, kind: Kind, namespace: str, name: str) -> bool:
     """Return True if the object is known not to exist."""
-    return all_read(evidence, kind, namespace) and evidence.find(kind, namespace, name) is None
+    return is_fully_listed(evidence, kind, namespace) and evidence.find(kind, namespace, name) is None

@@ -18,7 +18,7 @@ from incident_agents.diagnosis.analysers.startup import image_reference
 from incident_agents.diagnosis.analysers.startup.config import absent
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import work_up
-from incident_agents.diagnosis.symptoms.config_edits import outdated
+from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.vote import is_about
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -27,7 +27,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.after_change import seen_since
+from incident_commander.evidence.after_change import filter_evidence_since
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.owners import pods_of
 from incident_commander.evidence.pods import all_containers
@@ -51,7 +51,7 @@ _REQUIRED_KINDS = {"secret": kinds.SECRET, "configMap": kinds.CONFIG_MAP, "servi
 """Dependencies whose absence is itself the cause."""
 
 
-def aftermath(evidence: Evidence, incident: Incident, now: datetime) -> Diagnosis | None:
+def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime) -> Diagnosis | None:
     """Diagnose the state after the change under verification. Return None if nothing was changed.
 
     If the original cause will recur at the next pod start, its hypothesis is ranked first.
@@ -59,7 +59,7 @@ def aftermath(evidence: Evidence, incident: Incident, now: datetime) -> Diagnosi
     verification, plan = incident.status.verification, incident.status.plan
     if verification is None or verification.started_at is None or plan is None:
         return None
-    after = work_up(seen_since(evidence, verification.started_at), incident, now)
+    after = work_up(filter_evidence_since(evidence, verification.started_at), incident, now)
     original = next((h for h in incident.status.hypotheses if h.cause is plan.cause and is_about(h, plan.object)), None)
     # Reverting an edit fixes the cause even though the pod template is unchanged.
     restored = {step.target.short for step in plan.steps if step.action is ActionName.REVERT_CHANGE}
@@ -88,12 +88,12 @@ def _find_masked_cause(evidence: Evidence, original: Hypothesis, changed_at: dat
             f"{ref} still runs the same image and will run out of memory again{_format_time_to_oom(original)}: "
             f"{original.summary}"
         )
-        return original.model_copy(update={"summary": citing.spoken(summary, 1024)})
+        return original.model_copy(update={"summary": citing.redact_and_truncate(summary, 1024)})
     at_start = original.cause.record.at_start and not _has_new_ready_pod(evidence, workload, changed_at)
     if not at_start or not _has_same_startup_fault(evidence, workload, original):
         return None
     return original.model_copy(
-        update={"summary": citing.spoken(f"{_format_restart_warning(ref)}: {original.summary}", 1024)}
+        update={"summary": citing.redact_and_truncate(f"{_format_restart_warning(ref)}: {original.summary}", 1024)}
     )
 
 
@@ -103,7 +103,7 @@ def _find_pending_edit(after: Case, original: Hypothesis, restored: Collection[s
     Either that edit or the release caused the crash. Only the next pod start can show which.
     """
     workload = next((candidate for candidate in after.workloads if candidate.ref == str(original.object)), None)
-    source = outdated(workload) if workload is not None and "exitCode" in original.facts else ""
+    source = find_stale_config(workload) if workload is not None and "exitCode" in original.facts else ""
     if not source or source in restored:
         return None
     summary = (
@@ -113,7 +113,10 @@ def _find_pending_edit(after: Case, original: Hypothesis, restored: Collection[s
     )
     cause = Cause.CONFIGURATION_CHANGED
     return Hypothesis(
-        cause=cause, object=original.object, confidence=_AMBIGUOUS_CONFIDENCE, summary=citing.spoken(summary, 1024)
+        cause=cause,
+        object=original.object,
+        confidence=_AMBIGUOUS_CONFIDENCE,
+        summary=citing.redact_and_truncate(summary, 1024),
     )
 
 
@@ -126,7 +129,9 @@ def _find_missing_reference(evidence: Evidence, ref: TargetRef | None, changed_a
     missing = ", ".join(f"{kind.kind} {name}" for kind, name in absent(evidence, fields.namespace(workload), spec))
     if not missing:
         return None
-    summary = citing.spoken(f"{_format_restart_warning(ref)}: it needs {missing}, which does not exist", 1024)
+    summary = citing.redact_and_truncate(
+        f"{_format_restart_warning(ref)}: it needs {missing}, which does not exist", 1024
+    )
     return Hypothesis(cause=Cause.CONFIG_MISSING, object=ref, confidence=_MISSING_REFERENCE_CONFIDENCE, summary=summary)
 
 
@@ -182,7 +187,7 @@ def _list_images(spec: dict[str, Any]) -> list[str]:
 def _is_same_image(cause: Cause, image: str, other: str) -> bool:
     if cause not in _REGISTRY_CAUSES:
         return image == other
-    first, second = image_reference.parsed(image), image_reference.parsed(other)
+    first, second = image_reference.parse_image(image), image_reference.parse_image(other)
     return (first.host, first.repository) == (second.host, second.repository)
 
 

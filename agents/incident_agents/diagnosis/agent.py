@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_agents.agent import Ballot, Case
-from incident_agents.diagnosis.aftermath import aftermath
+from incident_agents.diagnosis.aftermath import diagnose_after_change
 from incident_agents.diagnosis.vote import vote
 from incident_agents.evidence_source import EvidenceSource
 from incident_commander.api.incident import Phase
@@ -13,7 +13,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.redaction.echoes import hide_echoes
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
-from incident_commander.verification.cause import is_asked
+from incident_commander.verification.cause import is_cause_check_requested
 
 _MIN_CONFIDENCE_CHANGE = 5
 """A smaller change in confidence is not worth a status write, which wakes every agent."""
@@ -59,12 +59,12 @@ class DiagnosisAgent:
         verification = case.incident.status.verification
         if (
             verification is None
-            or not is_asked(verification)
+            or not is_cause_check_requested(verification)
             or (before is not None and before.after == verification.attempt_id)
         ):
             return None
         evidence = await self._source.evidence(case.incident)
-        diagnosis = aftermath(evidence, case.incident, case.now)
+        diagnosis = diagnose_after_change(evidence, case.incident, case.now)
         return diagnosis and _prepare_for_readers(case, evidence, diagnosis)
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:

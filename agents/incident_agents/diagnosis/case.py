@@ -10,14 +10,14 @@ from typing import Any, Concatenate, ParamSpec, TypeVar, overload
 
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
-from incident_commander.api.evaluation import measured
+from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Alert, Incident
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.addresses import TROUBLE, Address, Complaint, hosts, is_ip
+from incident_commander.evidence.addresses import CONNECTION_FAILURES, Address, LoggedConnectionError, hosts, is_ip
 from incident_commander.evidence.evidence import Evidence, Log, reference
-from incident_commander.evidence.logs.transcript import OVER, PASSED, STALE, Listened
+from incident_commander.evidence.logs.transcript import RECENCY_RESOLVED, RECOVERED_AGE, STALE, IndexedLog
 from incident_commander.evidence.owners import claims_of, selects
 from incident_commander.evidence.pods import Container
 from incident_commander.evidence.topology import Topology
@@ -39,7 +39,7 @@ _MAX_LINES_PER_PATTERN, _MAX_ERRORS_PER_LOG = 20, 400
 """Only the most recent lines are parsed for addresses."""
 
 
-def grouped(things: Iterable[_T], by: Callable[[_T], _K]) -> dict[_K, list[_T]]:
+def group_by(things: Iterable[_T], by: Callable[[_T], _K]) -> dict[_K, list[_T]]:
     """Group items by key, in order of first appearance."""
     groups: dict[_K, list[_T]] = {}
     for item in things:
@@ -47,16 +47,18 @@ def grouped(things: Iterable[_T], by: Callable[[_T], _K]) -> dict[_K, list[_T]]:
     return groups
 
 
-def telling(alerts: Sequence[Alert]) -> Sequence[Alert]:
+def filter_problem_alerts(alerts: Sequence[Alert]) -> Sequence[Alert]:
     """Return the alerts that report a measured problem, excluding meta-alerts and failed queries."""
-    return [alert for alert in alerts if measured(alert) and not is_signal(alert)]
+    return [alert for alert in alerts if is_measured(alert) and not is_signal(alert)]
 
 
 @overload
-def once(lookup: Callable[Concatenate[Case, _P], Iterator[_T]]) -> Callable[Concatenate[Case, _P], list[_T]]: ...
+def cached_per_case(
+    lookup: Callable[Concatenate[Case, _P], Iterator[_T]],
+) -> Callable[Concatenate[Case, _P], list[_T]]: ...
 @overload
-def once(lookup: Callable[Concatenate[Case, _P], _T]) -> Callable[Concatenate[Case, _P], _T]: ...
-def once(lookup: Callable[..., Any]) -> Callable[..., Any]:
+def cached_per_case(lookup: Callable[Concatenate[Case, _P], _T]) -> Callable[Concatenate[Case, _P], _T]: ...
+def cached_per_case(lookup: Callable[..., Any]) -> Callable[..., Any]:
     """Cache a lookup per case and arguments (workloads, objects or names). A generator's result becomes a list."""
 
     @wraps(lookup)
@@ -99,7 +101,7 @@ class Case:
     @cached_property
     def alerts(self) -> Sequence[Alert]:
         """The alerts that report a measured problem, excluding meta-alerts and failed queries."""
-        return telling(self.told)
+        return filter_problem_alerts(self.told)
 
     def once(self, key: object, make: Callable[[], _T]) -> _T:
         """Return the result of ``make``, cached by key. For lookups defined in other modules."""
@@ -227,7 +229,7 @@ class Case:
 
     @cached_property
     def _events(self) -> dict[str, list[Object]]:
-        by_object = grouped(self.evidence.of(kinds.EVENT), _get_involved_ref)
+        by_object = group_by(self.evidence.of(kinds.EVENT), _get_involved_ref)
         return {ref: sorted(events, key=event_time, reverse=True) for ref, events in by_object.items()}
 
     def events(self, obj: Object, *reasons: str) -> list[Object]:
@@ -267,14 +269,14 @@ class Case:
         matching = [log for log in self._logs.get(key, ()) if container is None or log.container == container]
         return iter(sorted(matching, key=lambda log: not log.previous))
 
-    def listen_to(self, workload: Workload) -> Iterator[Listened]:
+    def listen_to(self, workload: Workload) -> Iterator[IndexedLog]:
         """Yield the parsed log of each container in the workload's active pods."""
         return (self.listen(log) for pod in workload.living for log in self.logs(pod))
 
-    def listen(self, log: Log) -> Listened:
+    def listen(self, log: Log) -> IndexedLog:
         """Return the parsed form of a log, cached."""
         return self.once(
-            ("listened", id(log)), lambda: Listened(log, self._get_stale_cutoff(log), self._get_recovery_cutoff(log))
+            ("listened", id(log)), lambda: IndexedLog(log, self._get_stale_cutoff(log), self._get_recovery_cutoff(log))
         )
 
     def _get_stale_cutoff(self, log: Log) -> datetime | None:
@@ -290,11 +292,11 @@ class Case:
         workload = self.workload_of(pod) if pod is not None and not self.unwell(pod) else None
         if workload is None or workload.ref not in self.once("answering", lambda: self.answering(self)):
             return None
-        return min(self.now - PASSED, self.symptom_at or self.now)
+        return min(self.now - RECOVERED_AGE, self.symptom_at or self.now)
 
     @cached_property
     def _logs(self) -> dict[tuple[str, str], list[Log]]:
-        return grouped(self.evidence.logs, lambda log: (log.namespace, log.pod))
+        return group_by(self.evidence.logs, lambda log: (log.namespace, log.pod))
 
     def object_of(self, ref: TargetRef | None) -> Object | None:
         """Return the referenced object, or None if it was not collected."""
@@ -306,7 +308,7 @@ class Case:
         return self.topology.find(kind, namespace, name)
 
     @cached_property
-    def complaints(self) -> dict[str, tuple[Complaint, ...]]:
+    def complaints(self) -> dict[str, tuple[LoggedConnectionError, ...]]:
         """The connection errors that each workload logged, by workload reference."""
         return {
             w.ref: tuple(
@@ -318,23 +320,23 @@ class Case:
             for w in self.workloads
         }
 
-    def _find_connection_errors(self, log: Log, *, healthy: bool) -> Iterator[Complaint]:
+    def _find_connection_errors(self, log: Log, *, healthy: bool) -> Iterator[LoggedConnectionError]:
         parsed = self.listen(log)
-        patterns = parsed.possible(TROUBLE)
+        patterns = parsed.possible(CONNECTION_FAILURES)
         indices: list[int] = []
         for group in reversed(list(parsed.holding(patterns.texts))):
-            if len(indices) >= _MAX_ERRORS_PER_LOG or (healthy and parsed.recency(group.last) < OVER):
+            if len(indices) >= _MAX_ERRORS_PER_LOG or (healthy and parsed.recency(group.last) < RECENCY_RESOLVED):
                 break
             if patterns.match(group.line) is not None and _find_hosts(parsed, group.last):
                 indices += group.places[-_MAX_LINES_PER_PATTERN:]
         for index in sorted(indices):
             line, recency = log.lines[index], parsed.recency(index)
-            yield from (Complaint(address, log, line, recency) for address in _find_hosts(parsed, index))
+            yield from (LoggedConnectionError(address, log, line, recency) for address in _find_hosts(parsed, index))
 
     @cached_property
-    def complaints_about(self) -> dict[str, list[tuple[Workload, Complaint]]]:
+    def complaints_about(self) -> dict[str, list[tuple[Workload, LoggedConnectionError]]]:
         """The latest connection error of each client workload, by Service reference."""
-        by_service: dict[str, dict[str, tuple[Workload, Complaint]]] = {}
+        by_service: dict[str, dict[str, tuple[Workload, LoggedConnectionError]]] = {}
         for workload in self.workloads:
             for complaint in self.complaints[workload.ref]:
                 service = self.service_at(complaint.address, workload.namespace)
@@ -352,7 +354,7 @@ class Case:
 
     @cached_property
     def _services(self) -> dict[str, list[Object]]:
-        return grouped(self.evidence.of(kinds.SERVICE), fields.namespace)
+        return group_by(self.evidence.of(kinds.SERVICE), fields.namespace)
 
     def service_at(self, address: Address, namespace: str) -> Object | None:
         """Resolve a host name, cluster IP or pod IP to a Service, as seen from a namespace."""
@@ -394,16 +396,16 @@ class Case:
         return self.once(("unwell", reference(pod)), lambda: self._is_unhealthy(pod))
 
     def _is_unhealthy(self, pod: Object) -> bool:
-        if pods.keeps_room(pod):
+        if pods.is_overprovisioning_placeholder(pod):
             return False
-        if pods.troubles(pod) or pods.phase(pod) in ("Pending", "Failed"):
+        if pods.find_container_problems(pod) or pods.phase(pod) in ("Pending", "Failed"):
             return True
-        if any(c.restarts >= _AGAIN and not self.recovered(c) for c in pods.containers(pod)):
+        if any(c.restarts >= _MIN_CRASH_LOOP_RESTARTS and not self.recovered(c) for c in pods.containers(pod)):
             return True  # a graceful shutdown after a failed probe exits with code 0
         return any(crashed_at is None or self.fresh(crashed_at) for crashed_at in _iter_crash_times(pod))
 
 
-_AGAIN = 3
+_MIN_CRASH_LOOP_RESTARTS = 3
 
 
 def _get_type(obj: Object) -> tuple[str, str]:
@@ -417,7 +419,7 @@ def _get_involved_ref(event: Object) -> str:
     return "/".join(filter(None, (kind, namespace if known_kind is None or known_kind.namespaced else "", name)))
 
 
-def _find_hosts(parsed: Listened, index: int) -> Sequence[Address]:
+def _find_hosts(parsed: IndexedLog, index: int) -> Sequence[Address]:
     """Return the hosts in a log line. An exception without any uses the host names in the message above it.
 
     IP addresses in that message are ignored because they often belong to the client.
@@ -444,7 +446,7 @@ def probe_kills(case: Case, pod: Object, container: str) -> list[Object]:
 
     Empty if the container has since exited by itself, before its probes could have failed.
     """
-    if ended_sooner(pod, container):
+    if exited_before_probes(pod, container):
         return []
     prefixes = (f"Container {container} failed liveness probe", f"Container {container} failed startup probe")
     legacy_marker = f"://{container}:Container failed "  # the format of kubelet 1.15 and older, with Docker
@@ -452,7 +454,7 @@ def probe_kills(case: Case, pod: Object, container: str) -> list[Object]:
     return [event for event, message in events if message.startswith(prefixes) or legacy_marker in message]
 
 
-def ended_sooner(pod: Object, name: str) -> bool:
+def exited_before_probes(pod: Object, name: str) -> bool:
     """Return True if the container last exited before its liveness or startup probe could have failed."""
     container = pods.container(pod, name)
     _, terminated = (container.termination() if container is not None else None) or ("", {})

@@ -11,9 +11,9 @@ from datetime import datetime
 from functools import cache
 
 from incident_agents.diagnosis.analysers import ALL
-from incident_agents.diagnosis.engine import case_of, found_by, hypothesis_of, ranked_of
+from incident_agents.diagnosis.engine import case_of, hypothesis_of, rank_findings, run_analysers
 from incident_agents.diagnosis.onset import add_onset
-from incident_agents.diagnosis.ranking import EQUAL, MOST, explainers
+from incident_agents.diagnosis.ranking import MAX_CONFIDENCE, TIE_MARGIN, explainers
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
@@ -21,9 +21,9 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.owners import custom_owner
-from incident_commander.evidence.webhooks import places
+from incident_commander.evidence.webhooks import find_webhook_namespaces
 
-SURE = MOST - EQUAL
+MIN_CERTAIN_CONFIDENCE = MAX_CONFIDENCE - TIE_MARGIN
 """The minimum confidence that ties with any other finding."""
 _BASE_KINDS = (
     kinds.POD,
@@ -44,42 +44,46 @@ _BASE_KINDS = (
 
 
 @cache
-def concerned(cause: Cause) -> tuple[str, ...]:
+def select_analysers(cause: Cause) -> tuple[str, ...]:
     """Return the analysers that can find the cause, a cause that explains it, or a deleted target."""
     causes = {cause, Cause.TARGET_GONE} | explainers(cause)
     return tuple(name for name, analyser in ALL.items() if analyser.QUESTION.causes & causes)
 
 
 @cache
-def needed(cause: Cause, *, logs: bool = False) -> Collection[Kind]:
+def get_required_kinds(cause: Cause, *, logs: bool = False) -> Collection[Kind]:
     """Return the kinds needed to confirm the cause, or nothing if it needs a full diagnosis (metrics, for example).
 
     Set ``logs`` if the caller may read logs. It then needs a full diagnosis whenever a log could reveal a deeper cause.
     """
-    needs = [ALL[name].QUESTION.needs for name in concerned(cause)]
+    needs = [ALL[name].QUESTION.needs for name in select_analysers(cause)]
     needs_more = any(need.measures or need.queries or (logs and need.logs) for need in needs)
     if cause is Cause.UNKNOWN or cause.record.inferred or needs_more:
         return ()
     return frozenset((*_BASE_KINDS, *(kind for need in needs for kind in need.kinds)))
 
 
-def certain(evidence: Evidence, incident: Incident | None, now: datetime, cause: Cause) -> list[Hypothesis]:
+def confirm_cause(evidence: Evidence, incident: Incident | None, now: datetime, cause: Cause) -> list[Hypothesis]:
     """Return the hypotheses of this cause that a full diagnosis would rank among its best, one per object.
 
     Pure. An empty list is inconclusive: run the full diagnosis.
     """
     has_custom_owner = any(custom_owner(obj) for objects in evidence.objects.values() for obj in objects)
-    if not needed(cause) or has_custom_owner or places(evidence.of(kinds.EVENT), evidence.namespace or ""):
+    if (
+        not get_required_kinds(cause)
+        or has_custom_owner
+        or find_webhook_namespaces(evidence.of(kinds.EVENT), evidence.namespace or "")
+    ):
         return []  # an owning custom resource or a webhook in another namespace may matter, but was not read
     case = case_of(evidence, incident, now)
-    findings = ranked_of(case, found_by(concerned(cause), case))
+    findings = rank_findings(case, run_analysers(select_analysers(cause), case))
     if cause is not Cause.TARGET_GONE and any(finding.cause is Cause.TARGET_GONE for finding in findings):
         return []
     return [
         add_onset(case, hypothesis_of(finding))
         for finding in findings
         if finding.cause is cause
-        and finding.confidence >= SURE
+        and finding.confidence >= MIN_CERTAIN_CONFIDENCE
         and not finding.explained_by
         and not finding.depends_on
         and (not case.target_refs or finding.about & case.target_refs)

@@ -8,34 +8,34 @@ from datetime import datetime
 
 from incident_agents.diagnosis.analysers import ALL
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.generic import completed
-from incident_agents.diagnosis.complaints.lead import lead
+from incident_agents.diagnosis.complaints.generic import add_error_detail
+from incident_agents.diagnosis.complaints.lead import find_lead
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.mentions import linked
+from incident_agents.diagnosis.mentions import link_findings
 from incident_agents.diagnosis.onset import add_onset
-from incident_agents.diagnosis.ranking import BAR, ELSEWHERE, rank
-from incident_agents.diagnosis.reasons.chain import followed
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, MAX_UNRELATED_CONFIDENCE, rank
+from incident_agents.diagnosis.reasons.chain import add_cause_chains
 from incident_agents.diagnosis.reasons.config_errors import add_config_reaction
-from incident_agents.diagnosis.reasons.migrations import with_migration
-from incident_agents.diagnosis.reasons.outside import with_outside
-from incident_agents.diagnosis.symptoms.alerts import alerted
-from incident_agents.diagnosis.symptoms.answering import answering
-from incident_agents.diagnosis.symptoms.callees import suspected
+from incident_agents.diagnosis.reasons.migrations import flag_migration
+from incident_agents.diagnosis.reasons.outside import flag_external_cause
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
+from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
+from incident_agents.diagnosis.symptoms.callees import find_suspect_dependencies
 from incident_agents.diagnosis.symptoms.explained_alerts import all_explained
-from incident_agents.diagnosis.symptoms.failure_rate import called_in_vain, first_failing
-from incident_agents.diagnosis.symptoms.health import health
-from incident_agents.diagnosis.symptoms.log_highlights import loudest
-from incident_agents.diagnosis.symptoms.rejected_requests import refusing
-from incident_agents.diagnosis.topology.calls import above, calls
-from incident_agents.diagnosis.verdict import CONFIDENCE, Verdict, fails_most, without_cause
+from incident_agents.diagnosis.symptoms.failure_rate import find_failure_origin, find_failure_path
+from incident_agents.diagnosis.symptoms.health import assess_health
+from incident_agents.diagnosis.symptoms.log_highlights import cite_top_errors
+from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
+from incident_agents.diagnosis.topology.calls import calls, transitive_callers
+from incident_agents.diagnosis.verdict import CONFIDENCE, Verdict, decide_fallback_verdict, find_worst_failing
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import MAX_FACTS, Citation, Diagnosis, Hypothesis
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.gaps import shortened
-from incident_commander.evidence.trim import event_time, sound
+from incident_commander.evidence.gaps import shorten_gap
+from incident_commander.evidence.trim import event_time, is_well_formed
 from incident_commander.ports import Object
 
 _MAX_HYPOTHESES, _MAX_CITATIONS, _MAX_GAPS = 8, 12, 16
@@ -76,17 +76,18 @@ def diagnose(evidence: Evidence, incident: Incident | None, now: datetime) -> Di
 def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Workup:
     """Diagnose the evidence, and also return the verdict and intermediate results."""
     case = case_of(evidence, incident, now)
-    by_analyser = found_by(ALL, case)
-    ranked = ranked_of(case, by_analyser)
+    by_analyser = run_analysers(ALL, case)
+    ranked = rank_findings(case, by_analyser)
     verdict, unknown = Verdict.CAUSE_FOUND, []
-    if not any(f.confidence >= BAR for f in ranked):
-        verdict, message = without_cause(case, health(case))
+    if not any(f.confidence >= CONFIDENCE_THRESHOLD for f in ranked):
+        verdict, message = decide_fallback_verdict(case, assess_health(case))
         if verdict is Verdict.HEALTHY:
-            ranked = [f for f in ranked if f.confidence > ELSEWHERE]
+            ranked = [f for f in ranked if f.confidence > MAX_UNRELATED_CONFIDENCE]
         unknown = [_build_unknown_hypothesis(case, verdict, message, bool(ranked))]
-    top = followed(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
+    top = add_cause_chains(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
     enriched = [
-        with_outside(with_migration(case, add_config_reaction(case, completed(case, finding)))) for finding in top
+        flag_external_cause(flag_migration(case, add_config_reaction(case, add_error_detail(case, finding))))
+        for finding in top
     ]
     hypotheses: list[tuple[Hypothesis, Finding | None]] = [
         (add_onset(case, hypothesis_of(f), f.depends_on), f) for f in enriched
@@ -96,7 +97,7 @@ def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Wor
     ]
     hypotheses.sort(key=lambda pair: (verdict is Verdict.HEALTHY and pair[1] is not None, -pair[0].confidence))
     findings = [finding for _, finding in hypotheses]
-    gaps = [citing.spoken(shortened(gap), 1000) for gap in evidence.gaps[:_MAX_GAPS]]
+    gaps = [citing.redact_and_truncate(shorten_gap(gap), 1000) for gap in evidence.gaps[:_MAX_GAPS]]
     healthy = True if verdict is Verdict.HEALTHY else None
     diagnosis = Diagnosis(
         hypotheses=[hypothesis for hypothesis, _ in hypotheses],
@@ -115,25 +116,30 @@ def _find_effect_indices(cause: Finding | None, findings: Sequence[Finding | Non
 
 def case_of(evidence: Evidence, incident: Incident | None, now: datetime) -> Case:
     """Build the Case for the analysers, dropping malformed objects."""
-    readable = {resource: tuple(o for o in objects if sound(o)) for resource, objects in evidence.objects.items()}
-    return Case(replace(evidence, objects=readable), incident, now, answering)
+    readable = {
+        resource: tuple(o for o in objects if is_well_formed(o)) for resource, objects in evidence.objects.items()
+    }
+    return Case(replace(evidence, objects=readable), incident, now, find_serving_workloads)
 
 
-def found_by(analysers: Iterable[str], case: Case) -> dict[str, list[Finding]]:
+def run_analysers(analysers: Iterable[str], case: Case) -> dict[str, list[Finding]]:
     """Run the named analysers and return their findings by analyser name."""
     return {
         name: [replace(finding.shown(), analyser=name) for finding in ALL[name].analyse(case)] for name in analysers
     }
 
 
-def ranked_of(case: Case, found: Mapping[str, Sequence[Finding]]) -> list[Finding]:
+def rank_findings(case: Case, found: Mapping[str, Sequence[Finding]]) -> list[Finding]:
     """Link and rank the analysers' findings. Return them with their final confidence, best first."""
-    findings = linked(case, [f for group in found.values() for f in group])
+    findings = link_findings(case, [f for group in found.values() for f in group])
     call_graph = calls(case) if len(findings) > 1 else {}
-    callers = {ref: above(call_graph, ref) for ref in {ref for f in findings for ref in f.about} & call_graph.keys()}
+    callers = {
+        ref: transitive_callers(call_graph, ref)
+        for ref in {ref for f in findings for ref in f.about} & call_graph.keys()
+    }
     related = case.near_refs
     if findings and case.target is not None:
-        related = related.union(called_in_vain(case), suspected(case))
+        related = related.union(find_failure_path(case), find_suspect_dependencies(case))
     return rank(findings, case.target_refs, related, callers)
 
 
@@ -144,9 +150,9 @@ def hypothesis_of(finding: Finding) -> Hypothesis:
         cause=finding.cause,
         object=finding.object,
         confidence=finding.confidence,
-        summary=citing.spoken(finding.summary, 1024),
+        summary=citing.redact_and_truncate(finding.summary, 1024),
         evidence=citations[:_MAX_CITATIONS],
-        facts={k: citing.spoken(v, 256) for k, v in list(finding.facts.items())[:MAX_FACTS]},
+        facts={k: citing.redact_and_truncate(v, 256) for k, v in list(finding.facts.items())[:MAX_FACTS]},
         analyser=finding.analyser or None,
     )
 
@@ -156,16 +162,16 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
     prefix = "healthy: " if verdict is Verdict.HEALTHY else ""
     subject = f"{target}: {prefix}" if target is not None else ""
     tail = "; the other hypotheses have low confidence" if has_weak_findings else ""
-    origin = first_failing(case) if verdict is Verdict.UNKNOWN else None
-    best_lead = lead(case) if verdict is not Verdict.HEALTHY else None
+    origin = find_failure_origin(case) if verdict is Verdict.UNKNOWN else None
+    best_lead = find_lead(case) if verdict is not Verdict.HEALTHY else None
     message = f"{message}; {best_lead.said}" if best_lead is not None else message
     origin_note = (
         f"; failures begin at {origin[0].ref}, where {origin[1].share:.0%} of log records are errors" if origin else ""
     )
-    failing = origin or (fails_most(case) if verdict is Verdict.UNKNOWN else None)
-    evidence = [citing.of_alert(alert) for alert, _ in alerted(case)[:3]]
+    failing = origin or (find_worst_failing(case) if verdict is Verdict.UNKNOWN else None)
+    evidence = [citing.of_alert(alert) for alert, _ in find_workload_alerts(case)[:3]]
     evidence += _collect_clues(case) if failing is None or target is not None else []
-    refused = refusing(case) if verdict is Verdict.UNKNOWN and origin is None else None
+    refused = find_rejected_requests(case) if verdict is Verdict.UNKNOWN and origin is None else None
     if refused is not None:
         evidence = [*refused.said, *evidence]
     if best_lead is not None:
@@ -175,9 +181,9 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
         cause=Cause.UNKNOWN,
         object=target or (origin[0].target if origin is not None and best_lead is None else suspect),
         confidence=CONFIDENCE[verdict],
-        summary=citing.spoken(f"{subject}{message}{origin_note}{tail}", 1024),
+        summary=citing.redact_and_truncate(f"{subject}{message}{origin_note}{tail}", 1024),
         evidence=list(dict.fromkeys([*(failing[1].said if failing else ()), *evidence]))[:_MAX_CITATIONS],
-        facts={"remedy": citing.spoken(best_lead.remedy, 256)} if best_lead is not None else {},
+        facts={"remedy": citing.redact_and_truncate(best_lead.remedy, 256)} if best_lead is not None else {},
     )
 
 
@@ -209,4 +215,4 @@ def _collect_clues(case: Case) -> list[Citation]:
             citations.append(citing.of_event(event))
         if len(citations) >= 6:
             break
-    return citations or loudest(case)
+    return citations or cite_top_errors(case)

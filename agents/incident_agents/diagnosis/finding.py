@@ -9,8 +9,17 @@ from typing import Protocol
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.config_edits import describe_helm_upgrade, edited, needs_start, outdated
-from incident_agents.diagnosis.topology.makers import avoided, handover, take_back
+from incident_agents.diagnosis.symptoms.config_edits import (
+    describe_helm_upgrade,
+    find_config_edit,
+    find_stale_config,
+    needs_start,
+)
+from incident_agents.diagnosis.topology.custom_owners import (
+    advise_owner_fix,
+    advise_owner_rollback,
+    describe_reverted_edit,
+)
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
@@ -21,12 +30,12 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.storage import has_claims
-from incident_commander.evidence.structured import shortened
+from incident_commander.evidence.structured import truncate_middle
 from incident_commander.ports import Object
 
 Key = tuple[Cause, str, str]
 
-LONGEST = 256
+MAX_FACT_LENGTH = 256
 """The maximum length of a fact, in characters."""
 _MAX_SUMMARY_LENGTH = 800
 """Leaves space for the cause chain. Truncation keeps the end, which has the innermost error."""
@@ -101,7 +110,7 @@ class Finding:
     def shown(self) -> Finding:
         """Return a copy with the summary and each fact reduced to one line of bounded length."""
         facts = {name: truncate_fact(value) for name, value in self.facts.items()}
-        return replace(self, summary=shortened(clean_line(self.summary), _MAX_SUMMARY_LENGTH), facts=facts)
+        return replace(self, summary=truncate_middle(clean_line(self.summary), _MAX_SUMMARY_LENGTH), facts=facts)
 
     @property
     def key(self) -> Key:
@@ -124,10 +133,10 @@ def truncate_fact(value: str) -> str:
     """Return the value as one line within the length limit of a fact. A Remedy keeps its fields."""
     if isinstance(value, Remedy):
         return value.transform(truncate_fact)
-    return clean_line(value)[:LONGEST]
+    return clean_line(value)[:MAX_FACT_LENGTH]
 
 
-def of_object(
+def build_object_finding(
     cause: Cause,
     obj: Object,
     *,
@@ -146,7 +155,7 @@ def _to_references(items: Iterable[Object | Workload | str | None]) -> frozenset
     return frozenset(t if isinstance(t, str) else t.ref if isinstance(t, Workload) else reference(t) for t in present)
 
 
-def of_workload(
+def build_workload_finding(
     cause: Cause,
     workload: Workload,
     sick: Sequence[Object] = (),
@@ -166,20 +175,23 @@ def of_workload(
     extra_facts = {name: value for name, value in (facts or {}).items() if value}
     if (good_revision := workload.before(cause)) is not None:
         extra_facts["servedRevision"] = str(good_revision.number)
-    if (edit := edited(workload)) is not None:
+    if (edit := find_config_edit(workload)) is not None:
         extra_facts |= {
             "changedConfigMap": fields.name(edit.config_map),
             "configReadAtStart": str(needs_start(workload, edit)).lower(),
         }
     else:
         extra_facts |= describe_helm_upgrade(workload)
-    if source := outdated(workload):
+    if source := find_stale_config(workload):
         extra_facts["changedSinceStart"] = source
     owner, remedy = workload.maker, {}
     caused_by_rollout = workload.recent_rollout and bool(cause.record.brought_by)
     if owner is not None:
-        action = take_back(owner) if caused_by_rollout else handover(owner, cause)
-        advice = {"remedy": Remedy(action, target=reference(owner)), "avoid": avoided(owner, workload.object)}
+        action = advise_owner_rollback(owner) if caused_by_rollout else advise_owner_fix(owner, cause)
+        advice = {
+            "remedy": Remedy(action, target=reference(owner)),
+            "avoid": describe_reverted_edit(owner, workload.object),
+        }
         remedy = {name: value for name, value in advice.items() if value and name in KNOWN[cause]}
         if owner is not workload.object:
             summary = f"{summary}; {workload.ref} is managed by {reference(owner)}"
@@ -196,7 +208,7 @@ def of_workload(
     )
 
 
-def or_undo(finding: Finding, words: str, workload: Workload) -> Finding:
+def add_rollback_advice(finding: Finding, words: str, workload: Workload) -> Finding:
     """Set the finding's remedy and offer a manual rollback as an alternative.
 
     The rollback is offered only for a Deployment without PVCs or an owning custom resource, and only if the whole
@@ -205,6 +217,6 @@ def or_undo(finding: Finding, words: str, workload: Workload) -> Finding:
     can_roll_back = workload.kind == "Deployment" and workload.maker is None and not has_claims(workload.object)
     with_rollback = f"{words} Or roll it back: kubectl rollout undo {workload.short} -n {workload.namespace}"
     remedy = Remedy.of(words).with_text(
-        with_rollback if can_roll_back and len(with_rollback) <= LONGEST else words[:LONGEST]
+        with_rollback if can_roll_back and len(with_rollback) <= MAX_FACT_LENGTH else words[:MAX_FACT_LENGTH]
     )
     return replace(finding, facts={**finding.facts, "remedy": remedy}, takes_back=True)

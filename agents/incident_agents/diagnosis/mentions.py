@@ -10,10 +10,10 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
+from incident_agents.diagnosis.analysers.custom.relations import resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
@@ -59,7 +59,7 @@ class _Identity:
     words: frozenset[str] = frozenset()
 
 
-def linked(case: Case, findings: Sequence[Finding]) -> list[Finding]:
+def link_findings(case: Case, findings: Sequence[Finding]) -> list[Finding]:
     """Record which findings mention each other's objects, and raise the confidence of the mentioned ones."""
     if not 1 < len(findings) <= _MAX_FINDINGS:
         return list(findings)
@@ -92,7 +92,7 @@ def linked(case: Case, findings: Sequence[Finding]) -> list[Finding]:
 def _iter_pairs(findings: Sequence[Finding]) -> Iterator[tuple[int, int]]:
     """Yield index pairs of a confident, message-based finding and each finding about a different object."""
     for n, effect in enumerate(findings):
-        if effect.confidence < BAR or effect.object is None or not effect.cause.record.by_words:
+        if effect.confidence < CONFIDENCE_THRESHOLD or effect.object is None or not effect.cause.record.by_words:
             continue
         for m, other in enumerate(findings):
             if other.object is not None and other.object != effect.object:
@@ -179,7 +179,7 @@ def _references_forbidden_kind(case: Case, effect: Finding, other: Finding) -> b
 def _mentions_workload(quotes: _Quotes, effect: Finding, other: Finding, name_parts: frozenset[str]) -> bool:
     """Return True if the quotes contain part of the name (or its plural) of a workload that logs errors itself."""
     source, ref = effect.object, other.object
-    if source is None or ref is None or other.confidence < BAR or not other.cause.record.by_words:
+    if source is None or ref is None or other.confidence < CONFIDENCE_THRESHOLD or not other.cause.record.by_words:
         return False
     candidates = (
         word

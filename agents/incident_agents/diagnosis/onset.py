@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.config_edits import edited
+from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import format_time
@@ -89,7 +89,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
 
 def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datetime] | None:
     """Return the kind and time of the onset, or None if nothing separates the failure from the last change."""
-    history, edit = releases(workload.revisions), edited(workload)
+    history, edit = releases(workload.revisions), find_config_edit(workload)
     released_at = history[0].since
     old_pods_serve = any(in_newest(pod, workload.object, workload.revisions) is False for pod in workload.ready)
     if released_at is None or (old_pods_serve and workload.only_newest(failing)):

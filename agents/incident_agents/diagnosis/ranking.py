@@ -17,22 +17,22 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from incident_agents.diagnosis.finding import Finding, Key
-from incident_agents.diagnosis.topology.calls import reached
+from incident_agents.diagnosis.topology.calls import find_reachable
 from incident_commander.api.causes import Cause
 
-BAR = 50
+CONFIDENCE_THRESHOLD = 50
 """The minimum confidence for a finding to be reported as a cause or to explain other findings."""
 
-MOST = 97
+MAX_CONFIDENCE = 97
 """The maximum confidence."""
 
-EQUAL = 5
+TIE_MARGIN = 5
 """Hypotheses within this many points are tied: their order can change between two runs."""
 
 _EFFECT_MARGIN, _BONUS_PER_EFFECT, _MAX_BONUS = 12, 2, 6
 _RELATED_PENALTY, _UNRELATED_PENALTY = 8, 40
 
-ELSEWHERE = 40
+MAX_UNRELATED_CONFIDENCE = 40
 """The maximum confidence of a finding that is unrelated to the target."""
 
 _EXPLAINS: Mapping[Cause, frozenset[Cause]] = {
@@ -83,12 +83,12 @@ def rank(
     """Return the findings with their final confidence, best first. An empty ``target`` matches every object."""
     effects = _find_effects(findings, callers)
     ranked = [_score_finding(n, findings, effects, target, near) for n in range(len(findings))]
-    all_effects = [reached(n, lambda m: effects[m]) for n in range(len(effects))]
+    all_effects = [find_reachable(n, lambda m: effects[m]) for n in range(len(effects))]
     # Effects are lowered after their causes have their final value, the deepest cause first.
     explained: set[int] = set()
     for n in _sort_causes_first(effects, ranked):
         confidence = ranked[n].confidence
-        if confidence >= BAR:
+        if confidence >= CONFIDENCE_THRESHOLD:
             explained |= all_effects[n]
             for m in all_effects[n]:
                 _cap_confidence(ranked, m, min(confidence - _EFFECT_MARGIN, 100 - confidence), n, "explains it")
@@ -115,16 +115,16 @@ def _cap_competitors(ranked: list[Finding], all_effects: Sequence[frozenset[int]
     order = sorted(range(len(ranked)), key=lambda n: (-ranked[n].confidence, n))
     for position, n in enumerate(order):
         best = ranked[n]
-        if best.confidence < BAR:
+        if best.confidence < CONFIDENCE_THRESHOLD:
             break
         for m in order[position + 1 :]:
             other, margin = ranked[m], best.confidence - ranked[m].confidence
             if n in all_effects[m] or m in all_effects[n] or (best.cause, best.object) == (other.cause, other.object):
                 continue
-            if other.coincides and not best.coincides and other.confidence <= BAR:
+            if other.coincides and not best.coincides and other.confidence <= CONFIDENCE_THRESHOLD:
                 _cap_confidence(ranked, m, 100 - best.confidence, n, "is supported by more than timing")
             elif best.cause.record.inferred and other.cause.record.inferred:
-                if margin >= EQUAL:
+                if margin >= TIE_MARGIN:
                     _cap_confidence(ranked, m, 100 - best.confidence, n, "is a more likely location")
                 else:
                     _cap_confidence(ranked, m, 50, n, "is an equally likely location")
@@ -156,7 +156,7 @@ def _score_finding(
     adjusted = _adjust_for_relevance(boosted, _concerns_target(n, findings, effects, target), finding, related)
     if adjusted != boosted:
         reasons.append(f"{adjusted - boosted}: neither it nor its effects concern the target")
-    return replace(finding, confidence=max(1, min(MOST, adjusted)), reasons=tuple(reasons))
+    return replace(finding, confidence=max(1, min(MAX_CONFIDENCE, adjusted)), reasons=tuple(reasons))
 
 
 def _format_finding(finding: Finding) -> str:
@@ -180,7 +180,11 @@ def _find_effects(findings: Sequence[Finding], callers: Callers | None) -> list[
         return explains(cause, effect, callers)
 
     return [
-        [m for m, effect in enumerate(findings) if cause.confidence >= BAR and is_cause_of(cause, effect)]
+        [
+            m
+            for m, effect in enumerate(findings)
+            if cause.confidence >= CONFIDENCE_THRESHOLD and is_cause_of(cause, effect)
+        ]
         for cause in findings
     ]
 
@@ -191,11 +195,11 @@ def _concerns_target(n: int, findings: Sequence[Finding], effects: list[list[int
         return True
     if any(_exits_before_calls(f) and f.about & target for f in findings):
         return False  # the target exits before it calls any dependency
-    return any(findings[m].about & target for m in reached(n, lambda m: effects[m]))
+    return any(findings[m].about & target for m in find_reachable(n, lambda m: effects[m]))
 
 
 def _exits_before_calls(finding: Finding) -> bool:
-    return (finding.settled or finding.cause.record.before_calls) and finding.confidence >= BAR
+    return (finding.settled or finding.cause.record.before_calls) and finding.confidence >= CONFIDENCE_THRESHOLD
 
 
 def _adjust_for_relevance(confidence: int, about_target: bool, finding: Finding, near: frozenset[str]) -> int:
@@ -203,7 +207,7 @@ def _adjust_for_relevance(confidence: int, about_target: bool, finding: Finding,
         return confidence
     if any(not ref.startswith("Node/") for ref in finding.about & near):
         return confidence - _RELATED_PENALTY
-    return min(confidence - _UNRELATED_PENALTY, ELSEWHERE)
+    return min(confidence - _UNRELATED_PENALTY, MAX_UNRELATED_CONFIDENCE)
 
 
 def _sort_causes_first(effects: list[list[int]], ranked: Sequence[Finding]) -> list[int]:

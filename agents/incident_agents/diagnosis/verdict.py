@@ -5,22 +5,22 @@ from __future__ import annotations
 import enum
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.lead import lead
+from incident_agents.diagnosis.complaints.lead import find_lead
 from incident_agents.diagnosis.symptoms import appearances
-from incident_agents.diagnosis.symptoms.alerts import alerted, of_objects, unfounded
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_status_alert, is_status_or_scrape_alert
 from incident_agents.diagnosis.symptoms.explained_alerts import (
     all_explained,
     explanation,
     explanations,
+    find_unexplained_alerts,
     last_restart,
-    unexplained,
 )
-from incident_agents.diagnosis.symptoms.failure_rate import Failing, failing
-from incident_agents.diagnosis.symptoms.probe_echoes import echo
-from incident_agents.diagnosis.symptoms.rejected_requests import refusing
+from incident_agents.diagnosis.symptoms.failure_rate import Failing, measure_failures
+from incident_agents.diagnosis.symptoms.probe_echoes import find_probe_noise
+from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
-from incident_commander.api.evaluation import measured
+from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Alert
 from incident_commander.evidence import pods
 from incident_commander.evidence.health import WorkloadHealth
@@ -44,7 +44,7 @@ CONFIDENCE = {Verdict.HEALTHY: 10, Verdict.UNKNOWN: 45, Verdict.INCONCLUSIVE: 20
 """The confidence of the ``Unknown`` hypothesis for each verdict."""
 
 
-def without_cause(case: Case, state: WorkloadHealth | None) -> tuple[Verdict, str]:
+def decide_fallback_verdict(case: Case, state: WorkloadHealth | None) -> tuple[Verdict, str]:
     """Return the verdict and its summary when no hypothesis is confident. ``state`` is the assessed health."""
     if not case.evidence.asked(kinds.POD):
         return Verdict.INCONCLUSIVE, "no pods were read, so neither health nor a cause is known"
@@ -52,25 +52,27 @@ def without_cause(case: Case, state: WorkloadHealth | None) -> tuple[Verdict, st
         return Verdict.HEALTHY, "; ".join(explanations(case))
     if state is None:
         fallback = "no workload could be assessed, and no clear problem was found"
-        return Verdict.INCONCLUSIVE, "; ".join((*appearances.waiting(case), fallback))
+        return Verdict.INCONCLUSIVE, "; ".join((*appearances.describe_idle_objects(case), fallback))
     if state.healthy is None:
-        return Verdict.INCONCLUSIVE, "; ".join((f"health is unknown: {state.message}", *appearances.waiting(case)))
+        return Verdict.INCONCLUSIVE, "; ".join(
+            (f"health is unknown: {state.message}", *appearances.describe_idle_objects(case))
+        )
     health_note = f" ({state.message})" if case.evidence.target is not None else ""
-    if state.healthy and (firing := [pair for pair in alerted(case) if not _is_harmless(case, pair[0])]):
+    if state.healthy and (firing := [pair for pair in find_workload_alerts(case) if not _is_harmless(case, pair[0])]):
         alert, workload = firing[0]
         more = f" and {len(firing) - 1} more" if len(firing) > 1 else ""
         message = f"alert {alert.name}{more} is firing for {workload.ref}, but no cause was identified"
         return Verdict.UNKNOWN, f"{message}{health_note}"
-    if state.healthy and (alerts := unexplained(case)):
+    if state.healthy and (alerts := find_unexplained_alerts(case)):
         more = f" and {len(alerts) - 1} more" if len(alerts) > 1 else ""
         return Verdict.UNKNOWN, f"alert {alerts[0].name}{more} is firing, but no cause was identified{health_note}"
-    worst = fails_most(case) if state.healthy else None
+    worst = find_worst_failing(case) if state.healthy else None
     if worst is not None and worst[1].share >= _MIN_ERROR_RATIO and worst[1].hourly >= _MIN_ERRORS_PER_HOUR:
         error_rate = f"{worst[1].share:.0%} of its log records are errors{_format_top_error(worst[1])}"
         return Verdict.UNKNOWN, f"{worst[0].ref} is running, but {error_rate}; no cause was identified{health_note}"
-    if state.healthy and (refused := refusing(case)) is not None:
+    if state.healthy and (refused := find_rejected_requests(case)) is not None:
         return Verdict.UNKNOWN, f"{refused.by}: {refused.words}{health_note}"
-    if state.healthy and case.evidence.pasted and lead(case) is not None:
+    if state.healthy and case.evidence.pasted and find_lead(case) is not None:
         return Verdict.UNKNOWN, f"{state.message}, but the input contains errors"
     if state.healthy:
         error_note = (
@@ -86,14 +88,14 @@ def without_cause(case: Case, state: WorkloadHealth | None) -> tuple[Verdict, st
 
 
 def _is_harmless(case: Case, alert: Alert) -> bool:
-    return unfounded(alert) or explanation(case, alert) is not None
+    return is_status_or_scrape_alert(alert) or explanation(case, alert) is not None
 
 
 def _format_benign_notes(case: Case) -> str:
     """Return a suffix for a Healthy summary that explains harmless alerts, log errors and object states."""
     notes = explanations(case)
     echoes = (
-        (w, echo(case, log))
+        (w, find_probe_noise(case, log))
         for w in case.workloads
         if case.asked_about(w.ref, w.namespace)
         for log in case.listen_to(w)
@@ -103,16 +105,18 @@ def _format_benign_notes(case: Case) -> str:
             prefix = f"the error that {workload.ref} logs every {noise.period} s comes from its {noise.probe} probe"
             notes.append(f"{prefix}, which connects (tcpSocket) and disconnects")
             break
-    placeholders = (w for w in case.workloads if any(map(pods.keeps_room, w.living)))
+    placeholders = (w for w in case.workloads if any(map(pods.is_overprovisioning_placeholder, w.living)))
     notes += [
         f"{w.ref} is Pending by design: it is a negative-priority placeholder that reserves capacity"
         for w in placeholders
     ][:1]
-    notes += [*appearances.left_over(case), *appearances.waiting(case)]
-    if no_data := next((alert for alert in case.told if not measured(alert)), None):
+    notes += [*appearances.describe_leftover_pods(case), *appearances.describe_idle_objects(case)]
+    if no_data := next((alert for alert in case.told if not is_measured(alert)), None):
         notes.append(f"alert {no_data.name} has no measurement behind it: its query failed or returned no data")
-    for unconfirmed, workload in [pair for pair in alerted(case) if explanation(case, pair[0]) is None][:1]:
-        restart = last_restart(case, workload.living) if of_objects(unconfirmed) else ""
+    for unconfirmed, workload in [pair for pair in find_workload_alerts(case) if explanation(case, pair[0]) is None][
+        :1
+    ]:
+        restart = last_restart(case, workload.living) if is_status_alert(unconfirmed) else ""
         notes.append(
             f"alert {unconfirmed.name} is firing for {workload.short}, which is ready again: {restart}"
             if restart
@@ -133,8 +137,8 @@ def _format_top_error(failures: Failing) -> str:
     return f" ({gist(failures.said[0].value, 160)})" if failures.said else ""
 
 
-def fails_most(case: Case) -> tuple[Workload, Failing] | None:
+def find_worst_failing(case: Case) -> tuple[Workload, Failing] | None:
     """Return the workload in scope with the highest ratio of ongoing log errors, or None."""
     in_scope = (w for w in case.workloads if not case.target_refs or w.ref in case.target_refs)
-    candidates = [(w, failures) for w in in_scope if (failures := failing(case, w)) is not None]
+    candidates = [(w, failures) for w in in_scope if (failures := measure_failures(case, w)) is not None]
     return max(candidates, key=lambda pair: pair[1].share, default=None)

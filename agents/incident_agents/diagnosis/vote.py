@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_agents.agent import Ballot
-from incident_agents.diagnosis.ranking import BAR, EQUAL
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step
@@ -21,7 +21,7 @@ def vote(plan: Plan, diagnosis: Diagnosis) -> Ballot:
     if plan.only_asks:
         return Ballot(Decision.APPROVE, VoteReason.ASKS_PEOPLE, "the plan only escalates and changes nothing")
     top = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
-    if top is None or top.cause is Cause.UNKNOWN or top.confidence < BAR:
+    if top is None or top.cause is Cause.UNKNOWN or top.confidence < CONFIDENCE_THRESHOLD:
         summary = top.summary if top is not None else "no hypothesis"
         return Ballot(Decision.ABSTAIN, VoteReason.CAUSE_UNKNOWN, f"no confident cause now: {summary}")
     if top.cause is Cause.TARGET_GONE:
@@ -39,7 +39,9 @@ def vote(plan: Plan, diagnosis: Diagnosis) -> Ballot:
             f"{planned.object}"
         )
         return Ballot(Decision.REJECT, VoteReason.ACTS_ELSEWHERE, message, tuple(planned.evidence))
-    if planned is top or (planned.confidence >= BAR and planned.confidence >= top.confidence - EQUAL):
+    if planned is top or (
+        planned.confidence >= CONFIDENCE_THRESHOLD and planned.confidence >= top.confidence - TIE_MARGIN
+    ):
         message = f"{planned.cause} ({planned.confidence}) is the top cause"
         return Ballot(Decision.APPROVE, VoteReason.ACTS_ON_TOP_CAUSE, message, tuple(planned.evidence))
     message = f"{planned.cause} ({planned.confidence}) ranks below {top.cause} ({top.confidence}): {top.summary}"

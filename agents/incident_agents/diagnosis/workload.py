@@ -8,8 +8,8 @@ from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Any
 
-from incident_agents.diagnosis.reigns import reigned_well
 from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.revision_health import was_revision_healthy
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
@@ -19,11 +19,11 @@ from incident_commander.evidence.health import WorkloadHealth, workload_health
 from incident_commander.evidence.owners import Objects
 from incident_commander.evidence.revisions import (
     Revision,
+    has_same_template,
+    has_served_traffic,
     in_newest,
     releases,
     revisions,
-    same_program,
-    served,
 )
 from incident_commander.ports import Object, Series
 
@@ -172,7 +172,7 @@ class Workload:
     @cached_property
     def earlier(self) -> tuple[Revision, ...]:
         """The rollback candidates: older revisions that differ from the newest by more than a restart."""
-        return tuple(revision for revision in self.revisions[1:] if not same_program(self.revisions[0], revision))
+        return tuple(revision for revision in self.revisions[1:] if not has_same_template(self.revisions[0], revision))
 
     @cached_property
     def previous_healthy(self) -> str:
@@ -201,7 +201,7 @@ class Workload:
         )
 
     def _get_revision_health(self, revision: Revision) -> str:
-        from_status = served(revision, self.object, self.revisions, self.pods)
+        from_status = has_served_traffic(revision, self.object, self.revisions, self.pods)
         healthy = self._was_healthy_by_metrics(revision) if from_status is None else from_status
         return "unknown" if healthy is None else _format_bool(healthy)
 
@@ -210,7 +210,7 @@ class Workload:
         suffix = f":{self.name}" if str(self.evidence.target) != self.ref else ""
         if self.kind != "Deployment":
             unready = self.evidence.metrics.get(f"pods_not_ready{suffix}")
-            return reigned_well(self.object, revision, self.revisions, unready) or None
+            return was_revision_healthy(self.object, revision, self.revisions, unready) or None
         readiness = self.evidence.metrics.get(f"pods_ready{suffix}") or self.evidence.metrics.get("pods_ready")
         all_series = (*(readiness.series if readiness is not None else ()), *self.evidence.series.get("pods_ready", ()))
         if ready_ratios := _filter_revision_series(all_series, revision):

@@ -9,9 +9,9 @@ import structlog
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
+from incident_agents.prediction.capacity import Demand, compute_free_capacity, demand, fits, template_of
 from incident_agents.prediction.forecast import forecast
-from incident_agents.prediction.room import Demand, demand, fits, free, template_of
-from incident_agents.prediction.vote import RoomView, vote
+from incident_agents.prediction.vote import CapacityCheck, vote
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.plan import ActionName, Plan, Step
@@ -61,7 +61,7 @@ class PredictionAgent:
         needed_kinds = dict.fromkeys((*health_kinds, kinds.PERSISTENT_VOLUME_CLAIM))
         return await self._source.evidence(incident, Scope(tuple(needed_kinds), logs=False, metrics=True))
 
-    async def _check_capacity(self, plan: Plan) -> RoomView:
+    async def _check_capacity(self, plan: Plan) -> CapacityCheck:
         nodes_after: int | None = None
         largest, template = Demand(0, {}), Object()
         try:
@@ -72,12 +72,12 @@ class PredictionAgent:
                     step_demand, pod = await self._read_demand(step)
                     largest, template = (step_demand, pod) if step_demand.pods else (largest, template)
             if not largest.pods:
-                return RoomView(largest, None, nodes_after)
+                return CapacityCheck(largest, None, nodes_after)
             nodes, pods = await asyncio.gather(self._cluster.list(kinds.NODE), self._cluster.list(kinds.POD))
         except ClusterError as error:
             _log.warning("Cannot determine cluster capacity", plan=plan.digest, error=str(error))
-            return RoomView(largest if largest.pods else Demand(1, {}), None, nodes_after)
-        return RoomView(largest, fits(largest, free(nodes, pods, template)), nodes_after)
+            return CapacityCheck(largest if largest.pods else Demand(1, {}), None, nodes_after)
+        return CapacityCheck(largest, fits(largest, compute_free_capacity(nodes, pods, template)), nodes_after)
 
     async def _read_demand(self, step: Step) -> tuple[Demand, Object]:
         """Return the extra capacity that the step needs, and a representative pod or template."""

@@ -5,17 +5,17 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from incident_agents.prediction.driving import Driving, driving_series
 from incident_agents.prediction.trend import MIN_POINTS, Trend, trend
+from incident_agents.prediction.usage import UsageSeries, list_usage_series
 from incident_agents.wording import duration
 from incident_commander.api.causes import Cause
-from incident_commander.api.quantity import readable
+from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Forecast
 from incident_commander.evidence.evidence import Evidence
 
 HORIZON_SECONDS = 24 * 3600.0
 """Linear extrapolation is unreliable beyond this horizon."""
-NEAR = 0.5
+MIN_USAGE_RATIO = 0.5
 """A series that is not growing and is below this fraction of its limit gets no forecast."""
 _MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
 _VOLUME_CAUSES = frozenset({Cause.VOLUME_FULL})
@@ -28,7 +28,7 @@ class Outlook:
     ``soonest`` and ``latest`` bound the 95 % confidence interval. None means not within a day.
     """
 
-    driving: Driving
+    driving: UsageSeries
     trend: Trend | None
     expected: float | None = None
     soonest: float | None = None
@@ -40,7 +40,7 @@ class Outlook:
         return self.trend is not None and not self.trend.sign_is_certain and self.soonest is not None
 
 
-def outlook(driving: Driving, limit: float | None = None) -> Outlook:
+def outlook(driving: UsageSeries, limit: float | None = None) -> Outlook:
     """Project when the series reaches ``limit``, which defaults to its current limit."""
     fit = trend(driving.points)
     if fit is None:
@@ -61,12 +61,14 @@ def choose(evidence: Evidence, diagnosis: Diagnosis | None) -> Outlook | None:
     Return None if no series is near a limit or approaching one.
     """
     causes = {h.cause for h in diagnosis.hypotheses[:1]} if diagnosis is not None else set()
-    outlooks = [outlook(d) for d in driving_series(evidence)]
+    outlooks = [outlook(d) for d in list_usage_series(evidence)]
     if causes & (_MEMORY_CAUSES | _VOLUME_CAUSES):
         kind = "Pod/" if causes & _MEMORY_CAUSES else "PersistentVolumeClaim/"
         outlooks = [o for o in outlooks if o.driving.ref.startswith(kind)] or outlooks
     else:
-        outlooks = [o for o in outlooks if o.driving.pressed or o.driving.filled >= NEAR or o.expected is not None]
+        outlooks = [
+            o for o in outlooks if o.driving.pressed or o.driving.filled >= MIN_USAGE_RATIO or o.expected is not None
+        ]
     return min(outlooks, key=_rank_urgency) if outlooks else None
 
 
@@ -85,8 +87,8 @@ def forecast(evidence: Evidence, diagnosis: Diagnosis | None) -> Forecast | None
     base = Forecast(
         abstained=True,
         series=usage.name[:1024],
-        current=readable(usage.current),
-        limit=readable(usage.limit),
+        current=humanize_bytes(usage.current),
+        limit=humanize_bytes(usage.limit),
         evidence=[citation],
     )
     if fit is None:
@@ -136,7 +138,7 @@ def _describe_exhaustion(projection: Outlook) -> str:
 
 
 def _format_hourly_rate(slope: float) -> str:
-    return f"{readable(slope * 3600)}/h"
+    return f"{humanize_bytes(slope * 3600)}/h"
 
 
 def _truncate_seconds(seconds: float | None) -> int | None:

@@ -6,25 +6,25 @@ from dataclasses import dataclass
 from decimal import Decimal
 
 from incident_agents.agent import Ballot
-from incident_agents.prediction.driving import driving_series
+from incident_agents.prediction.capacity import Demand
 from incident_agents.prediction.forecast import Outlook, choose, outlook
-from incident_agents.prediction.room import Demand
+from incident_agents.prediction.usage import list_usage_series
 from incident_agents.wording import duration
 from incident_commander.actions.fields import decode
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Op, Plan, Risk, Step
-from incident_commander.api.quantity import parse_quantity, readable
+from incident_commander.api.quantity import humanize_bytes, parse_quantity
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Diagnosis
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.health import WorkloadHealth
 
-LEAST_GAIN_SECONDS = 900.0
+MIN_GAIN_SECONDS = 900.0
 """A higher limit must last at least this long to justify a disruption."""
 
 
 @dataclass(frozen=True, slots=True)
-class RoomView:
+class CapacityCheck:
     """The extra capacity that a plan needs. ``fits`` is None if the nodes could not be read."""
 
     wanted: Demand
@@ -34,7 +34,7 @@ class RoomView:
 
 
 def vote(
-    plan: Plan, evidence: Evidence, health: WorkloadHealth | None, diagnosis: Diagnosis | None, room: RoomView
+    plan: Plan, evidence: Evidence, health: WorkloadHealth | None, diagnosis: Diagnosis | None, room: CapacityCheck
 ) -> Ballot:
     """Return the first capacity or limit objection. Without one, weigh acting against waiting."""
     if room.nodes_after == 0:
@@ -57,7 +57,7 @@ def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealt
         harm.append(f"{health.target} is not healthy")
     if projection is not None and projection.expected is not None and projection.trend is not None:
         when = "has reached" if projection.expected == 0 else f"is {duration(projection.expected)} from"
-        harm.append(f"{projection.driving.name} {when} its limit of {readable(projection.driving.limit)}")
+        harm.append(f"{projection.driving.name} {when} its limit of {humanize_bytes(projection.driving.limit)}")
     if harm:
         return Ballot(Decision.APPROVE, VoteReason.WAITING_IS_WORSE, "; ".join(harm))
     if health is not None and health.healthy and (_is_usage_falling(projection) or plan.risk is Risk.HIGH):
@@ -84,17 +84,17 @@ def _check_memory_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
         if (raised := new_memory_limit(step)) is None:
             continue
         container, limit = raised
-        for driving in driving_series(evidence):
+        for driving in list_usage_series(evidence):
             if not driving.ref.startswith("Pod/") or (container and not driving.ref.endswith(f"/{container}")):
                 continue
             peak = max(value for _, value in driving.points)
             if peak >= limit:
-                message = f"{driving.name} was at {readable(peak)}, the new limit is {readable(limit)}"
+                message = f"{driving.name} was at {humanize_bytes(peak)}, the new limit is {humanize_bytes(limit)}"
                 return Ballot(Decision.REJECT, VoteReason.LIMIT_STILL_TOO_LOW, message)
             after = outlook(driving, limit)
             lasts = after.latest if after.trend is not None and after.trend.low > 0 else None
-            if lasts is not None and lasts < LEAST_GAIN_SECONDS and plan.cause is not Cause.MEMORY_LIMIT_TOO_LOW:
-                message = f"at its present growth {driving.name} fills {readable(limit)} within {duration(lasts)}"
+            if lasts is not None and lasts < MIN_GAIN_SECONDS and plan.cause is not Cause.MEMORY_LIMIT_TOO_LOW:
+                message = f"at its present growth {driving.name} fills {humanize_bytes(limit)} within {duration(lasts)}"
                 return Ballot(Decision.REJECT, VoteReason.GAIN_TOO_SHORT, message)
     return None
 
@@ -126,7 +126,7 @@ def _extract_memory_limit(path: str, value: object) -> str | None:
 
 def _describe_demand(wanted: Demand) -> str:
     cpu = wanted.per_pod.get("cpu", Decimal(0))
-    memory = readable(float(wanted.per_pod.get("memory", Decimal(0))))
+    memory = humanize_bytes(float(wanted.per_pod.get("memory", Decimal(0))))
     return f"{wanted.pods} pod(s) of {cpu.normalize():f} cores and {memory}"
 
 

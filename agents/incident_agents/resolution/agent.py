@@ -9,7 +9,7 @@ import structlog
 from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import RulebookReader
-from incident_agents.resolution.propose import confident, merged, proposal, says_the_same, wanted
+from incident_agents.resolution.propose import has_same_hold, is_confident, merge_runbooks, proposal, select_hypotheses
 from incident_agents.resolution.vote import vote
 from incident_commander.actions.edits import is_journal_behind
 from incident_commander.api.causes.facts import KNOWN
@@ -23,9 +23,9 @@ from incident_commander.errors import Unavailable
 from incident_commander.planning.fact_names import unknown_facts
 from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.policy import bounds_of
-from incident_commander.planning.promql import unmeasurable
+from incident_commander.planning.promql import find_invalid_queries
 from incident_commander.planning.runbooks import runbooks_of
-from incident_commander.planning.stakes import LEAST
+from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.planning.step_parameters import wrong_parameters
 from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster
@@ -55,13 +55,13 @@ class ResolutionAgent:
 
         A plan that the executor would always refuse is skipped in favour of the next Runbook.
         """
-        hypotheses = wanted(case, LEAST)
+        hypotheses = select_hypotheses(case, MIN_ACTION_CONFIDENCE)
         if not hypotheses:
             return None
         if case.incident.status.phase is Phase.PLANNING:
             # The published diagnosis predates the last plan, and voters use current evidence.
             _, current = await self._source.diagnosis(case.incident)
-            hypotheses = current.hypotheses if confident(current, LEAST) else hypotheses
+            hypotheses = current.hypotheses if is_confident(current, MIN_ACTION_CONFIDENCE) else hypotheses
             hypotheses = [add_reported_config_error(hypothesis, case.diagnosis()) for hypothesis in hypotheses]
         incident, status = case.incident, case.incident.status
         tried = tried_runbooks(status.consensus.history, status.execution.attempts)
@@ -75,7 +75,7 @@ class ResolutionAgent:
         new_proposal = proposal(
             incident, candidates, rulebook.passing(candidates.plans[0]) if candidates.plans else None
         )
-        return None if says_the_same(new_proposal, case.proposal()) else new_proposal
+        return None if has_same_hold(new_proposal, case.proposal()) else new_proposal
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote after recomputing the plan from the current objects and policy."""
@@ -90,8 +90,8 @@ class ResolutionAgent:
         for problem in sorted(errors - self._logged_errors):
             _log.warning("Runbook is invalid: it can never be planned or never be verified", problem=problem)
         self._logged_errors = errors
-        return merged(installed, self._packaged)
+        return merge_runbooks(installed, self._packaged)
 
 
 def _lint_runbook(runbook: Runbook) -> list[str]:
-    return [*unknown_facts(runbook, KNOWN), *wrong_parameters(runbook), *unmeasurable(runbook)]
+    return [*unknown_facts(runbook, KNOWN), *wrong_parameters(runbook), *find_invalid_queries(runbook)]

@@ -11,11 +11,11 @@ from incident_commander.consensus.canonical import canonical_json
 from incident_commander.guards.guard import GuardVerdict
 from incident_commander.planning.planner import Candidates
 
-LARGEST_PROPOSAL = 40_000
+MAX_PROPOSAL_BYTES = 40_000
 """Bytes of canonical JSON. Base64 adds a third, and an envelope holds 65,536 characters."""
 
 
-def wanted(case: Case, min_confidence: int) -> list[Hypothesis]:
+def select_hypotheses(case: Case, min_confidence: int) -> list[Hypothesis]:
     """Return the hypotheses to plan for, or an empty list if no new proposal is needed.
 
     Each planning serial gets one proposal, unless a newer diagnosis arrives. A proposal on hold is re-evaluated until
@@ -23,7 +23,7 @@ def wanted(case: Case, min_confidence: int) -> list[Hypothesis]:
     """
     diagnosis = case.diagnosis()
     serial = case.incident.status.planning_serial
-    if diagnosis is None or not serial or not confident(diagnosis, min_confidence):
+    if diagnosis is None or not serial or not is_confident(diagnosis, min_confidence):
         return []
     previous = case.proposal()
     if previous is not None and case.own is not None and previous.serial == serial and previous.hold is None:
@@ -32,7 +32,7 @@ def wanted(case: Case, min_confidence: int) -> list[Hypothesis]:
     return list(diagnosis.hypotheses)
 
 
-def merged(installed: list[Runbook], packaged: list[Runbook]) -> list[Runbook]:
+def merge_runbooks(installed: list[Runbook], packaged: list[Runbook]) -> list[Runbook]:
     """Return the installed Runbooks plus the packaged ones that they do not override by name."""
     names = {runbook.metadata.name for runbook in installed}
     return [*installed, *(r for r in packaged if r.metadata.name not in names)]
@@ -57,25 +57,25 @@ def proposal(incident: Incident, found: Candidates, held: GuardVerdict | None = 
             rejected=rejected[:MAX_REJECTED_PLANS],
             hold=hold,
         )
-        if not plans or (size := len(canonical_json(draft.to_json()))) <= LARGEST_PROPOSAL:
+        if not plans or (size := len(canonical_json(draft.to_json()))) <= MAX_PROPOSAL_BYTES:
             return draft
         dropped = plans.pop()
         if not plans:
             rejected.insert(0, RejectedPlan(runbook=dropped.runbook, reason="PlanTooLarge"))
             message = (
-                f"{dropped.runbook}: PlanTooLarge (the plan is {size:,} bytes and the limit is {LARGEST_PROPOSAL:,}; "
+                f"{dropped.runbook}: PlanTooLarge (the plan is {size:,} bytes and the limit is {MAX_PROPOSAL_BYTES:,}; "
                 f"apply it manually: {dropped.summary}); {message}"
             )
 
 
-def says_the_same(said: Proposal, before: Proposal | None) -> bool:
+def has_same_hold(said: Proposal, before: Proposal | None) -> bool:
     """Return True if both proposals are on hold for the same guard and reason, so no write is needed."""
     if before is None or before.serial != said.serial or before.hold is None or said.hold is None:
         return False
     return (before.hold.guard, before.hold.reason) == (said.hold.guard, said.hold.reason)
 
 
-def confident(diagnosis: Diagnosis, least: int) -> bool:
+def is_confident(diagnosis: Diagnosis, least: int) -> bool:
     """Return True if the top hypothesis has a known cause and a confidence of ``least`` or more."""
     top = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
     return top is not None and top.cause is not Cause.UNKNOWN and top.confidence >= least

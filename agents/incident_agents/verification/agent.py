@@ -7,9 +7,9 @@ from datetime import datetime
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.preflight import RulebookReader
-from incident_agents.verification.vote import DryRun, Instruments, Tried, vote
-from incident_commander.actions.send import look, send
-from incident_commander.actions.write import address, to_do
+from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, vote
+from incident_commander.actions.send import fetch_object, send
+from incident_commander.actions.write import address, build_apply_request
 from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import agent_field_manager
@@ -64,36 +64,36 @@ class VerificationAgent:
 
     async def _dry_run_step(self, step: Step) -> DryRun:
         if step.verb is Verb.NONE:
-            return DryRun(step.name, Tried.PASSED, "nothing is written")
+            return DryRun(step.name, DryRunOutcome.PASSED, "nothing is written")
         problem = ""
         for _ in range(_MAX_ATTEMPTS):
             try:
                 await self._send_dry_run(step)
             except (Refusal, NotFound) as error:
-                return DryRun(step.name, Tried.CHANGED, str(error))
+                return DryRun(step.name, DryRunOutcome.CHANGED, str(error))
             except Conflict as error:
                 problem = str(error)
                 continue
             except (Invalid, AlreadyExists, DisruptionRefused) as error:
-                return DryRun(step.name, Tried.REFUSED, str(error))
+                return DryRun(step.name, DryRunOutcome.REFUSED, str(error))
             except Forbidden as error:
                 # An admission denial also applies to the executor; this agent's RBAC does not.
-                outcome = Tried.REFUSED if "denied" in str(error) else Tried.UNKNOWN
+                outcome = DryRunOutcome.REFUSED if "denied" in str(error) else DryRunOutcome.UNKNOWN
                 return DryRun(step.name, outcome, str(error))
             except ClusterError as error:
-                return DryRun(step.name, Tried.UNKNOWN, str(error))
-            return DryRun(step.name, Tried.PASSED)
+                return DryRun(step.name, DryRunOutcome.UNKNOWN, str(error))
+            return DryRun(step.name, DryRunOutcome.PASSED)
         return DryRun(
-            step.name, Tried.UNKNOWN, f"the object changed during each of {_MAX_ATTEMPTS} attempts: {problem}"
+            step.name, DryRunOutcome.UNKNOWN, f"the object changed during each of {_MAX_ATTEMPTS} attempts: {problem}"
         )
 
     async def _send_dry_run(self, step: Step) -> None:
-        current = await look(self._cluster, address(step.target))
+        current = await fetch_object(self._cluster, address(step.target))
         if current is None:
             raise NotFound(f"{step.target} does not exist")
-        await send(self._cluster, to_do(step, current), dry_run=True, field_manager=_FIELD_MANAGER)
+        await send(self._cluster, build_apply_request(step, current), dry_run=True, field_manager=_FIELD_MANAGER)
 
-    async def _probe_checks(self, incident: Incident, plan: Plan, now: datetime) -> Instruments:
+    async def _probe_checks(self, incident: Incident, plan: Plan, now: datetime) -> CheckAvailability:
         verification, target = plan.verification, incident.spec.target_ref
         health, alerts, checks = await asyncio.gather(
             self._probe_health(target) if verification.workload_healthy and target is not None else _skip_probe(),
@@ -103,7 +103,7 @@ class VerificationAgent:
             self._probe_queries(plan, now) if verification.promql else _skip_probe(),
         )
         problem, doubt = checks if checks is not None else (None, "")
-        return Instruments(health, alerts, problem, doubt)
+        return CheckAvailability(health, alerts, problem, doubt)
 
     async def _probe_health(self, target: TargetRef) -> str:
         """Return why the workload's health cannot be determined, or an empty string if it can."""

@@ -14,7 +14,7 @@ from incident_commander.api.statement import Decision, Measurement
 from incident_commander.guards.guard import GuardVerdict
 
 
-class Tried(enum.StrEnum):
+class DryRunOutcome(enum.StrEnum):
     """The outcome of one step's server-side dry run."""
 
     PASSED = "Passed"
@@ -31,12 +31,12 @@ class DryRun:
     """The outcome for one step."""
 
     step: str
-    tried: Tried
+    tried: DryRunOutcome
     message: str = ""
 
 
 @dataclass(frozen=True, slots=True)
-class Instruments:
+class CheckAvailability:
     """The state of each verification check: None if unused, empty if working, otherwise an error message.
 
     ``doubt`` describes checks that work but currently return no data.
@@ -57,13 +57,15 @@ class Instruments:
         return any(value is not None for value in (self.health, self.alerts, self.queries))
 
 
-def vote(plan: Plan, tries: Sequence[DryRun], instruments: Instruments, refused: GuardVerdict | None = None) -> Ballot:
+def vote(
+    plan: Plan, tries: Sequence[DryRun], instruments: CheckAvailability, refused: GuardVerdict | None = None
+) -> Ballot:
     """Vote from the dry runs, the available checks and ``refused``, the guard denial if there is one.
 
     Changed and denied steps take precedence, then plans that cannot be undone or verified, then unknown results.
     """
     measurability = measurement(plan, instruments)
-    refusals = {Tried.CHANGED: VoteReason.TARGET_CHANGED, Tried.REFUSED: VoteReason.DRY_RUN_REFUSED}
+    refusals = {DryRunOutcome.CHANGED: VoteReason.TARGET_CHANGED, DryRunOutcome.REFUSED: VoteReason.DRY_RUN_REFUSED}
     for outcome, reason in refusals.items():
         if failed := [t for t in tries if t.tried is outcome]:
             return Ballot(Decision.REJECT, reason, _format_dry_runs(failed))
@@ -78,14 +80,14 @@ def vote(plan: Plan, tries: Sequence[DryRun], instruments: Instruments, refused:
         return Ballot(Decision.REJECT, VoteReason.NOT_MEASURABLE, measurability.message)
     if instruments.doubt:
         return Ballot(Decision.ABSTAIN, VoteReason.NOT_MEASURABLE, instruments.doubt)
-    if unknown := [t for t in tries if t.tried is Tried.UNKNOWN]:
+    if unknown := [t for t in tries if t.tried is DryRunOutcome.UNKNOWN]:
         return Ballot(Decision.ABSTAIN, VoteReason.DRY_RUN_UNKNOWN, _format_dry_runs(unknown))
     undo = "all steps can be undone" if all(s.undo.possible for s in plan.steps) else "not every step can be undone"
     message = f"the API server accepts all {len(plan.steps)} steps; {undo}; {measurability.message}"
     return Ballot(Decision.APPROVE, VoteReason.DRY_RUN_PASSED, message)
 
 
-def measurement(plan: Plan, instruments: Instruments) -> Measurement:
+def measurement(plan: Plan, instruments: CheckAvailability) -> Measurement:
     """Describe how the plan will be verified and whether that is possible now.
 
     Every check must work, because one unavailable check makes the verdict Inconclusive at best.

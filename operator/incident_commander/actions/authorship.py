@@ -27,7 +27,7 @@ from incident_commander.ports import Object
 
 
 @dataclass(frozen=True, slots=True)
-class Holder:
+class FieldManager:
     """One entry of ``managedFields``."""
 
     manager: str
@@ -59,12 +59,12 @@ class Authorship:
     """
 
     ours: bool
-    others: tuple[Holder, ...]
+    others: tuple[FieldManager, ...]
     nobodys: bool
     at: datetime | None = None
 
 
-_ManagerTrees = Sequence[tuple[Holder, Mapping[str, Any]]]
+_ManagerTrees = Sequence[tuple[FieldManager, Mapping[str, Any]]]
 """The managers at one path, each with its ``fieldsV1`` subtree."""
 
 
@@ -83,7 +83,7 @@ def authorship(step: Step | StepRecord, found: Object) -> Authorship:
     )
 
 
-def changed_back_by(record: StepRecord, found: Object) -> Holder | None:
+def changed_back_by(record: StepRecord, found: Object) -> FieldManager | None:
     """Return the last manager to overwrite the step's values, ignoring the executor and kube-controller-manager."""
     written = {op.path: decode(op.value) for op in record.operations}
     return _find_last_external(
@@ -91,7 +91,7 @@ def changed_back_by(record: StepRecord, found: Object) -> Holder | None:
     )
 
 
-def last_writer(obj: Object, paths: Iterable[str]) -> tuple[bool, Holder | None]:
+def last_writer(obj: Object, paths: Iterable[str]) -> tuple[bool, FieldManager | None]:
     """Return whether any of the fields has a manager, and the latest external manager.
 
     The executor and kube-controller-manager are not external.
@@ -100,12 +100,12 @@ def last_writer(obj: Object, paths: Iterable[str]) -> tuple[bool, Holder | None]
     return bool(holders), _find_last_external(holders)
 
 
-def _find_last_external(holders: Iterable[Holder]) -> Holder | None:
+def _find_last_external(holders: Iterable[FieldManager]) -> FieldManager | None:
     others = (holder for holder in holders if not holder.ours and not holder.of_controllers)
     return max(others, key=lambda holder: holder.time, default=None)
 
 
-def editors(obj: Object) -> list[Holder]:
+def editors(obj: Object) -> list[FieldManager]:
     """Return the managers of non-status fields, newest first, excluding the executor."""
     managers = [holder for holder, tree in _parse_entries(obj) if not holder.ours and set(tree) - {"f:status"}]
     return sorted(managers, key=lambda holder: holder.time, reverse=True)
@@ -114,14 +114,14 @@ def editors(obj: Object) -> list[Holder]:
 def _parse_entries(obj: Object) -> _ManagerTrees:
     return [
         (
-            Holder(fields.text(entry, "manager"), fields.text(entry, "operation"), fields.text(entry, "time")),
+            FieldManager(fields.text(entry, "manager"), fields.text(entry, "operation"), fields.text(entry, "time")),
             fields.mapping(entry, "fieldsV1"),
         )
         for entry in entries_by_author(obj)
     ]
 
 
-def _iter_leaf_managers(obj: Object, path: str, before: object) -> Iterator[list[Holder]]:
+def _iter_leaf_managers(obj: Object, path: str, before: object) -> Iterator[list[FieldManager]]:
     trees, prefix, value = _parse_entries(obj), "", obj
     for token in jsonpointer.JsonPointer(path).parts:
         trees, prefix = _descend(trees, value, token), prefix + pointer(token)
@@ -129,7 +129,9 @@ def _iter_leaf_managers(obj: Object, path: str, before: object) -> Iterator[list
     yield from _iter_changed_leaves(prefix, before, value, trees)
 
 
-def _iter_changed_leaves(path: str, before: object, current: object, trees: _ManagerTrees) -> Iterator[list[Holder]]:
+def _iter_changed_leaves(
+    path: str, before: object, current: object, trees: _ManagerTrees
+) -> Iterator[list[FieldManager]]:
     """Yield the managers of each leaf field that was added or changed."""
     if current is ABSENT or current is None or same(path, before, current):
         return

@@ -13,7 +13,7 @@ from incident_commander.ports import Object
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class ContainerLocation:
     """A container's path within its object, with its name and current spec."""
 
     path: tuple[str | int, ...]
@@ -25,7 +25,7 @@ class Place:
         return pointer(*self.path, *more)
 
 
-def find_container(target: Object, name: str) -> Place:
+def find_container(target: Object, name: str) -> ContainerLocation:
     """Return the named container, or the only regular container if ``name`` is empty.
 
     Raises ``Refusal`` (``MissingParameter`` or ``NoSuchContainer``).
@@ -35,7 +35,7 @@ def find_container(target: Object, name: str) -> Place:
     # A running pod's init containers cannot be changed.
     lists = ("containers",) if is_pod else ("containers", "initContainers")
     containers = [
-        Place((*base, key, index), fields.text(container, "name"), container)
+        ContainerLocation((*base, key, index), fields.text(container, "name"), container)
         for key in lists
         for index, container in enumerate(fields.items(target, *base, key))
     ]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Action, Bounds, Situation, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import check, related, spell_out
+from incident_commander.actions.steps import build_patch_step, check, related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.api.reasons import Reason
@@ -24,7 +24,7 @@ class CordonNode(Action):
         """Build the cordon step. The minimum is a percentage of all nodes in the cluster."""
         node = check(request)
         values, remaining = cordon(request.situation, request.bounds)
-        return spell_out(request, values=values, risk=Risk.LOW, summary=f"cordon {reference(node)}: {remaining}")
+        return build_patch_step(request, values=values, risk=Risk.LOW, summary=f"cordon {reference(node)}: {remaining}")
 
 
 def cordon(situation: Situation, bounds: Bounds) -> tuple[dict[str, object], str]:
@@ -36,7 +36,7 @@ def cordon(situation: Situation, bounds: Bounds) -> tuple[dict[str, object], str
     if fields.flag(node, "spec", "unschedulable"):
         raise Refusal(Reason.NO_OP, f"{reference(node)} is already cordoned")
     nodes = related(situation, kinds.NODE)
-    remaining = [n for n in nodes if fields.name(n) != fields.name(node) and usable(n)]
+    remaining = [n for n in nodes if fields.name(n) != fields.name(node) and is_schedulable(n)]
     floor = max(1, -(-len(nodes) * bounds.min_healthy_percent // 100))
     if len(remaining) < floor:
         raise Refusal(
@@ -47,6 +47,6 @@ def cordon(situation: Situation, bounds: Bounds) -> tuple[dict[str, object], str
     return {pointer("spec", "unschedulable"): True}, f"{len(remaining)} of {len(nodes)} nodes remain schedulable"
 
 
-def usable(node: Object) -> bool:
+def is_schedulable(node: Object) -> bool:
     """Return True if the node is ready and not cordoned."""
     return fields.condition(node, "Ready").get("status") == "True" and not fields.flag(node, "spec", "unschedulable")

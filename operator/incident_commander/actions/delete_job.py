@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.fields import encode
 from incident_commander.actions.objects import WHOLE, make, mark_of, marked, remove, sanitized
-from incident_commander.actions.steps import check, written
+from incident_commander.actions.steps import build_step, check
 from incident_commander.api.plan import ActionName, FieldValue, Risk, Step, Undo, Verb
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
@@ -40,7 +40,7 @@ class DeleteJob(Action):
         job = check(request)
         state = _require_failed_or_stuck(job, request.issued_at)
         replacement = _build_suspended_copy(job, mark_of(request))
-        return written(
+        return build_step(
             request,
             Verb.DELETE,
             operations=[remove()],

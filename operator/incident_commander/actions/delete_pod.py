@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.actions.action import Action, StepRequest
-from incident_commander.actions.pods import replaceable, replaced
+from incident_commander.actions.pods import build_pod_removal, require_replaceable
 from incident_commander.actions.steps import related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Step, Verb
@@ -22,9 +22,9 @@ class DeletePod(Action):
 
     def step(self, request: StepRequest) -> Step:
         """Build the delete step. Refuse static pods and pods without a controller."""
-        owner = replaceable(request)
+        owner = require_replaceable(request)
         pod = request.situation.target
         siblings = related(request.situation, kinds.POD)
         others = [p for p in siblings if fields.name(p) != fields.name(pod) and pods.ready(p)]
         summary = f"delete {reference(pod)}; {owner.kind} {owner.name} replaces it"
-        return replaced(request, Verb.DELETE, owner, f"{summary} ({len(others)} other pods are ready)")
+        return build_pod_removal(request, Verb.DELETE, owner, f"{summary} ({len(others)} other pods are ready)")

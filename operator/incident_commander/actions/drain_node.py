@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from incident_commander.actions.action import Action, Situation, StepRequest
 from incident_commander.actions.cordon_node import cordon
-from incident_commander.actions.pods import static
-from incident_commander.actions.steps import check, related, spell_out
+from incident_commander.actions.pods import is_static_pod
+from incident_commander.actions.steps import build_patch_step, check, related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
@@ -36,7 +36,7 @@ class DrainNode(Action):
         """Build the cordon step, with the same checks as CordonNode. It does not depend on the node's pods."""
         node = check(request)
         values, remaining = cordon(request.situation, request.bounds)
-        return spell_out(
+        return build_patch_step(
             request,
             values=values,
             risk=Risk.MEDIUM,
@@ -53,7 +53,7 @@ def pods_to_evict(situation: Situation) -> Sequence[Object]:
     evictable = []
     for pod in related(situation, kinds.POD):
         owner = controller(pod)
-        if static(pod, owner) or pods.finished(pod) or pods.terminating(pod):
+        if is_static_pod(pod, owner) or pods.finished(pod) or pods.terminating(pod):
             continue
         if owner is None:
             raise Refusal(

@@ -6,19 +6,19 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.actions.action import Situation
-from incident_commander.actions.authorship import Holder, editors, last_writer
+from incident_commander.actions.authorship import FieldManager, editors, last_writer
 from incident_commander.actions.fields import ABSENT, read, same
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import last_alteration
 from incident_commander.evidence.content import content
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.trim import applied
+from incident_commander.evidence.trim import read_last_applied
 from incident_commander.ports import Object, Version
 
-RECENT = timedelta(hours=24)
+MAX_EDIT_AGE = timedelta(hours=24)
 """Older edits are assumed to be intentional."""
-STOOD = timedelta(minutes=10)
+MIN_STABLE_DURATION = timedelta(minutes=10)
 """A value in place for less time may itself have been an experiment or the fault."""
 MAX_JOURNAL_DELAY = timedelta(seconds=40)
 """On a busy cluster the journals store changes every 30 seconds, and readers cache them for five."""
@@ -43,12 +43,12 @@ def is_journal_behind(situation: Situation, now: datetime) -> bool:
 
 
 def find_values_before_edit(situation: Situation, settings: Settings) -> dict[str, object]:
-    """Return the previous value of each field that the last edit changed. Raises ``Refusal`` like ``remembered``.
+    """Return the previous value of each field that the last edit changed, or raise ``Refusal``.
 
     The journals separate edits exactly. The last-applied annotation is a fallback, because it also differs by every
     older edit.
     """
-    target, manifest = situation.target, applied(situation.target)
+    target, manifest = situation.target, read_last_applied(situation.target)
     drift = _diff(target, settings(manifest)) if manifest else {}
     if has_previous_version(situation):
         after, before = (situation.versions or ())[:2]
@@ -62,32 +62,32 @@ def find_values_before_edit(situation: Situation, settings: Settings) -> dict[st
         return {path: value for path, value in drift.items() if _find_writer(target, path) == newest}
     elif not situation.versions and any(value is not ABSENT for value in settings(manifest).values()):
         return {}
-    return _diff(target, settings(remembered(situation, settings)))
+    return _diff(target, settings(find_previous_version(situation, settings)))
 
 
 def _diff(target: Object, values: Mapping[str, object]) -> dict[str, object]:
     return {path: value for path, value in values.items() if not same(path, read(target, path), value)}
 
 
-def _find_writer(target: Object, path: str) -> Holder | None:
+def _find_writer(target: Object, path: str) -> FieldManager | None:
     return None if read(target, path) is ABSENT else last_writer(target, [path])[1]
 
 
 def _was_stable(versions: Sequence[Version], parts: Sequence[object]) -> bool:
-    """Return True if the values that the last edit replaced were the initial ones or had been set for ``STOOD``."""
+    """Return True if the last edit replaced initial values, or values older than ``MIN_STABLE_DURATION``."""
     after, before = parts[:2]
     if not isinstance(after, Mapping) or not isinstance(before, Mapping):
-        return versions[1].created or versions[0].at - versions[1].at >= STOOD
+        return versions[1].created or versions[0].at - versions[1].at >= MIN_STABLE_DURATION
     replaced = {path: value for path, value in before.items() if after.get(path) != value}
     for version, part in zip(versions[1:], parts[1:], strict=True):
         if not isinstance(part, Mapping) or any(part.get(path) != value for path, value in replaced.items()):
             break
-        if version.created or versions[0].at - version.at >= STOOD:
+        if version.created or versions[0].at - version.at >= MIN_STABLE_DURATION:
             return True
     return False
 
 
-def remembered(situation: Situation, part: Callable[[Object], object]) -> Object:
+def find_previous_version(situation: Situation, part: Callable[[Object], object]) -> Object:
     """Return the object before its last change, from the journals. ``part`` selects the fields to compare.
 
     Raises ``Refusal`` (``NothingRemembered``, ``NotKeptWhole`` or ``ChangedByOthers``).
@@ -111,7 +111,7 @@ def remembered(situation: Situation, part: Callable[[Object], object]) -> Object
     return before.content
 
 
-def last_edit(target: Object, changed: Iterable[str], now: datetime) -> tuple[Holder, datetime]:
+def last_edit(target: Object, changed: Iterable[str], now: datetime) -> tuple[FieldManager, datetime]:
     """Return the manager and time of the single edit that changed these fields.
 
     Raises ``Refusal`` (``ChangedByOthers`` or ``ChangedLongAgo``).
@@ -121,7 +121,7 @@ def last_edit(target: Object, changed: Iterable[str], now: datetime) -> tuple[Ho
     if newest is None or (writer is not None and writer != newest):
         raise Refusal("ChangedByOthers", f"{reference(target)} was changed again after the edit; revert it manually")
     at = fields.parse_moment(newest.time)
-    if at is None or now - at > RECENT:
+    if at is None or now - at > MAX_EDIT_AGE:
         raise Refusal(
             "ChangedLongAgo", f"{reference(target)} was last changed by {newest}, too long ago to revert automatically"
         )

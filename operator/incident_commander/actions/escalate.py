@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
-from incident_commander.actions.steps import check, written
+from incident_commander.actions.steps import build_step, check
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step, Undo, Verb
 from incident_commander.evidence.evidence import reference
@@ -23,7 +23,7 @@ class Escalate(Action):
         """Build a step that writes nothing and stays valid whatever the target's state."""
         check(replace(request, situation=Situation(target=_strip_deletion_timestamp(request.situation))))
         target = request.situation.target
-        step = written(
+        step = build_step(
             request,
             Verb.NONE,
             undo=Undo(possible=False, reason="nothing is written"),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.actions.action import Action, Bounds, StepRequest
-from incident_commander.actions.pods import replaceable, replaced
+from incident_commander.actions.pods import build_pod_removal, require_replaceable
 from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
@@ -24,11 +24,11 @@ class EvictPod(Action):
 
     def step(self, request: StepRequest) -> Step:
         """Build the eviction step. Refuse unmanaged, static and DaemonSet pods, and pods with local data."""
-        owner = replaceable(request)
+        owner = require_replaceable(request)
         pod = request.situation.target
         require_evictable(pod, owner, request.bounds)
         summary = f"evict {reference(pod)}, if its disruption budgets allow it; {owner.kind} {owner.name} replaces it"
-        return replaced(request, Verb.EVICT, owner, summary)
+        return build_pod_removal(request, Verb.EVICT, owner, summary)
 
 
 def require_evictable(pod: Object, owner: Owner, bounds: Bounds) -> None:

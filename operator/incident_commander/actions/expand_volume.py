@@ -6,7 +6,7 @@ from decimal import ROUND_CEILING, Decimal
 
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import check, related, spell_out, whole_number
+from incident_commander.actions.steps import build_patch_step, check, related, whole_number
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step, Undo
 from incident_commander.api.quantity import format_memory, parse_quantity
@@ -42,7 +42,7 @@ class ExpandVolume(Action):
         new_size = _compute_new_size(size, percent)
         _require_within_limit(request.bounds.max_volume, new_size, claim)
         old = fields.text(claim, "spec", "resources", "requests", "storage")
-        step = spell_out(
+        step = build_patch_step(
             request,
             values={pointer("spec", "resources", "requests", "storage"): format_memory(new_size)},
             risk=Risk.MEDIUM,

@@ -18,7 +18,7 @@ from incident_commander.consensus.canonical import canonical_text
 from incident_commander.errors import Refusal
 from incident_commander.ports import Object
 
-MAX_VALUE = 32_768
+MAX_VALUE_LENGTH = 32_768
 """Characters of canonical JSON that one field of a plan may hold (bound of the resource's schema)."""
 
 
@@ -61,10 +61,10 @@ def encode(value: object, path: str) -> str:
         text = canonical_text(value)
     except ValueError as error:
         raise Refusal("FieldNotRepresentable", f"{path} cannot be recorded exactly: {error}") from error
-    if len(text) > MAX_VALUE:
+    if len(text) > MAX_VALUE_LENGTH:
         raise Refusal(
             "FieldTooLarge",
-            f"{path} is {len(text)} characters long; a plan records at most {MAX_VALUE}, so change it manually",
+            f"{path} is {len(text)} characters long; a plan records at most {MAX_VALUE_LENGTH}, so change it manually",
         )
     return text
 
@@ -74,7 +74,7 @@ def decode(text: str | None) -> object:
     return ABSENT if text is None else json.loads(text)
 
 
-def stands(obj: object, recorded: FieldValue | Operation) -> bool:
+def has_recorded_value(obj: object, recorded: FieldValue | Operation) -> bool:
     """Return True if the object's field has the recorded value, or the value that the operation writes."""
     return same(recorded.path, read(obj, recorded.path), decode(recorded.value))
 

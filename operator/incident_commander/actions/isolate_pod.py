@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 
 from incident_commander.actions.action import Action, Situation, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.pods import replaceable
-from incident_commander.actions.steps import related, spell_out
+from incident_commander.actions.pods import require_replaceable
+from incident_commander.actions.steps import build_patch_step, related
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_ISOLATED
 from incident_commander.api.plan import ActionName, Risk, Step
@@ -37,7 +37,7 @@ class IsolatePod(Action):
 
     def step(self, request: StepRequest) -> Step:
         """Build the relabelling step. Refuse a pod that no Service selects."""
-        owner = replaceable(request)
+        owner = require_replaceable(request)
         pod = request.situation.target
         if owner.kind != "ReplicaSet":
             raise Refusal(
@@ -57,7 +57,7 @@ class IsolatePod(Action):
         values: dict[str, object] = {pointer("metadata", "labels", key): ISOLATED for key in keys}
         values[pointer("metadata", "labels", LABEL_ISOLATED)] = "true"
         names = ", ".join(sorted(fields.name(s) for s in services))
-        return spell_out(
+        return build_patch_step(
             request,
             values=values,
             risk=Risk.MEDIUM,

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_commander.actions import withheld
-from incident_commander.actions.fields import ABSENT, decode, pointer, read, same, stands
+from incident_commander.actions.fields import ABSENT, decode, has_recorded_value, pointer, read, same
 from incident_commander.api.incident import StepRecord
 from incident_commander.api.plan import Op, Operation, Step, Verb
 from incident_commander.api.reasons import Reason
@@ -30,7 +30,7 @@ def json_patch(step: Step, current: Object) -> JSONPatch:
         raise ValueError(f"step {step.name} is a {step.verb}, not a patch")
     require_target(step, current)
     for field in step.pre_image:
-        if not stands(current, field):
+        if not has_recorded_value(current, field):
             raise Refusal(
                 "PreImageChanged",
                 f"{step.target}: {field.path} is {_format_field(current, field.path)}, but the plan expects"
@@ -49,7 +49,7 @@ def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
     if not record.undo_possible or record.verb is not Verb.PATCH:
         raise Refusal("NotUndoable", f"{record.action} on {record.target} has no undo")
     require_target(record, current)
-    changed = next((op for op in record.operations if not stands(current, op)), None)
+    changed = next((op for op in record.operations if not has_recorded_value(current, op)), None)
     if changed is not None and not untouched(record, current):
         path, actual, written = _find_first_difference(changed.path, read(current, changed.path), decode(changed.value))
         raise Refusal(
@@ -61,7 +61,7 @@ def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
     operations = {op.path for op in record.operations}
     pins = [f for f in record.pre_image if f.path not in operations]
     for pin in pins:
-        if not stands(current, pin):
+        if not has_recorded_value(current, pin):
             raise Refusal(
                 Reason.CHANGED_SINCE,
                 f"{record.target}: {pin.path} is {_format_field(current, pin.path)}, it was {pin.value}; the "
@@ -76,19 +76,19 @@ def already_applied(step: Step | StepRecord, current: Object) -> bool:
     """Return True if every field has the value that the step writes. False if the step writes no fields."""
     if step.verb is not Verb.PATCH or not step.operations or not is_target(step, current):
         return False
-    return all(stands(current, op) for op in step.operations) and _are_pins_unchanged(step, current)
+    return all(has_recorded_value(current, op) for op in step.operations) and _are_pins_unchanged(step, current)
 
 
 def already_undone(record: StepRecord, current: Object) -> bool:
     """Return True if every field has its pre-image value. False if the step writes no fields."""
     if record.verb is not Verb.PATCH or not record.operations or not is_target(record, current):
         return False
-    return all(stands(current, field) for field in record.pre_image)
+    return all(has_recorded_value(current, field) for field in record.pre_image)
 
 
 def _are_pins_unchanged(step: Step | StepRecord, current: Object) -> bool:
     written = {op.path for op in step.operations}
-    return all(stands(current, field) for field in step.pre_image if field.path not in written)
+    return all(has_recorded_value(current, field) for field in step.pre_image if field.path not in written)
 
 
 def untouched(record: StepRecord, current: Object) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 
 from incident_commander.actions.action import StepRequest
 from incident_commander.actions.fields import encode
-from incident_commander.actions.steps import written
+from incident_commander.actions.steps import build_step
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_MADE_BY
 from incident_commander.api.plan import FieldValue, Op, Operation, Risk, Step, Undo, Verb
@@ -77,7 +77,7 @@ def remove() -> Operation:
 
 def creation(request: StepRequest, obj: Object, summary: str, *, left: str = "") -> Step:
     """Build a step that creates an object and whose undo deletes it. ``left`` describes what the undo leaves."""
-    return written(
+    return build_step(
         request,
         Verb.CREATE,
         operations=[make(obj)],

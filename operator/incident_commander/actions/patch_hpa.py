@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import check, spell_out, whole_number
+from incident_commander.actions.steps import build_patch_step, check, whole_number
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
@@ -47,7 +47,7 @@ class PatchHPA(Action):
         values: dict[str, object] = {pointer("spec", "maxReplicas"): new_max}
         if "minReplicas" in request.parameters:
             values[pointer("spec", "minReplicas")] = new_min
-        return spell_out(
+        return build_patch_step(
             request,
             values=values,
             risk=Risk.LOW,

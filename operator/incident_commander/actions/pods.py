@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_commander.actions.action import StepRequest
-from incident_commander.actions.steps import check, written
+from incident_commander.actions.steps import build_step, check
 from incident_commander.api.plan import Risk, Step, Undo, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
@@ -15,7 +15,7 @@ from incident_commander.ports import Object
 _MIRROR = "kubernetes.io/config.mirror"
 
 
-def replaceable(request: StepRequest) -> Owner:
+def require_replaceable(request: StepRequest) -> Owner:
     """Return the controller that will replace the target pod.
 
     Raises ``Refusal`` like ``check``, or with ``NothingToChange`` (already terminating), ``NotOwned`` or ``StaticPod``.
@@ -27,17 +27,17 @@ def replaceable(request: StepRequest) -> Owner:
     owner = controller(pod)
     if owner is None:
         raise Refusal("NotOwned", f"{reference(pod)} has no controller to recreate it")
-    if static(pod, owner):
+    if is_static_pod(pod, owner):
         raise Refusal("StaticPod", f"{reference(pod)} is a static pod of a kubelet; deleting it does nothing")
     return owner
 
 
-def replaced(request: StepRequest, verb: Verb, owner: Owner, summary: str) -> Step:
+def build_pod_removal(request: StepRequest, verb: Verb, owner: Owner, summary: str) -> Step:
     """Build a step that removes a pod for its controller to replace."""
     undo = Undo(possible=False, reason=f"{owner.kind} {owner.name} makes a new pod; the old one cannot come back")
-    return written(request, verb, undo=undo, risk=Risk.MEDIUM, summary=summary)
+    return build_step(request, verb, undo=undo, risk=Risk.MEDIUM, summary=summary)
 
 
-def static(pod: Object, owner: Owner | None) -> bool:
+def is_static_pod(pod: Object, owner: Owner | None) -> bool:
     """Return True if the pod is the API server's mirror of a static pod."""
     return (owner is not None and owner.kind == "Node") or _MIRROR in fields.mapping(pod, "metadata", "annotations")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import check, spell_out
+from incident_commander.actions.steps import build_patch_step, check
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.plan import ActionName, Step
@@ -23,7 +23,7 @@ class RestartRollout(Action):
         target = check(request)
         rollouts.require_rolling(target)
         path = pointer("spec", "template", "metadata", "annotations", ANNOTATION_RESTARTED_AT)
-        return spell_out(
+        return build_patch_step(
             request,
             values={path: format_time(request.issued_at)},
             risk=rollouts.risk_of_rollout(target),

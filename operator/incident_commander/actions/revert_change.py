@@ -10,7 +10,7 @@ from incident_commander.actions.edits import find_values_before_edit, last_edit
 from incident_commander.actions.fields import ABSENT, pointer
 from incident_commander.actions.revert_replicas import SCALED, revert_replicas
 from incident_commander.actions.revert_spec import KINDS, revert_spec
-from incident_commander.actions.steps import check, related, required, spell_out
+from incident_commander.actions.steps import build_patch_step, check, related, required
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.api.reasons import Reason
@@ -57,7 +57,7 @@ class RevertChange(Action):
         edit, at = last_edit(target, values, request.issued_at)
         _require_no_secrets(target, changed)
         _require_unused(request.situation, workload, changed, at, request.issued_at)
-        return spell_out(
+        return build_patch_step(
             request,
             values=values,
             risk=Risk.MEDIUM,

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.authorship import last_writer
-from incident_commander.actions.edits import remembered
+from incident_commander.actions.edits import find_previous_version
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.rollouts import desired_pods
-from incident_commander.actions.steps import related, spell_out
+from incident_commander.actions.steps import build_patch_step, related
 from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence.content import content
-from incident_commander.evidence.differences import differing
+from incident_commander.evidence.differences import diff_values
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import controller
-from incident_commander.evidence.rescalings import BY_HAND, SLIP
+from incident_commander.evidence.rescalings import ACCIDENTAL_SCALE_WINDOW, MANUAL_FIELD_MANAGERS
 from incident_commander.evidence.storage import has_claims
 
 SCALED = frozenset({"Deployment", "StatefulSet"})
@@ -35,7 +35,7 @@ def revert_replicas(request: StepRequest) -> Step:
             f"{reference(target)} uses PersistentVolumeClaims and may have been scaled for volume maintenance",
         )
     _require_manual_scaling(situation)
-    before = remembered(situation, desired_pods)
+    before = find_previous_version(situation, desired_pods)
     latest, replicas, current_replicas = (situation.versions or ())[0], desired_pods(before), desired_pods(target)
     if replicas == current_replicas:
         raise Refusal(
@@ -43,10 +43,13 @@ def revert_replicas(request: StepRequest) -> Step:
         )
     if not replicas:
         raise Refusal("WouldScaleDown", f"{reference(target)} had no replicas before: reverting would stop it")
-    if request.issued_at - latest.at > SLIP:
-        raise Refusal("ChangedLongAgo", f"{reference(target)} was scaled more than {SLIP} ago, too long to revert")
+    if request.issued_at - latest.at > ACCIDENTAL_SCALE_WINDOW:
+        raise Refusal(
+            "ChangedLongAgo",
+            f"{reference(target)} was scaled more than {ACCIDENTAL_SCALE_WINDOW} ago, too long to revert",
+        )
     if other_paths := [
-        change.path for change in differing(before, content(latest.kind, target)) if change.path != "spec.replicas"
+        change.path for change in diff_values(before, content(latest.kind, target)) if change.path != "spec.replicas"
     ]:
         raise Refusal("StoppedOnPurpose", f"the edit that scaled {reference(target)} also changed {other_paths[0]}")
     if replicas > request.bounds.max_replicas:
@@ -55,7 +58,7 @@ def revert_replicas(request: StepRequest) -> Step:
             f"{reference(target)} had {replicas} replicas, and the policy allows {request.bounds.max_replicas}"
             " (spec.limits.maxReplicas)",
         )
-    return spell_out(
+    return build_patch_step(
         request,
         values={_REPLICAS: replicas},
         risk=Risk.MEDIUM,
@@ -72,6 +75,10 @@ def _require_manual_scaling(situation: Situation) -> None:
     owners = [owner.kind for obj in (target, *scalers) if (owner := controller(obj)) is not None]
     owners += [reference(obj) for obj in scalers if desired_pods(target)]
     _, writer = last_writer(target, [_REPLICAS])
-    tools = [writer.manager] if writer and (writer.manager not in BY_HAND or writer.operation == "Apply") else []
+    tools = (
+        [writer.manager]
+        if writer and (writer.manager not in MANUAL_FIELD_MANAGERS or writer.operation == "Apply")
+        else []
+    )
     if deciders := [*owners, *tools]:
         raise Refusal("StoppedOnPurpose", f"{deciders[0]} decides how many replicas {reference(target)} has")

@@ -9,7 +9,7 @@ from datetime import datetime
 from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.edits import find_values_before_edit, last_edit
 from incident_commander.actions.fields import ABSENT, pointer, read
-from incident_commander.actions.steps import related, spell_out
+from incident_commander.actions.steps import build_patch_step, related
 from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
 from incident_commander.api.reasons import Reason
@@ -48,7 +48,7 @@ def revert_spec(request: StepRequest) -> Step:
         _require_higher_bounds(target, changed, request.bounds.max_replicas)
     else:
         _require_failing(target, at)
-    return spell_out(
+    return build_patch_step(
         request,
         values=changed,
         pins=[pin for path in changed for pin in _list_pins(path)],
@@ -130,9 +130,9 @@ def _require_revert_reaches_pods(situation: Situation, changed: Mapping[str, obj
             _require_port_unused(situation, read(target, path))
         if _get_field_name(path) != "targetPort":
             continue
-        if any(pods.offers(pod, read(target, path)) for pod in current_pods):
+        if any(pods.exposes_port(pod, read(target, path)) for pod in current_pods):
             raise Refusal("OthersRelyOnIt", f"{reference(target)} currently targets a port that its pods expose")
-        if not any(pods.offers(pod, port) for pod in previous_pods):
+        if not any(pods.exposes_port(pod, port) for pod in previous_pods):
             raise Refusal(
                 "NotTied", f"no ready pod is known to listen on {port}, the previous targetPort of {reference(target)}"
             )

@@ -9,14 +9,14 @@ from typing import Any
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.fields import ABSENT, pointer, same
-from incident_commander.actions.steps import check, related, spell_out, whole_number
+from incident_commander.actions.steps import build_patch_step, check, related, whole_number
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.revisions import Revision, program, revisions
+from incident_commander.evidence.revisions import Revision, normalise_template, revisions
 from incident_commander.ports import Object
 
 _TEMPLATE = pointer("spec", "template")
@@ -40,9 +40,9 @@ class RollbackRollout(Action):
         target = check(request)
         rollouts.require_rolling(target)
         number = whole_number(request, "toRevision") if "toRevision" in request.parameters else None
-        current, previous = pick(request.situation, number)
+        current, previous = select_revisions(request.situation, number)
         values, pins = _diff_templates(fields.mapping(target, "spec", "template"), template_of(previous))
-        return spell_out(
+        return build_patch_step(
             request,
             values=values,
             pins=pins,
@@ -52,7 +52,7 @@ class RollbackRollout(Action):
         )
 
 
-def pick(situation: Situation, number: int | None = None) -> tuple[Revision, Revision]:
+def select_revisions(situation: Situation, number: int | None = None) -> tuple[Revision, Revision]:
     """Return the current revision and the revision to roll back to.
 
     Raises ``Refusal``: ``NotObserved``, ``RolloutNotObserved`` (the controller has not seen the last change),
@@ -86,7 +86,7 @@ def pick(situation: Situation, number: int | None = None) -> tuple[Revision, Rev
 
 
 def _differ_only_by_restart(left: Revision, right: Revision) -> bool:
-    return same(_TEMPLATE, program(template_of(left)), program(template_of(right)))
+    return same(_TEMPLATE, normalise_template(template_of(left)), normalise_template(template_of(right)))
 
 
 def _diff_templates(live: Mapping[str, Any], desired: Mapping[str, Any]) -> tuple[dict[str, object], list[str]]:

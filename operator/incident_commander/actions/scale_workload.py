@@ -5,7 +5,7 @@ from __future__ import annotations
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.rollouts import desired_pods
-from incident_commander.actions.steps import check, related, spell_out, whole_number
+from incident_commander.actions.steps import build_patch_step, check, related, whole_number
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
@@ -46,7 +46,7 @@ class ScaleWorkload(Action):
                 f"{replicas} replicas of {reference(target)} are more than the policy allows"
                 f" ({request.bounds.max_replicas}, spec.limits.maxReplicas)",
             )
-        return spell_out(
+        return build_patch_step(
             request,
             values={pointer("spec", "replicas"): replicas},
             risk=Risk.LOW if replicas > current else Risk.MEDIUM,

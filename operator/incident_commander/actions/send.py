@@ -9,7 +9,7 @@ from incident_commander.errors import NotFound
 from incident_commander.ports import Cluster, Object, PatchType, Propagation
 
 
-async def look(cluster: Cluster, at: Address) -> Object | None:
+async def fetch_object(cluster: Cluster, at: Address) -> Object | None:
     """Get the object at the address, or None if it does not exist."""
     try:
         obj = await cluster.get(at.kind, at.namespace, at.name)

@@ -8,10 +8,10 @@ from typing import Any
 
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Action, Parameters, StepRequest
-from incident_commander.actions.containers import Place, find_container
+from incident_commander.actions.containers import ContainerLocation, find_container
 from incident_commander.actions.fields import ABSENT
-from incident_commander.actions.rollback_rollout import pick
-from incident_commander.actions.steps import check, spell_out
+from incident_commander.actions.rollback_rollout import select_revisions
+from incident_commander.actions.steps import build_patch_step, check
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
@@ -56,7 +56,7 @@ class SetEnv(Action):
             desired = _set_variable(_get_env(container), {"name": name, "value": request.parameters["value"]})
             origin = ""
         else:
-            current, before = pick(request.situation)
+            current, before = select_revisions(request.situation)
             desired = _restore_variables(
                 _get_env(container), _get_template_env(before.template, container, target), name
             )
@@ -65,7 +65,7 @@ class SetEnv(Action):
         if not changed:
             raise Refusal(Reason.NO_OP, f"the environment of {where} already has these values")
         _require_plain_values(changed, [*_get_env(container), *desired], where)
-        return spell_out(
+        return build_patch_step(
             request,
             values=_build_values(container, desired),
             pins=[container.pointer("name")],
@@ -79,11 +79,11 @@ class SetEnv(Action):
 _Env = list[dict[str, Any]]
 
 
-def _get_env(container: Place) -> _Env:
+def _get_env(container: ContainerLocation) -> _Env:
     return fields.items(container.body, "env")
 
 
-def _get_template_env(template: Mapping[str, Any], container: Place, target: Object) -> _Env:
+def _get_template_env(template: Mapping[str, Any], container: ContainerLocation, target: Object) -> _Env:
     key = container.path[-2]
     previous = next((c for c in fields.items(template, "spec", key) if fields.text(c, "name") == container.name), None)
     if previous is None:
@@ -128,7 +128,7 @@ def _require_plain_values(changed: Sequence[str], entries: _Env, where: str) -> 
             )
 
 
-def _build_values(container: Place, desired: _Env) -> dict[str, object]:
+def _build_values(container: ContainerLocation, desired: _Env) -> dict[str, object]:
     """Replace the whole list. Order matters, because a variable can refer to earlier ones as ``$(NAME)``."""
     return {container.pointer("env"): desired or ABSENT}
 

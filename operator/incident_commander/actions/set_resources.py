@@ -7,8 +7,8 @@ from decimal import ROUND_CEILING, Decimal
 
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
-from incident_commander.actions.containers import Place, find_container
-from incident_commander.actions.steps import check, spell_out
+from incident_commander.actions.containers import ContainerLocation, find_container
+from incident_commander.actions.steps import build_patch_step, check
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.api.quantity import format_cpu, format_memory, parse_quantity
 from incident_commander.errors import Refusal
@@ -50,7 +50,7 @@ class SetResources(Action):
         if not changes:
             raise Refusal("MissingParameter", f"SetResources needs one of {', '.join(self.takes.some)}")
         how = " in place (until the pod is replaced)" if in_place else ""
-        return spell_out(
+        return build_patch_step(
             request,
             values=values,
             pins=[container.pointer("name")],
@@ -61,7 +61,7 @@ class SetResources(Action):
 
 
 def _compute_amounts(
-    container: Place, resource: str, parameters: Mapping[str, str], maximum: str, target: Object
+    container: ContainerLocation, resource: str, parameters: Mapping[str, str], maximum: str, target: Object
 ) -> dict[str, Decimal]:
     """Return the new ``limits`` and ``requests`` quantities for one resource."""
     limit = fields.quantity(container.body, "resources", "limits", resource)
@@ -105,7 +105,7 @@ def _require_resize(situation: Situation) -> None:
         raise Refusal("PodNotRunning", f"{reference(pod)} is not running, so it cannot be resized in place")
 
 
-def _assess_risk(target: Object, container: Place, in_place: bool) -> Risk:
+def _assess_risk(target: Object, container: ContainerLocation, in_place: bool) -> Risk:
     if not in_place:
         return rollouts.risk_of_rollout(target)
     policies = fields.items(container.body, "resizePolicy")

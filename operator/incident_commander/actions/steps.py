@@ -61,7 +61,7 @@ def related(situation: Situation, kind: Kind) -> Sequence[Object]:
     return situation.related[kind.resource]
 
 
-def written(request: StepRequest, verb: Verb, **how: Any) -> Step:
+def build_step(request: StepRequest, verb: Verb, **how: Any) -> Step:
     """Build a redacted step from the request and the ``Step`` fields in ``how``."""
     step = Step(
         name=request.step_name,
@@ -74,7 +74,7 @@ def written(request: StepRequest, verb: Verb, **how: Any) -> Step:
     return protect_step(step.model_copy(update={"summary": redact(step.summary)}), request.situation.target)
 
 
-def spell_out(
+def build_patch_step(
     request: StepRequest,
     *,
     values: Mapping[str, object],
@@ -93,7 +93,7 @@ def spell_out(
     if not diff.operations:
         raise Refusal(Reason.NO_OP, f"{request.action.name} would not change {reference(target)}")
     recorded = [*(field_value(target, path) for path in pins), *diff.pre_image]
-    return written(
+    return build_step(
         request,
         Verb.PATCH,
         subresource=subresource,

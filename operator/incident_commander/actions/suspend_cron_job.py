@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import check, spell_out
+from incident_commander.actions.steps import build_patch_step, check
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.evidence.evidence import reference
 
@@ -18,7 +18,7 @@ class SuspendCronJob(Action):
     def step(self, request: StepRequest) -> Step:
         """Build the step that sets ``spec.suspend``."""
         target = check(request)
-        return spell_out(
+        return build_patch_step(
             request,
             values={pointer("spec", "suspend"): True},
             risk=Risk.MEDIUM,

@@ -7,7 +7,7 @@ import re
 from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.run_job import rerunnable
-from incident_commander.actions.steps import check, spell_out
+from incident_commander.actions.steps import build_patch_step, check
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
@@ -16,7 +16,7 @@ from incident_commander.evidence.health import finished_at
 from incident_commander.evidence.migrators import migrates
 from incident_commander.evidence.owners import controller
 from incident_commander.evidence.storage import has_claims
-from incident_commander.evidence.trim import notes
+from incident_commander.evidence.trim import iter_annotations
 from incident_commander.ports import Object
 
 _DO_NOT_DISRUPT = {
@@ -52,7 +52,7 @@ class SuspendJob(Action):
             raise Refusal("JobComplete", f"{reference(job)} has already finished")
         if obstacle := _find_suspend_obstacle(job):
             raise Refusal("NotInterruptible", f"{reference(job)} {obstacle}: ask its owners whether it can be stopped")
-        return spell_out(
+        return build_patch_step(
             request,
             values={pointer("spec", "suspend"): True},
             risk=Risk.MEDIUM,
@@ -71,7 +71,7 @@ def _find_suspend_obstacle(job: Object) -> str:
         "has claims": has_claims(job),
         "has a controller or is a Helm hook": controller(job) is not None or "helm.sh/hook" in annotations,
         "is marked do-not-disrupt": any(pod_annotations.get(key) == value for key, value in _DO_NOT_DISRUPT.items())
-        or any(_WARNING_PATTERN.search(note) for _, _, note in notes(job)),
+        or any(_WARNING_PATTERN.search(note) for _, _, note in iter_annotations(job)),
         "is not retried after every failure": may_not_retry and not rerunnable(job),
     }
     return next((reason for reason, applies in reasons.items() if applies), "")

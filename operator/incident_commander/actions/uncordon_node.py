@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import ABSENT, pointer
-from incident_commander.actions.steps import check, spell_out
+from incident_commander.actions.steps import build_patch_step, check
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.api.reasons import Reason
@@ -44,7 +44,7 @@ class UncordonNode(Action):
                 f"{reference(node)} was not cordoned by this operator; find out why, then run kubectl uncordon"
                 f" {fields.name(node)}",
             )
-        return spell_out(
+        return build_patch_step(
             request,
             # Remove the field: the API server omits a false value, so the write could not be confirmed.
             values={pointer("spec", "unschedulable"): ABSENT},

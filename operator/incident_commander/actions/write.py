@@ -31,7 +31,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import target_of
 from incident_commander.ports import Object
 
-CARRIED_OUT_WITHIN = timedelta(minutes=10)
+EXECUTION_TIMEOUT = timedelta(minutes=10)
 """The time after the intent record at which the coordinator abandons an attempt.
 
 Matches ``CoordinatorSettings.execution_seconds``.
@@ -72,7 +72,7 @@ def address(target: TargetRef) -> Address:
     return Address(kind, target.namespace if kind.namespaced else None, target.name)
 
 
-def shows(step: Step | StepRecord) -> Address:
+def written_address(step: Step | StepRecord) -> Address:
     """Return the address that the step writes to: the object it creates, or else its target."""
     return (
         address(target_of(_decode_created_object(step.operations)))
@@ -81,7 +81,7 @@ def shows(step: Step | StepRecord) -> Address:
     )
 
 
-def to_do(step: Step, current: Object) -> Write:
+def build_apply_request(step: Step, current: Object) -> Write:
     """Build the request that applies the step to exactly the version ``current`` of its target.
 
     Raises ``Refusal`` (``TargetReplaced``, ``PreImageChanged``), or ``ValueError`` if the step writes nothing.
@@ -90,7 +90,7 @@ def to_do(step: Step, current: Object) -> Write:
         return _patch_request(step, current, json_patch(step, current), restores=step.action in RESTORING_ACTIONS)
     require_target(step, current)
     if step.verb is Verb.CREATE:
-        return Write(Verb.CREATE, shows(step), _decode_created_object(step.operations))
+        return Write(Verb.CREATE, written_address(step), _decode_created_object(step.operations))
     if step.verb in (Verb.DELETE, Verb.EVICT):
         uid, version = (fields.text(current, "metadata", key) for key in ("uid", "resourceVersion"))
         return Write(step.verb, address(step.target), uid=uid, resource_version=version)
@@ -119,7 +119,7 @@ def is_ours(step: Step | StepRecord, found: Object | None) -> bool:
         return False
     authors = authorship(step, found)
     intended = step.intended_at if isinstance(step, StepRecord) else None
-    return authors.ours and (intended is None or authors.at is None or authors.at <= intended + CARRIED_OUT_WITHIN)
+    return authors.ours and (intended is None or authors.at is None or authors.at <= intended + EXECUTION_TIMEOUT)
 
 
 def is_undone(record: StepRecord, found: Object | None) -> tuple[str, str] | None:
@@ -135,7 +135,7 @@ def is_undone(record: StepRecord, found: Object | None) -> tuple[str, str] | Non
             return "Undone", "it was recreated"
         return Reason.TARGET_REPLACED, "it was recreated externally"
     if record.verb is Verb.CREATE:
-        created = shows(record)
+        created = written_address(record)
         if found is None or fields.text(found, "metadata", "deletionTimestamp"):
             return "Undone", f"{created} is gone"
         ours = _has_step_marker(_decode_created_object(record.operations), found)
@@ -147,7 +147,7 @@ def is_undone(record: StepRecord, found: Object | None) -> tuple[str, str] | Non
     return ("Undone", "has its previous values") if already_undone(record, found) else None
 
 
-def to_undo(record: StepRecord, found: Object | None) -> Write:
+def build_undo_request(record: StepRecord, found: Object | None) -> Write:
     """Build the request that undoes a recorded step, given the live object ``found``.
 
     Raises ``Refusal``: ``NotUndoable``, ``ChangedSince`` if the object was changed externally, or ``AuthorUnknown`` if
@@ -155,7 +155,7 @@ def to_undo(record: StepRecord, found: Object | None) -> Write:
     """
     if not record.undo_possible:
         raise Refusal("NotUndoable", "this action has no undo")
-    at = shows(record)
+    at = written_address(record)
     if record.reason == Reason.FOUND_DONE:
         raise Refusal(
             "AuthorUnknown",

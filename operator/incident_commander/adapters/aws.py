@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
-from incident_commander.adapters.options import address, installed
+from incident_commander.adapters.options import address, require_installed
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, IncidentCommanderError
 from incident_commander.ports import Options
@@ -53,8 +53,8 @@ class ServiceError(IncidentCommanderError):
 
 def check(options: Options) -> None:
     """Validate the common AWS options. Raises ``ConfigurationError``."""
-    installed("botocore", "aws")
-    installed("boto3", "aws")
+    require_installed("botocore", "aws")
+    require_installed("boto3", "aws")
     importlib.import_module("boto3")  # the import is slow; keep it out of the first request
     if "url" in options:
         address(options["url"])

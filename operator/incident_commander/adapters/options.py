@@ -45,7 +45,7 @@ def address(text: str, name: str = "url") -> URL:
     return url
 
 
-def chosen(options: Options, name: str, *among: str) -> str:
+def parse_choice(options: Options, name: str, *among: str) -> str:
     """Return an option that must be in ``among``, defaulting to the first. Raises ``ConfigurationError``."""
     value = options.get(name, among[0])
     if value not in among:
@@ -53,7 +53,7 @@ def chosen(options: Options, name: str, *among: str) -> str:
     return value
 
 
-def installed(module: str, extra: str) -> None:
+def require_installed(module: str, extra: str) -> None:
     """Raise ``NotInstalled`` if an optional dependency is missing. The container image includes all of them."""
     if importlib.util.find_spec(module) is None:
         raise NotInstalled(f"{module} is missing: pip install 'incident-commander[{extra}]'")

@@ -17,25 +17,25 @@ _DATA_SOURCE_ALERTS = frozenset({"DatasourceNoData", "DatasourceError"})
 """Alerts that Grafana fires in place of a rule whose query failed or returned no data."""
 
 
-def of_data_source(alert: Alert) -> bool:
+def is_data_source_alert(alert: Alert) -> bool:
     """Return True if the alert reports a failing data source in place of the rule that queries it."""
     return alert.name in _DATA_SOURCE_ALERTS
 
 
-def measured(alert: Alert) -> bool:
+def is_measured(alert: Alert) -> bool:
     """Return True if the alert is based on a measurement, rather than a failed or empty query."""
-    if of_data_source(alert):
+    if is_data_source_alert(alert):
         return False
     reasons = _parse_state_reasons(alert)
     return _KEEP_LAST in reasons or not _UNMEASURED & reasons
 
 
-def proves_end(alert: Alert) -> bool:
+def confirms_recovery(alert: Alert) -> bool:
     """Return True if the alert resolved because its condition was measured to be false.
 
     Any state reason, including an unknown one, makes the result False.
     """
-    return alert.status is AlertStatus.RESOLVED and not of_data_source(alert) and not _parse_state_reasons(alert)
+    return alert.status is AlertStatus.RESOLVED and not is_data_source_alert(alert) and not _parse_state_reasons(alert)
 
 
 def _parse_state_reasons(alert: Alert) -> frozenset[str]:

@@ -14,12 +14,12 @@ from incident_commander.api.statement import Citation
 
 _Count = Annotated[int, Field(ge=0)]
 
-MOST_SURE = 40
+MAX_SUGGESTION_CONFIDENCE = 40
 """Maximum confidence of a model's suggestion, in percent. Below every threshold in ``planning.stakes``."""
-MOST_CHOICES = 40
-MOST_COMPARED = 10
+MAX_CHOICES = 40
+MAX_COMPARED = 10
 """Maximum number of past records compared with an Incident. Comparing more found one extra match in 367 cases."""
-MOST_UNANSWERED = 20
+MAX_UNANSWERED = 20
 """Maximum number of failed-request records."""
 
 
@@ -37,7 +37,7 @@ class Suggestion(Claim):
 
     cause: Cause
     """One of the built-in causes."""
-    confidence: Annotated[int, Field(ge=0, le=MOST_SURE)]
+    confidence: Annotated[int, Field(ge=0, le=MAX_SUGGESTION_CONFIDENCE)]
     """Confidence in percent, capped at 40, which is too low to trigger any action."""
     model: ShortText
     """The model that made the suggestion."""
@@ -107,7 +107,7 @@ class Answer(Model):
     """Time of the response."""
     evidence: ShortText
     """SHA-256 of the evidence sent to the model."""
-    context: Annotated[list[ShortText], Field(max_length=MOST_CHOICES + 1)] = []
+    context: Annotated[list[ShortText], Field(max_length=MAX_CHOICES + 1)] = []
     """Additional prompt inputs: the team's language and the candidate workloads."""
     said: LongText
     """The response with secrets redacted, complete enough to replay."""
@@ -154,11 +154,11 @@ class Explanation(Model):
     summary: Annotated[list[Passage], Field(max_length=8)] = []
     """Draft post-incident summary."""
     translation: Translation | None = None
-    likenesses: Annotated[list[Likeness], Field(max_length=MOST_COMPARED), Key("uid")] = []
+    likenesses: Annotated[list[Likeness], Field(max_length=MAX_COMPARED), Key("uid")] = []
     """Similarity scores that rank the past records found by keyword search."""
     answers: Annotated[list[Answer], Field(max_length=8), Key("prompt")] = []
     """All recorded responses."""
-    unanswered: Annotated[list[Unanswered], Field(max_length=MOST_UNANSWERED)] = []
+    unanswered: Annotated[list[Unanswered], Field(max_length=MAX_UNANSWERED)] = []
     """All requests that produced no usable response."""
     model: ShortText
     """The first model that responded or, if none did, the first one called."""

@@ -293,8 +293,8 @@ class RoundDecision(enum.StrEnum):
     """The target changed while awaiting approval, or a user claimed the Incident. Exempt from the round limit."""
 
 
-MOST_ROUNDS = 16
-MOST_ATTEMPTS = 8
+MAX_ROUNDS = 16
+MAX_ATTEMPTS = 8
 """Maximum number of attempts retained. The oldest are dropped first."""
 
 
@@ -319,7 +319,7 @@ class PastRound(Model):
 class Consensus(Model):
     """The current voting round and the history of earlier rounds."""
 
-    round: Annotated[int, Field(ge=0, le=MOST_ROUNDS)] = 0
+    round: Annotated[int, Field(ge=0, le=MAX_ROUNDS)] = 0
     """The current round; 0 before the first."""
     plan_digest: ShortText = ""
     """Digest of the plan that is voted on."""
@@ -338,7 +338,7 @@ class Consensus(Model):
     votes: Annotated[list[RecordedVote], Field(max_length=64), Key("agent")] = []
     """The votes that were verified, with their envelopes."""
     certificate: Certificate | None = None
-    history: Annotated[list[PastRound], Field(max_length=MOST_ROUNDS), Key("round")] = []
+    history: Annotated[list[PastRound], Field(max_length=MAX_ROUNDS), Key("round")] = []
     """Earlier rounds."""
 
 
@@ -455,7 +455,7 @@ class GuardResult(Model):
 class Execution(Model):
     """The changes made to the cluster. Written only by the executor."""
 
-    attempts: Annotated[list[Attempt], Field(max_length=MOST_ATTEMPTS), Key("id")] = []
+    attempts: Annotated[list[Attempt], Field(max_length=MAX_ATTEMPTS), Key("id")] = []
     """All execution attempts, including those that were refused or changed nothing."""
     guards: Annotated[list[GuardResult], Field(max_length=32), Key("guard")] = []
     """The latest guard results. Guards that passed without a message are omitted."""
@@ -536,7 +536,7 @@ class Cascade(Model):
     """The dependency chain between the two targets."""
 
 
-class Told(Model):
+class DestinationStatus(Model):
     """Delivery state for one notification destination, in addition to ``delivered``."""
 
     at: Timestamp | None = None
@@ -554,7 +554,7 @@ class Told(Model):
     """ID of the digest whose page stays open for this Incident."""
 
 
-class Recorded(Model):
+class AuditSinkStatus(Model):
     """Delivery progress for one audit sink."""
 
     number: Annotated[int, Field(ge=0)] = 0
@@ -640,9 +640,9 @@ class IncidentStatus(Model):
     problem: Problem | None = None
     delivered: Annotated[dict[str, int], Field(max_length=16)] = {}
     """Per notification destination, the timeline serial number up to which delivery is complete."""
-    told: Annotated[dict[str, Told], Field(max_length=16)] = {}
+    told: Annotated[dict[str, DestinationStatus], Field(max_length=16)] = {}
     """Per notification destination, the last delivery time, thread and page state."""
-    recorded: Annotated[dict[str, Recorded], Field(max_length=4)] = {}
+    recorded: Annotated[dict[str, AuditSinkStatus], Field(max_length=4)] = {}
     """Delivery progress per audit sink."""
 
 

@@ -47,7 +47,7 @@ class NotificationEvent(enum.StrEnum):
     ENDED = "Ended"
 
 
-FOR_PEOPLE = (NotificationEvent.APPROVAL_REQUIRED, NotificationEvent.ESCALATED, NotificationEvent.RECOMMENDED)
+ACTIONABLE_EVENTS = (NotificationEvent.APPROVAL_REQUIRED, NotificationEvent.ESCALATED, NotificationEvent.RECOMMENDED)
 """Events that require manual action."""
 
 
@@ -75,7 +75,7 @@ class Notify(Model):
 
     destination: DestinationName
     """A name from the chart's notifications.destinations, or webhook for notifications.urlSecret."""
-    events: Annotated[list[NotificationEvent], Field(max_length=8)] = list(FOR_PEOPLE)
+    events: Annotated[list[NotificationEvent], Field(max_length=8)] = list(ACTIONABLE_EVENTS)
     """Events to send. Opened: an Incident was created.
 
     Acting: a change is about to be made. ApprovalRequired: a plan awaits approval. Escalated: manual action is
@@ -191,7 +191,7 @@ class NotificationPolicy(Model):
     status: NotificationPolicyStatus = NotificationPolicyStatus()
 
 
-def named(policy: NotificationPolicy) -> list[str]:
+def list_destinations(policy: NotificationPolicy) -> list[str]:
     """Return the policy's destination names in the order in which they are notified."""
     immediate = [notify.destination for notify in policy.spec.notify]
     return list(dict.fromkeys(immediate + [name for step in policy.spec.escalation for name in step.destinations]))

@@ -9,10 +9,10 @@ from pydantic import Field, ValidationError
 
 from incident_commander.api.meta import Model, Percent, ShortText, Text, Timestamp
 
-MOST_NAMES = 5
+MAX_PATTERN_NAMES = 5
 """Maximum number of alerts, and of related objects, in a pattern."""
-MOST_TRIALS = 3
-MOST_LINKS = 3
+MAX_TRIALS = 3
+MAX_LINKS = 3
 UNDATED = datetime(1970, 1, 1, tzinfo=UTC)
 """``began`` of a search hit whose date is unknown. It sorts before every Incident."""
 
@@ -44,24 +44,24 @@ class Pattern(Model):
     name: ShortText
     began: Timestamp
     """Time of the first alert."""
-    alerts: Annotated[list[ShortText], Field(max_length=MOST_NAMES)] = []
+    alerts: Annotated[list[ShortText], Field(max_length=MAX_PATTERN_NAMES)] = []
     target: ShortText = ""
     """``Kind/name``."""
-    around: Annotated[list[ShortText], Field(max_length=MOST_NAMES)] = []
+    around: Annotated[list[ShortText], Field(max_length=MAX_PATTERN_NAMES)] = []
     """Other objects cited in the diagnosis."""
     cause: ShortText = ""
     confidence: Percent = 0
     """Confidence in the cause."""
     says: ShortText = ""
     """One-sentence summary of the cause, or the application's error message."""
-    tried: Annotated[list[Trial], Field(max_length=MOST_TRIALS)] = []
+    tried: Annotated[list[Trial], Field(max_length=MAX_TRIALS)] = []
     outcome: ShortText = ""
     """Empty while the Incident is open."""
     reason: ShortText = ""
     """The reason that a user gave for their decision."""
     story: Text = ""
     """Summary of the post-mortem."""
-    links: Annotated[list[ShortText], Field(max_length=MOST_LINKS)] = []
+    links: Annotated[list[ShortText], Field(max_length=MAX_LINKS)] = []
     """Links to further details."""
     source: ShortText = ""
     """Origin of an imported record. Empty for this cluster's Incidents."""
@@ -82,7 +82,7 @@ class Pattern(Model):
         return self.model_dump_json(by_alias=True, exclude_defaults=True, include={*Pattern.model_fields})
 
 
-def pattern_in(text: str) -> Pattern | None:
+def parse_pattern(text: str) -> Pattern | None:
     """Parse a stored pattern. Return None for unrelated data or an incompatible newer format."""
     try:
         return Pattern.model_validate_json(text)

@@ -48,7 +48,7 @@ def format_cpu(cores: Decimal) -> str:
     return f"{milli}m" if milli % 1000 else str(milli // 1000)
 
 
-def readable(size: float) -> str:
+def humanize_bytes(size: float) -> str:
     """Format bytes for display, with three significant digits and a binary unit."""
     amount, unit = abs(size), 0
     while amount >= 1000 and unit < len(_UNITS) - 1:

@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, Any
 
 import typer
 
-from incident_commander.cli.options import ContextOption, KubeconfigOption, Where, taking
+from incident_commander.cli.options import ConnectionOptions, ContextOption, KubeconfigOption, set_signature
 
 if TYPE_CHECKING:
     from incident_commander.cli.work.failure import ExitCode
-    from incident_commander.cli.work.session import Desk
+    from incident_commander.cli.work.session import CommandContext
 
-Work = Callable[["Desk"], Awaitable["ExitCode | None"]]
+Work = Callable[["CommandContext"], Awaitable["ExitCode | None"]]
 """The body of a command that runs against a cluster."""
 
 
@@ -28,19 +28,19 @@ def on_cluster(command: Callable[..., Work], *, unless: str = "") -> Callable[..
     def run_command(
         ctx: typer.Context, kubeconfig: KubeconfigOption = None, context: ContextOption = None, **given: Any
     ) -> None:
-        from incident_commander.cli.work.session import carry_out
+        from incident_commander.cli.work.session import run_on_cluster
 
         namespace_option = given.get("namespace")
         namespace = next(iter(namespace_option), None) if isinstance(namespace_option, list) else namespace_option
         connected = given.get(unless) is None
-        where = Where(kubeconfig, context, namespace, given.get("all_namespaces", False), connected)
-        carry_out(ctx, where, command(**given, **({"ctx": ctx} if "ctx" in command_parameters else {})))
+        where = ConnectionOptions(kubeconfig, context, namespace, given.get("all_namespaces", False), connected)
+        run_on_cluster(ctx, where, command(**given, **({"ctx": ctx} if "ctx" in command_parameters else {})))
 
     shared, command_parameters = (
         dict(inspect.signature(function, eval_str=True).parameters) for function in (run_command, command)
     )
     del shared["given"]
     context_parameter = shared.pop("ctx")
-    return taking(
+    return set_signature(
         functools.wraps(command)(run_command), ({"ctx": context_parameter} | command_parameters | shared).values()
     )

@@ -10,21 +10,26 @@ from pathlib import Path
 
 from incident_commander.adapters.destinations.content import content
 from incident_commander.api import kinds
-from incident_commander.api.notification_policy import NotificationEvent, NotificationPolicy, named
+from incident_commander.api.notification_policy import NotificationEvent, NotificationPolicy, list_destinations
 from incident_commander.api.statement import Severity
 from incident_commander.cli.doctor.destinations import links_in, names_of
 from incident_commander.cli.render.text import duration, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_objects
-from incident_commander.cli.work.session import Desk, read_as
+from incident_commander.cli.work.session import CommandContext, read_as
 from incident_commander.errors import ConfigurationError, NotDelivered, NotFound
 from incident_commander.notifier.messages import notice_of
-from incident_commander.notifier.policies import mistakes, otherwise, understood, unknown_in
-from incident_commander.notifier.preview import example, just_now, preview
+from incident_commander.notifier.policies import (
+    build_default_policy,
+    find_policy_errors,
+    find_unknown_destinations,
+    parse_policies,
+)
+from incident_commander.notifier.preview import example, preview, replay_last_event
 from incident_commander.notifier.sample import sample
 from incident_commander.notifier.schedule import REMINDER, Rules
 from incident_commander.ports import Notice
-from incident_commander.runtime.destinations import configured
+from incident_commander.runtime.destinations import load_destinations
 from incident_commander.runtime.senders import build_senders
 from incident_commander.settings import Settings
 
@@ -32,7 +37,7 @@ _PREVIEW_PERIOD = timedelta(days=1)
 
 
 async def dry_run(
-    desk: Desk,
+    desk: CommandContext,
     name: str | None,
     happens: NotificationEvent | None,
     severity: Severity,
@@ -54,26 +59,30 @@ async def dry_run(
     except NotFound:
         if not file_policies:
             raise
-        (policies, invalid), names = understood([]), _assume_destinations(file_policies)
+        (policies, invalid), names = parse_policies([]), _assume_destinations(file_policies)
         desk.out.print(styled(f"The operator is not installed; assuming destinations: {', '.join(names)}", "yellow"))
     else:
-        policies, invalid = understood(stored)
+        policies, invalid = parse_policies(stored)
         names = await names_of(desk.cluster, operator_namespace)
     replaced = {policy.metadata.name for policy in file_policies}
     policies = [*(policy for policy in policies if policy.metadata.name not in replaced), *file_policies]
     links = await links_in(desk.cluster, operator_namespace)
     now = desk.now()
-    problems = [f"{policy.metadata.name}: {problem}" for policy in policies for problem in mistakes(policy, names, now)]
+    problems = [
+        f"{policy.metadata.name}: {problem}"
+        for policy in policies
+        for problem in find_policy_errors(policy, names, now)
+    ]
     problems += [f"{name_} is invalid and is ignored" for name_ in invalid if name_ not in replaced]
     for problem in problems:
         desk.out.print(styled(f"NotificationPolicy {problem}", "yellow"))
     code = ExitCode.WRONG_POLICY if problems else ExitCode.DONE
-    missing = list(dict.fromkeys(name for policy in policies for name in unknown_in(policy, names)))
-    fresh = just_now(incident, [*names, *missing], now)
+    missing = list(dict.fromkeys(name for policy in policies for name in find_unknown_destinations(policy, names)))
+    fresh = replay_last_event(incident, [*names, *missing], now)
     if fresh is None:
         desk.out.print("The Incident has no event to notify about yet.")
         return code
-    rules = Rules(tuple(policies), otherwise(names))
+    rules = Rules(tuple(policies), build_default_policy(names))
     destinations = [*names, *missing]
     deliveries = [
         (at, destination, call)
@@ -120,11 +129,11 @@ def _read_policies(file: Path) -> list[NotificationPolicy]:
 
 def _assume_destinations(policies: Sequence[NotificationPolicy]) -> list[str]:
     """Return the locally configured destinations, or else all that the policies reference."""
-    local = configured(Settings.from_environment(os.environ))
-    return list(local or dict.fromkeys(name for policy in policies for name in named(policy)))
+    local = load_destinations(Settings.from_environment(os.environ))
+    return list(local or dict.fromkeys(name for policy in policies for name in list_destinations(policy)))
 
 
-async def test(desk: Desk, destination: str, event: NotificationEvent | None, severity: Severity) -> None:
+async def test(desk: CommandContext, destination: str, event: NotificationEvent | None, severity: Severity) -> None:
     """Send a test message. With ``event``, send a realistic sample notification."""
     desk.trying(f"send a test message to {destination}")
     senders, problems = build_senders(Settings.from_environment(os.environ))

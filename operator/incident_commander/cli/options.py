@@ -57,7 +57,7 @@ _Command = TypeVar("_Command", bound=Callable[..., Any])
 
 
 @dataclass(frozen=True, slots=True)
-class Where:
+class ConnectionOptions:
     """The cluster and namespace of a command. ``namespace`` defaults to that of the kubeconfig context."""
 
     kubeconfig: str | None = None
@@ -67,7 +67,7 @@ class Where:
     connected: bool = True
 
 
-def taking(command: Callable[..., None], parameters: Iterable[inspect.Parameter]) -> Callable[..., None]:
+def set_signature(command: Callable[..., None], parameters: Iterable[inspect.Parameter]) -> Callable[..., None]:
     """Replace a command's signature, from which Typer derives its options."""
     command.__signature__ = inspect.Signature([*parameters])  # type: ignore[attr-defined]
     command.__annotations__ = {}

@@ -12,9 +12,9 @@ def _substitute_ascii(error: UnicodeError) -> tuple[str, int]:
     if not isinstance(error, UnicodeEncodeError):
         raise error
     from incident_commander.evidence.series.plotting import BLOCKS, PLAIN
-    from incident_commander.history.words.text import ALIKE
+    from incident_commander.history.words.text import ASCII_FALLBACKS
 
-    substitutes = {**ALIKE, **dict(zip(BLOCKS, PLAIN, strict=True))}
+    substitutes = {**ASCII_FALLBACKS, **dict(zip(BLOCKS, PLAIN, strict=True))}
     return "".join(substitutes.get(char, "?") for char in error.object[error.start : error.end]), error.end
 
 

@@ -6,12 +6,12 @@ from typing import Protocol
 
 import typer
 
-from incident_commander.adapters.kubernetes.http_answer import Reached
+from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.commands import bundle, decisions, diagnose, incidents, processes, setup
-from incident_commander.cli.work.session import Desk, read_as
+from incident_commander.cli.work.session import CommandContext, read_as
 from incident_commander.cli.work.undo import undo as request_undo
 from incident_commander.ports import Object
 
@@ -24,7 +24,7 @@ def examples(*lines: str) -> str:
 class Web(Protocol):
     """An HTTP client for ``doctor``."""
 
-    async def get(self, url: str) -> Reached:
+    async def get(self, url: str) -> ServiceResponse:
         """Send a GET request."""
         ...
 
@@ -71,6 +71,6 @@ def read_agent(stored: Object, tried: str) -> Agent:
     return read_as(Agent, stored, tried)
 
 
-async def undo(desk: Desk, name: str, *, digest: str | None, reason: str, yes: bool) -> None:
+async def undo(desk: CommandContext, name: str, *, digest: str | None, reason: str, yes: bool) -> None:
     """Request an undo from an operator in the default namespace."""
     await request_undo(desk, name, OPERATOR_NAMESPACE, digest=digest, reason=reason, yes=yes)

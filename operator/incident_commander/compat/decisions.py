@@ -9,7 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Model
 from incident_commander.cli.work.decide import FIELD_MANAGER
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.decisions.errors import DecisionRefused
 from incident_commander.decisions.rules import evaluate_decision, require_digest
 from incident_commander.notifier.decisions.choice import build_request, describe_refusal
@@ -34,7 +34,7 @@ def choose(incident: Incident, press: Press, user: str, now: datetime) -> Choice
     return Choice(change.field, change.value, change.message)
 
 
-def check_digest(desk: Desk, actual: str, wanted: str | None) -> None:
+def check_digest(desk: CommandContext, actual: str, wanted: str | None) -> None:
     """Raise ``CommandError`` if a pinned digest does not match."""
     try:
         require_digest(actual, wanted)
@@ -42,7 +42,7 @@ def check_digest(desk: Desk, actual: str, wanted: str | None) -> None:
         raise desk.no(str(refusal), refusal.advice) from None
 
 
-async def write_decision(desk: Desk, incident: Incident, field: str, value: Model | None) -> None:
+async def write_decision(desk: CommandContext, incident: Incident, field: str, value: Model | None) -> None:
     """Set or remove a field of ``spec`` without validating the decision."""
     body = {"metadata": {"uid": incident.metadata.uid}, "spec": {field: value.to_json() if value is not None else None}}
     await desk.merge(kinds.INCIDENT, incident.metadata.namespace, incident.metadata.name, body, FIELD_MANAGER)

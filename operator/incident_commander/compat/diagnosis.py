@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 
-from incident_agents.diagnosis.analysers.running.probe_details import Failing, listened
-from incident_agents.diagnosis.analysers.scheduling.filters import requested
+from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe, listening_ports
+from incident_agents.diagnosis.analysers.scheduling.filters import compute_request
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import ranked_of, work_up
+from incident_agents.diagnosis.engine import rank_findings, work_up
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.workload import Workload
@@ -57,7 +57,7 @@ def free(node: Object, here: Sequence[Object], resource: str) -> Decimal | None:
         max_pods = fields.quantity(allocatable, "pods")
         return max_pods - len(here) if max_pods is not None else None
     return (fields.quantity(allocatable, resource) or Decimal(0)) - sum(
-        (requested(p, resource) for p in here), Decimal(0)
+        (compute_request(p, resource) for p in here), Decimal(0)
     )
 
 
@@ -70,12 +70,12 @@ def _shows_shutdown(log: Log) -> bool:
     return any(_SHUTDOWN.search(line[:500]) for line in log.lines[-3:])
 
 
-def interrupted(case: Case, failing: Failing) -> int:
+def interrupted(case: Case, failing: FailingProbe) -> int:
     """Return the confidence that the probe killed a container that was still starting."""
     if fields.mapping(failing.container.spec, "startupProbe") and failing.probe != "startup":
         return 0
     logs = [log for log in case.logs(failing.pod, failing.container.name) if log.previous or _shows_shutdown(log)]
-    if not logs or listened(case, failing.pod, failing.container.name):
+    if not logs or listening_ports(case, failing.pod, failing.container.name):
         return 0
     matches = [m for line in logs[-1].lines[-_MAX_LINES:] for m in _PROGRESS.finditer(line[:500])]
     progress = [
@@ -110,4 +110,4 @@ def table() -> str:
 def weigh(evidence: Evidence, incident: Incident | None, now: datetime) -> list[Finding]:
     """Return all findings, the most confident first."""
     workup = work_up(evidence, incident, now)
-    return ranked_of(workup.case, workup.found)
+    return rank_findings(workup.case, workup.found)

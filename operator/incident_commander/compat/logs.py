@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.logs.failures import FailureKind
 from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.logs.matcher import SEARCHED, own_words
-from incident_commander.evidence.logs.records import _missing_in
+from incident_commander.evidence.logs.matcher import SEARCHED, strip_quoted_text
+from incident_commander.evidence.logs.records import _find_new_templates
 from incident_commander.evidence.logs.summary import LogSummary, Template
 
 RARE_RECORDS = 200
@@ -57,7 +57,7 @@ class Words:
         """Return the first match, ignoring text that the line only quotes."""
         line = line[:SEARCHED]
         if not self._pattern.found(line) or (
-            (unquoted := own_words(line)) is not line and not self._pattern.found(unquoted)
+            (unquoted := strip_quoted_text(line)) is not line and not self._pattern.found(unquoted)
         ):
             return None
         return self._pattern.search(line)
@@ -129,4 +129,4 @@ def of_number(number: float) -> Level:
 
 def missing_in(templates: Sequence[Template], other: Sequence[Template]) -> tuple[Template, ...]:
     """Return the templates that have no counterpart in ``other``."""
-    return _missing_in(other, templates)
+    return _find_new_templates(other, templates)

@@ -7,8 +7,8 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.errors import ClusterError
 from incident_commander.evidence import fields
-from incident_commander.evidence.owners import MAX_CLIMB, Objects, chain, controller, owns
-from incident_commander.evidence.selectors import holds
+from incident_commander.evidence.owners import MAX_OWNER_DEPTH, Objects, chain, controller, owns
+from incident_commander.evidence.selectors import matches_expression
 from incident_commander.ports import Cluster, Object
 
 
@@ -17,7 +17,7 @@ def matches(selector: dict[str, Any], labels: dict[str, str]) -> bool:
     wanted = fields.strings(selector, "matchLabels")
     if any(labels.get(key) != value for key, value in wanted.items()):
         return False
-    return all(holds(expression, labels) for expression in fields.items(selector, "matchExpressions"))
+    return all(matches_expression(expression, labels) for expression in fields.items(selector, "matchExpressions"))
 
 
 def top_controller(obj: Object, objects: Objects) -> Object:
@@ -27,7 +27,7 @@ def top_controller(obj: Object, objects: Objects) -> Object:
 
 async def climb(cluster: Cluster, obj: Object) -> Object:
     """Follow controller references through the API server and return the topmost readable owner."""
-    for _ in range(MAX_CLIMB):
+    for _ in range(MAX_OWNER_DEPTH):
         ref = controller(obj)
         kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
         if ref is None or kind is None:

@@ -6,14 +6,14 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from incident_commander.actions.action import Situation
-from incident_commander.actions.rollback_rollout import pick
+from incident_commander.actions.rollback_rollout import select_revisions
 from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Risk, Step
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.transition_metrics import count
 from incident_commander.coordinator.view import View
 from incident_commander.evidence import fields
-from incident_commander.executor.check import Cleared, judge, read_step, try_out
+from incident_commander.executor.check import Cleared, dry_run_step, judge, read_step
 from incident_commander.guards.gather import read_history
 from incident_commander.ports import Clock, Cluster, Telemetry
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
@@ -40,7 +40,7 @@ def available_until_rollout(situation: Situation) -> bool:
     target = situation.target
     condition = fields.condition(target, "Available")
     changed = fields.moment(condition, "lastTransitionTime")
-    current, previous = pick(situation)
+    current, previous = select_revisions(situation)
     rolled_out, before = current.since, fields.created(previous.source)
     if changed is None or rolled_out is None or before is None:
         return False
@@ -81,5 +81,5 @@ async def clear(
     reading = await read_step(cluster, incident, plan, step, operator_namespace)
     history = await read_history(cluster, operator_namespace)
     cleared = judge(reading, incident, plan, history, clock.now(), operator_namespace, disabled_actions)
-    await try_out(cluster, cleared)
+    await dry_run_step(cluster, cleared)
     return cleared

@@ -9,15 +9,15 @@ from datetime import datetime
 from rich.console import Group, RenderableType
 from rich.text import Text
 
-from incident_agents.diagnosis.report.cited_series import Driving, Order
+from incident_agents.diagnosis.report.cited_series import CitedSeries, Order
 from incident_agents.diagnosis.report.report import Report
 from incident_commander.api.incident import Attempt, Certificate, Consensus, Incident, IncidentStatus
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.plan import Step
 from incident_commander.api.statement import Forecast, Hypothesis
-from incident_commander.cli.diagnose.terminal import page, whole
-from incident_commander.cli.render.details import _evidence, _votes
-from incident_commander.cli.render.plan import _writes
+from incident_commander.cli.diagnose.terminal import page, render_full_report
+from incident_commander.cli.render.details import _render_evidence, _render_votes
+from incident_commander.cli.render.plan import _render_diff
 from incident_commander.cli.render.text import styled
 from incident_commander.evidence.series.plotting import plot
 from incident_commander.history.words.plans import undo_rows
@@ -34,12 +34,12 @@ class Amount:
     wide: bool = False
 
 
-def title(one: Driving) -> str:
+def title(one: CitedSeries) -> str:
     """Return the caption of a series."""
     return f"{one.name} of {one.subject}: {one.words}" if one.subject else f"{one.name}: {one.words}"
 
 
-def drawn(one: Driving, width: int) -> tuple[str, ...]:
+def drawn(one: CitedSeries, width: int) -> tuple[str, ...]:
     """Plot a series as lines of text."""
     return plot(one.points, unit=one.unit, at=one.at, width=width)
 
@@ -68,25 +68,27 @@ def certificate_line(certificate: Certificate) -> Text:
 
 def report_view(report: Report, amount: Amount | None = None) -> RenderableType:
     """Render a diagnosis report."""
-    return whole(report) if amount is not None and amount.wide else page(report)
+    return render_full_report(report) if amount is not None and amount.wide else page(report)
 
 
 def evidence_view(hypotheses: Sequence[Hypothesis], gaps: Sequence[str]) -> RenderableType:
     """Render hypotheses and the evidence that could not be read."""
     status = IncidentStatus(hypotheses=list(hypotheses), gaps=list(gaps))
-    return Group(*_evidence(Incident(metadata=ObjectMeta(name="evidence"), status=status)))
+    return Group(*_render_evidence(Incident(metadata=ObjectMeta(name="evidence"), status=status)))
 
 
 def votes_view(consensus: Consensus) -> RenderableType:
     """Render the voting rounds."""
-    return Group(*_votes(consensus))
+    return Group(*_render_votes(consensus))
 
 
 def step_diff(number: int, step: Step) -> RenderableType:
     """Render the changes of one step."""
     undo = "can be undone" if step.undo.possible else f"cannot be undone: {step.undo.reason}"
     return Group(
-        styled(f"{number}. {step.action} {step.target}  {undo}"), styled(step.summary), *_writes(build_step_view(step))
+        styled(f"{number}. {step.action} {step.target}  {undo}"),
+        styled(step.summary),
+        *_render_diff(build_step_view(step)),
     )
 
 

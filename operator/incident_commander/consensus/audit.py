@@ -15,9 +15,9 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.policy import ConsensusPolicy, Mode
 from incident_commander.api.reasons import CertificateReason as Reason
 from incident_commander.consensus.ballot import signed_vote
-from incident_commander.consensus.carried_out import contradictions, of_certificate
 from incident_commander.consensus.certificate import verify_certificate
 from incident_commander.consensus.digest import plan_digest
+from incident_commander.consensus.execution_audit import contradictions, is_certified_attempt
 from incident_commander.errors import InvalidCertificate, InvalidStatement
 
 
@@ -257,7 +257,7 @@ def _check_execution(certificate: Certificate, plan: Plan, incident: Incident) -
         yield Finding(_EXECUTION, True, "no attempt is recorded, and the status implies none")
     for attempt in attempts:
         detail = f"{len(attempt.steps)} steps, {attempt.outcome}"
-        if not of_certificate(attempt, certificate):
+        if not is_certified_attempt(attempt, certificate):
             detail = "not checked, because its plan is no longer stored in this Incident"
         yield Finding(_EXECUTION, True, f"attempt {attempt.id}: {detail}")
 

@@ -107,7 +107,9 @@ def verify_certificate(
     )
 
 
-def flaw_of(certificate: Certificate, incident: Incident, plan: Plan, agents: Sequence[Agent], now: datetime) -> str:
+def explain_invalid_certificate(
+    certificate: Certificate, incident: Incident, plan: Plan, agents: Sequence[Agent], now: datetime
+) -> str:
     """Return why the certificate is invalid under the default quorum, or an empty string if it is valid."""
     uid = incident.metadata.uid
     try:

@@ -17,7 +17,7 @@ _ABSENT = frozenset(
 )
 """How an absent field may be cited. The API leaves out fields with the zero value of their type."""
 
-SHORTENED = 64
+MAX_CITED_VALUE_LENGTH = 64
 """Maximum length of a value cited in a vote. An Incident stores each vote's envelope three times."""
 
 
@@ -49,7 +49,7 @@ def contradiction(citation: Citation, objects: Mapping[str, Object]) -> str | No
     )
 
 
-def refutable(evidence: Sequence[Citation]) -> list[Citation]:
+def select_refutable_citation(evidence: Sequence[Citation]) -> list[Citation]:
     """Select the citation for a vote: the first that the API server could refute, with its value truncated.
 
     The full evidence is stored once, in the statement that it belongs to.
@@ -60,7 +60,7 @@ def refutable(evidence: Sequence[Citation]) -> list[Citation]:
 
 def _truncate_value(value: str) -> str:
     """Truncate a cited value, unless only dots would remain, which would be read as an ellipsis."""
-    short = value[:SHORTENED]
+    short = value[:MAX_CITED_VALUE_LENGTH]
     return short if short.strip(" .…") else value
 
 

@@ -125,7 +125,7 @@ def open_signed(text: str, agents: Sequence[Agent], *, limit: int = MAX_ENVELOPE
             StatementReason.BAD_SIGNATURE,
             f"the signature under key {parts.key_id[:12]} of agent {agent.metadata.name} does not match the payload",
         ) from None
-    statement = _statement(parts.payload)
+    statement = _parse_statement(parts.payload)
     if statement.agent != agent.metadata.name:
         raise InvalidStatement(
             StatementReason.WRONG_AGENT,
@@ -144,7 +144,7 @@ def check_times(signed: Signed, now: datetime) -> None:
     statement = signed.statement
     signer = f"agent {statement.agent}"
     for at in (statement.issued_at, now):
-        if not key_counts(signed.key, at):
+        if not is_key_valid(signed.key, at):
             raise InvalidStatement(
                 StatementReason.KEY_NOT_VALID,
                 f"key {signed.key.key_id[:12]} of {signer} is valid from {signed.key.not_before} until "
@@ -168,7 +168,7 @@ def check_times(signed: Signed, now: datetime) -> None:
         )
 
 
-def key_counts(key: PublicKey, at: datetime) -> bool:
+def is_key_valid(key: PublicKey, at: datetime) -> bool:
     """Return True if the key is valid at the given time. ``not_after`` is exclusive."""
     return key.not_before <= at < key.not_after
 
@@ -178,7 +178,7 @@ def read_unverified(text: str) -> Statement:
 
     Raises InvalidStatement if the envelope is malformed.
     """
-    return _statement(_parse_envelope(text, MAX_ENVELOPE).payload)
+    return _parse_statement(_parse_envelope(text, MAX_ENVELOPE).payload)
 
 
 @_cached
@@ -243,7 +243,7 @@ def _find_key_owner(key_id: str, agents: Sequence[Agent]) -> tuple[Agent, Public
 
 
 @_cached
-def _statement(payload: bytes) -> Statement:
+def _parse_statement(payload: bytes) -> Statement:
     try:
         text = payload.decode("utf-8")
     except UnicodeDecodeError:

@@ -12,7 +12,7 @@ from datetime import datetime
 
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Member
-from incident_commander.consensus.envelope import CLOCK_SKEW, key_counts
+from incident_commander.consensus.envelope import CLOCK_SKEW, is_key_valid
 from incident_commander.errors import TooFewAgents
 
 MIN_MEMBERS = 4
@@ -26,7 +26,7 @@ def members_of(agents: Sequence[Agent], now: datetime) -> list[Member]:
     """
     members = []
     for agent in sorted(agents, key=lambda a: a.metadata.name):
-        keys = [key.key_id for key in agent.spec.public_keys if key_counts(key, now)]
+        keys = [key.key_id for key in agent.spec.public_keys if is_key_valid(key, now)]
         if keys:
             members.append(
                 Member(

@@ -20,7 +20,7 @@ from incident_commander.api.reasons import StatementReason
 from incident_commander.api.statement import Proposal, Vote
 from incident_commander.consensus.ballot import signed_vote
 from incident_commander.consensus.citation import contradiction
-from incident_commander.consensus.envelope import Signed, key_counts, open_signed
+from incident_commander.consensus.envelope import Signed, is_key_valid, open_signed
 from incident_commander.errors import InvalidStatement
 from incident_commander.ports import Object
 
@@ -83,7 +83,7 @@ def equivocation(envelope_a: str, envelope_b: str, agents: Sequence[Agent], now:
     )
 
 
-def contradicted(
+def detect_false_evidence(
     envelope: str, objects: Mapping[str, Object], agents: Sequence[Agent], now: datetime
 ) -> Quarantine | None:
     """Return a Quarantine if a vote cites a value that the API server contradicts, otherwise None.
@@ -143,4 +143,4 @@ def _open_vote(envelope: str, agents: Sequence[Agent], now: datetime) -> tuple[S
 
 
 def _has_valid_key(signed: Signed, now: datetime) -> bool:
-    return key_counts(signed.key, signed.statement.issued_at) and key_counts(signed.key, now)
+    return is_key_valid(signed.key, signed.statement.issued_at) and is_key_valid(signed.key, now)

@@ -14,8 +14,8 @@ from typing import Any
 import structlog
 from pydantic import ValidationError
 
-from incident_commander.actions.send import look
-from incident_commander.actions.write import is_done, shows
+from incident_commander.actions.send import fetch_object
+from incident_commander.actions.write import is_done, written_address
 from incident_commander.api import kinds
 from incident_commander.api.impact import Estimate, Impact
 from incident_commander.api.incident import Incident, Outcome, Phase
@@ -28,12 +28,12 @@ from incident_commander.evidence import fields
 from incident_commander.history.impact import Signals, impact, profile_of
 from incident_commander.history.record import record_of
 from incident_commander.history.records import Records
-from incident_commander.history.reports.verdicts import get_alerts_end, get_verified_end, taken_back
+from incident_commander.history.reports.verdicts import get_alerts_end, get_user_undo, get_verified_end
 from incident_commander.history.service_signals import service_signals
 from incident_commander.history.words.story import began_at
-from incident_commander.ports import Clock, Cluster, Metrics, PatchType, Telemetry, Uncounted
+from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, PatchType, Telemetry
 
-PATIENCE = timedelta(hours=1)
+MAX_RECOVERY_WAIT = timedelta(hours=1)
 """How long to wait for an escalated Incident's alerts to resolve before recording the impact so far."""
 _MAX_AGE = timedelta(days=1)
 """Older Incidents are skipped: they predate this feature, and their time series may have expired."""
@@ -68,7 +68,7 @@ def _get_increase(before: Estimate | None, after: Estimate | None) -> float:
     return max(0.0, float(after.value if after else 0) - float(before.value if before else 0))
 
 
-class Accounts:
+class ImpactRecorder:
     """Records the impact of one finished Incident at a time."""
 
     def __init__(
@@ -79,7 +79,7 @@ class Accounts:
         operator_namespace: str,
         telemetry: Telemetry | None = None,
     ) -> None:
-        self._telemetry: Telemetry = telemetry or Uncounted()
+        self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._cluster = cluster
         self._metrics = metrics
         self._clock = clock
@@ -106,10 +106,10 @@ class Accounts:
             if not status.phase.terminal or began is None or finished is None or now - finished > _MAX_AGE:
                 return None
             if status.impact is not None and not _is_impact_outdated(incident.to_json()):
-                if taken_back(incident) is not None and LABEL_RESTORED not in incident.metadata.labels:
+                if get_user_undo(incident) is not None and LABEL_RESTORED not in incident.metadata.labels:
                     await self._store_record(incident, status.impact, await self._read_profile(incident))
                 return None
-            return await self._settle(incident, began, (finished + PATIENCE - now).total_seconds())
+            return await self._settle(incident, began, (finished + MAX_RECOVERY_WAIT - now).total_seconds())
 
     async def _settle(self, incident: Incident, began: datetime, seconds_left: float) -> float | None:
         """Write the impact once recovery is confirmed or the wait has run out; else return the requeue delay."""
@@ -206,6 +206,10 @@ class Accounts:
             return None
         steps = [step for step in plan.steps if step.verb is not Verb.NONE]
         try:
-            return all([is_done(step, await look(self._cluster, shows(step))) for step in steps]) if steps else None
+            return (
+                all([is_done(step, await fetch_object(self._cluster, written_address(step))) for step in steps])
+                if steps
+                else None
+            )
         except (ClusterError, Refusal):
             return None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime
 
-from incident_commander.api.evaluation import proves_end
+from incident_commander.api.evaluation import confirms_recovery
 from incident_commander.api.incident import Alert, Check
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import MetricsUnavailable
@@ -17,7 +17,7 @@ from incident_commander.verification.observation import alert_check
 _MAX_ALERT_NAMES = 10
 
 
-async def alerts_over(
+async def check_alerts_resolved(
     metrics: Metrics | None, alerts: Sequence[Alert], target: TargetRef | None, now: datetime
 ) -> Check:
     """Check that every alert has resolved.
@@ -50,7 +50,7 @@ async def alerts_over(
 
 
 def _check_alertmanager(alerts: Sequence[Alert], reason: str) -> Check:
-    unconfirmed = next((alert for alert in alerts if not proves_end(alert)), None)
+    unconfirmed = next((alert for alert in alerts if not confirms_recovery(alert)), None)
     if unconfirmed is None:
         return _build_resolved_check(alerts)
     return alert_check(None, f"Alertmanager has not confirmed that {unconfirmed.name} resolved, and {reason}")
@@ -66,5 +66,5 @@ def _format_names(alerts: Sequence[Alert]) -> str:
 
 def _deduplicate(alerts: Sequence[Alert]) -> list[Alert]:
     """Return one alert per name, at most ten, preferring alerts that are not confirmed as resolved."""
-    by_name = {alert.name: alert for alert in sorted(alerts, key=proves_end, reverse=True)}
-    return sorted(by_name.values(), key=proves_end)[:_MAX_ALERT_NAMES]
+    by_name = {alert.name: alert for alert in sorted(alerts, key=confirms_recovery, reverse=True)}
+    return sorted(by_name.values(), key=confirms_recovery)[:_MAX_ALERT_NAMES]

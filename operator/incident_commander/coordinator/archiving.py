@@ -13,12 +13,12 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED, LABEL_RESTORED, OPERATOR_NAMESPACE
 from incident_commander.evidence import fields
-from incident_commander.guards.attempt_record import can_be_looked_up, matters, past_attempts
+from incident_commander.guards.attempt_record import can_be_looked_up, is_relevant_attempt, past_attempts
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.intake.known import known_incident
 from incident_commander.ports import Cluster, Object, PatchType
 
-REST = timedelta(hours=1)
+ARCHIVE_DELAY = timedelta(hours=1)
 """Time between the end of an Incident and its alerts, and its archiving."""
 
 
@@ -68,7 +68,11 @@ def _list_unstored_attempts(
     if phase not in list(Phase) or not Phase(phase).terminal:
         return None
     attempts, problem = past_attempts(incident)
-    unstored = [past for past in attempts if matters(past, now) and (past.incident_uid, past.attempt.id) not in stored]
+    unstored = [
+        past
+        for past in attempts
+        if is_relevant_attempt(past, now) and (past.incident_uid, past.attempt.id) not in stored
+    ]
     return None if problem else unstored
 
 
@@ -104,7 +108,7 @@ def _is_idle(incident: Object, now: datetime) -> bool:
     if applied and fields.mapping(incident, "spec", "undo"):
         return False
     resolved = (fields.moment(alert, "endsAt") for alert in fields.items(incident, "spec", "alerts"))
-    return now - max([finished_at, *(end for end in resolved if end is not None)]) >= REST
+    return now - max([finished_at, *(end for end in resolved if end is not None)]) >= ARCHIVE_DELAY
 
 
 async def change(cluster: Cluster, one: Change) -> None:

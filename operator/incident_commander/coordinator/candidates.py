@@ -10,8 +10,8 @@ from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.health import WorkloadHealth, workload_health
 from incident_commander.evidence.scope import polling
 from incident_commander.history.imported import Imported
-from incident_commander.history.meaning import comparable
-from incident_commander.history.memory import question_of
+from incident_commander.history.meaning import select_embedding_candidates
+from incident_commander.history.memory import build_search_pattern
 from incident_commander.llm.classification import WORKLOADS, likeliest
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cluster import pages
@@ -32,10 +32,14 @@ async def candidates(cluster: Cluster, incident: Incident, operator_namespace: s
     return likeliest(incident, workloads)
 
 
-async def compared(cluster: Cluster, incident: Incident, operator_namespace: str) -> list[Pattern]:
+async def list_comparable_patterns(cluster: Cluster, incident: Incident, operator_namespace: str) -> list[Pattern]:
     """Return the Incident's pattern and the imported patterns that share words with it. Raises ``ClusterError``."""
-    pattern = question_of(incident)
-    return comparable(pattern, await Imported(cluster, operator_namespace).read()) if pattern is not None else []
+    pattern = build_search_pattern(incident)
+    return (
+        select_embedding_candidates(pattern, await Imported(cluster, operator_namespace).read())
+        if pattern is not None
+        else []
+    )
 
 
 async def health_of(cluster: Cluster, clock: Clock, target: TargetRef) -> WorkloadHealth:

@@ -16,12 +16,12 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
 from incident_commander.evidence.dependencies import Link, links
-from incident_commander.intake.cascade import CAUSE_TOLD_BEFORE, CAUSE_TOLD_LATER, Effect, Member, effect_of
+from incident_commander.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Effect, Member, effect_of
 from incident_commander.ports import Clock, Cluster, Object
-from incident_commander.ports.cache import Remembered
+from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import pages
 
-LONGEST_WAIT = timedelta(minutes=30)
+MAX_ROOT_WAIT = timedelta(minutes=30)
 """After this time an Incident is diagnosed independently, regardless of its root."""
 _POLL_SECONDS = 15.0
 _CACHE_SECONDS, _MAX_CACHED_NAMESPACES = 5.0, 64
@@ -42,7 +42,7 @@ class Topologies:
     def __init__(self, cluster: Cluster, clock: Clock) -> None:
         self._cluster = cluster
         self._clock = clock
-        self._cache: Remembered[str, tuple[Link, ...]] = Remembered(
+        self._cache: LoadingCache[str, tuple[Link, ...]] = LoadingCache(
             clock, _MAX_CACHED_NAMESPACES, lambda _: _CACHE_SECONDS
         )
 
@@ -77,7 +77,7 @@ async def read_effect(
                     for obj in page
                     if (candidate := _parse_open_member(obj, now)) and candidate.key != member.key
                 ]
-        if not any(-CAUSE_TOLD_LATER <= member.began - other.began <= CAUSE_TOLD_BEFORE for other in others):
+        if not any(-MAX_CAUSE_LAG <= member.began - other.began <= MAX_CAUSE_LEAD for other in others):
             return None
         return effect_of(member, others, await topologies.links(namespace))
     except ClusterError:
@@ -88,7 +88,7 @@ def wait_for_root(view: View) -> Transition | None:
     """Keep the Incident Pending while its root is open. Return None if diagnosis should start."""
     incident, effect = view.incident, view.effect
     waiting = incident.status.cascade
-    if effect is None or (waiting is not None and view.now - waiting.since >= LONGEST_WAIT):
+    if effect is None or (waiting is not None and view.now - waiting.since >= MAX_ROOT_WAIT):
         return None
     draft = Draft(incident, view.now)
     if waiting is None or waiting.incident != effect.root.key:
@@ -135,7 +135,7 @@ def _parse_open_member(obj: Object, now: datetime) -> Member | None:
     status = incident.status
     finished_at = status.finished_at
     recently_escalated = (
-        status.phase is Phase.ESCALATED and finished_at is not None and now - finished_at < LONGEST_WAIT
+        status.phase is Phase.ESCALATED and finished_at is not None and now - finished_at < MAX_ROOT_WAIT
     )
     inactive = (status.phase.terminal and not recently_escalated) or incident.metadata.deletion_timestamp is not None
     return None if inactive else _build_member(incident)

@@ -11,12 +11,12 @@ from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, verification, vote
-from incident_commander.coordinator.phases.recovery import never_ill, symptom_gone
+from incident_commander.coordinator.phases.recovery import describe_healthy_target, symptom_gone
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
 
-_PHASES = {
+_PHASE_HANDLERS = {
     Phase.PENDING: diagnosis.begin,
     Phase.DIAGNOSING: diagnosis.diagnose,
     Phase.PLANNING: diagnosis.plan_again,
@@ -33,7 +33,7 @@ def decide(view: View) -> Transition:
     transition = _decide(view)
     checks = {check.name: check for check in view.observation.checks} if view.observation is not None else {}
     health, alert = checks.get(WORKLOAD_HEALTHY), checks.get(ALERT_RESOLVED)
-    if not view.last_look or not calls_people(view.incident, transition):
+    if not view.last_look or not escalates_without_changes(view.incident, transition):
         return transition
     if health is None or health.result is not CheckResult.PASS or alert is None or _can_affect_ready_pods(transition):
         return transition
@@ -54,7 +54,7 @@ def _can_affect_ready_pods(transition: Transition) -> bool:
     return top.cause is Cause.MEMORY_LEAK or not reported
 
 
-def calls_people(incident: Incident, transition: Transition) -> bool:
+def escalates_without_changes(incident: Incident, transition: Transition) -> bool:
     """Return True if the transition escalates an Incident whose target was never modified.
 
     The coordinator then checks the target's health again, in case it was fixed externally.
@@ -75,20 +75,20 @@ def _decide(view: View) -> Transition:
         undo = view.incident.spec.undo
         requester = undo.requester if undo else ""
         return execution.roll_back(view, draft, f"{requester} requested an undo", Reason.UNDO_REQUESTED)
-    if again.came_back(view.incident):
-        return again.look_again(view, draft)
+    if again.has_recurred(view.incident):
+        return again.reopen_incident(view, draft)
     if phase is Phase.ESCALATED and execution.nothing_written(view.incident) and symptom_gone(view):
-        if (remaining := again.quiet_in(view.incident, view.now)) > 0:
+        if (remaining := again.quiet_seconds_left(view.incident, view.now)) > 0:
             return draft.done(remaining)
         return _close_recovered(view, draft, "; it recovered without automatic remediation")
     if phase.terminal:
         return draft.done()
-    if phase is not Phase.PENDING and (ended := _overtaken(view, draft)) is not None:
+    if phase is not Phase.PENDING and (ended := _finish_if_obsolete(view, draft)) is not None:
         return ended
-    return _PHASES[phase](view)
+    return _PHASE_HANDLERS[phase](view)
 
 
-def _overtaken(view: View, draft: Draft) -> Transition | None:
+def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
     """Finish the Incident if its target was deleted, was replaced or has recovered. Otherwise return None."""
     phase = view.incident.status.phase
     acted = not execution.nothing_written(view.incident)
@@ -108,7 +108,7 @@ def _overtaken(view: View, draft: Draft) -> Transition | None:
         return _close_recovered(
             view, draft, "; see the attempts for earlier changes" if acted else "; nothing was changed"
         )
-    if phase is Phase.DIAGNOSING and (summary := never_ill(view)):
+    if phase is Phase.DIAGNOSING and (summary := describe_healthy_target(view)):
         message = f"{summary}; no action is needed"
         return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.HEALTHY, message, resolved=True).done()
     return None

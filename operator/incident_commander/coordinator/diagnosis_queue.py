@@ -20,14 +20,14 @@ STORM = timedelta(seconds=60)
 """How long a storm is considered active after its Incident was last seen. Alert intake has priority meanwhile."""
 STORM_PAUSE = timedelta(seconds=2)
 """Minimum interval between diagnosis starts during a storm."""
-TURN = timedelta(seconds=15)
+MAX_SLOT_TIME = timedelta(seconds=15)
 """Maximum time an Incident holds a slot. After that it is usually idle, waiting for evidence or a deadline."""
 SETTLE = timedelta(seconds=1)
 """Delay before starting while other diagnoses are running, so that a storm can be detected."""
-LOOK_AGAIN_SECONDS = 2.0
-WORTH_TELLING = timedelta(seconds=2)
+POLL_SECONDS = 2.0
+MIN_REPORTED_WAIT = timedelta(seconds=2)
 """Minimum wait before the Queued status is written."""
-WAITS = "queued: other Incidents are being diagnosed, critical ones first"
+QUEUED_MESSAGE = "queued: other Incidents are being diagnosed, critical ones first"
 _BUSY_PHASES = frozenset({Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING})
 _ENTRY_TTL = timedelta(seconds=10)
 """An entry that has not polled for this long is evicted: its Incident was deleted or is blocked elsewhere."""
@@ -45,7 +45,7 @@ class _QueueEntry:
     """The time of the latest request for a slot."""
 
 
-class Turns:
+class DiagnosisQueue:
     """The running and queued diagnoses.
 
     The state is in memory only: a restart reconciles every open Incident, and briefly exceeding the limit is harmless.
@@ -89,7 +89,7 @@ class Turns:
             return (SETTLE - (now - since)).total_seconds()
         ahead = sum(other.priority < entry.priority for other in self._waiting.values())
         if ahead >= self._count_free_slots(now):
-            return LOOK_AGAIN_SECONDS
+            return POLL_SECONDS
         del self._waiting[uid]
         self._busy[uid] = self._last_start = now
         return 0.0
@@ -106,7 +106,7 @@ class Turns:
         return min(free, 1) if self._last_start is None or now - self._last_start >= STORM_PAUSE else 0
 
     def _evict_expired(self, now: datetime) -> None:
-        self._busy = {uid: since for uid, since in self._busy.items() if now - since < TURN}
+        self._busy = {uid: since for uid, since in self._busy.items() if now - since < MAX_SLOT_TIME}
         self._waiting = {uid: entry for uid, entry in self._waiting.items() if now - entry.polled_at < _ENTRY_TTL}
 
 
@@ -116,9 +116,9 @@ def wait_for_turn(view: View) -> Transition:
     created = incident.metadata.creation_timestamp
     queued = any(condition.reason == Reason.QUEUED for condition in incident.status.conditions)
     reported = queued or incident.status.cascade is not None
-    if not reported and created is not None and view.now - created >= WORTH_TELLING:
-        draft.set(message=WAITS)
-        draft.condition(ConditionType.RESOLVED, False, Reason.QUEUED, WAITS)
+    if not reported and created is not None and view.now - created >= MIN_REPORTED_WAIT:
+        draft.set(message=QUEUED_MESSAGE)
+        draft.condition(ConditionType.RESOLVED, False, Reason.QUEUED, QUEUED_MESSAGE)
     return draft.done(view.waits_seconds)
 
 

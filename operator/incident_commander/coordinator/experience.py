@@ -8,7 +8,7 @@ import structlog
 
 from incident_commander.errors import Forbidden
 from incident_commander.history.records import month_of, months_until, read_records
-from incident_commander.history.statistics import doubted
+from incident_commander.history.statistics import find_unreliable_runbooks
 from incident_commander.ports import Clock, Cluster
 
 _MAX_ENTRIES = 32
@@ -36,7 +36,7 @@ class Experience:
                 "No permission to read the history; past failures will not affect plan ranking", error=str(error)
             )
         else:
-            self._failed_runbooks = doubted(records)
+            self._failed_runbooks = find_unreliable_runbooks(records)
         return _REFRESH_SECONDS
 
     def doubts(self) -> Sequence[str]:

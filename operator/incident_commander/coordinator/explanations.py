@@ -20,21 +20,21 @@ from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator.candidates import candidates, compared, health_of
+from incident_commander.coordinator.candidates import candidates, health_of, list_comparable_patterns
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.errors import ClusterError, NotAnswered, NotFound
 from incident_commander.evidence import fields
 from incident_commander.llm.classification import CLASSIFICATION, confirmed
 from incident_commander.llm.comparison import COMPARISON
 from incident_commander.llm.inquiries import INQUIRIES
-from incident_commander.llm.inquiry import Around, Inquiry
-from incident_commander.llm.models import Models, NobodyAnswered
-from incident_commander.llm.record import Exchange, digest, in_vain, open_to, recorded
+from incident_commander.llm.inquiry import Inquiry, InquiryContext
+from incident_commander.llm.models import AllModelsFailed, Models
+from incident_commander.llm.record import Exchange, digest, is_inquiry_pending, record_exchange, record_failures
 from incident_commander.ports import Clock, Cluster, PatchType
 
-PATIENCE = timedelta(minutes=30)
+MAX_INCIDENT_AGE = timedelta(minutes=30)
 """Maximum time after an Incident finishes in which it is still explained."""
-AGAIN = timedelta(minutes=5)
+RETRY_INTERVAL = timedelta(minutes=5)
 BUSY_SECONDS = 10.0
 """Requeue delay while a model is busy with another Incident. Blocking instead would look like a stalled worker."""
 
@@ -61,7 +61,7 @@ class Explanations:
         self._clock = clock
         self._models = models
         self._inquiries = [inquiry for inquiry in inquiries if models.knows(inquiry.task)]
-        self._context = Around(language)
+        self._context = InquiryContext(language)
         self._operator_namespace = operator_namespace
         self._lock = asyncio.Lock()
         self._retry_at: dict[tuple[str, str], datetime] = {}
@@ -74,7 +74,7 @@ class Explanations:
         if status.get("phase") not in [phase for phase in Phase if phase.terminal]:
             return None
         ended = fields.moment(status, "finishedAt")
-        if ended is None or self._clock.now() - ended > PATIENCE:
+        if ended is None or self._clock.now() - ended > MAX_INCIDENT_AGE:
             return None
         return [status["finishedAt"], len(fields.items(status, "explanation", "answers"))]
 
@@ -106,7 +106,7 @@ class Explanations:
         return [
             inquiry
             for inquiry in self._inquiries
-            if open_to(incident, inquiry) and inquiry.fits(incident, self._context)
+            if is_inquiry_pending(incident, inquiry) and inquiry.fits(incident, self._context)
         ]
 
     async def _run_inquiry(self, incident: Incident, inquiry: Inquiry[Any]) -> None:
@@ -119,21 +119,23 @@ class Explanations:
                 await self._write(incident, explanation)
         except (NotAnswered, ClusterError) as error:
             _log.warning("Language model request failed", incident=incident.key, task=name, error=str(error))
-            final = isinstance(error, NobodyAnswered) and error.final
-            self._retry_at[incident.metadata.uid, name] = now + (PATIENCE if final else AGAIN)
-            if isinstance(error, NobodyAnswered) and error.calls:
+            final = isinstance(error, AllModelsFailed) and error.final
+            self._retry_at[incident.metadata.uid, name] = now + (MAX_INCIDENT_AGE if final else RETRY_INTERVAL)
+            if isinstance(error, AllModelsFailed) and error.calls:
                 with contextlib.suppress(ClusterError):  # The failure is already logged.
-                    await self._write(incident, in_vain(incident, error.calls))
+                    await self._write(incident, record_failures(incident, error.calls))
         else:
             # Do not retry a task that had no evidence.
-            self._retry_at[incident.metadata.uid, name] = now + PATIENCE
+            self._retry_at[incident.metadata.uid, name] = now + MAX_INCIDENT_AGE
 
     async def _query_model(self, incident: Incident, inquiry: Inquiry[Any]) -> Explanation | None:
         context = self._context
         if inquiry is CLASSIFICATION:
             context = replace(context, workloads=await candidates(self._cluster, incident, self._operator_namespace))
         if inquiry is COMPARISON:
-            context = replace(context, patterns=await compared(self._cluster, incident, self._operator_namespace))
+            context = replace(
+                context, patterns=await list_comparable_patterns(self._cluster, incident, self._operator_namespace)
+            )
         evidence = inquiry.evidence(incident, context)
         if not evidence:
             return None
@@ -149,7 +151,7 @@ class Explanations:
         exchange = Exchange(
             inquiry, digest(evidence), reply, reply.cost, self._clock.now(), response.vain, response.name
         )
-        return recorded(incident, exchange, accepted, context)
+        return record_exchange(incident, exchange, accepted, context)
 
     async def _write(self, incident: Incident, explanation: Explanation) -> None:
         status = incident.status.model_copy(update={"explanation": explanation})

@@ -18,7 +18,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.addresses import hosts
 from incident_commander.planning.onset import is_edit_revert
 from incident_commander.ports import Clock, Cluster
-from incident_commander.ports.cache import Remembered
+from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import pages
 
 _CACHE_SECONDS = 5.0
@@ -73,7 +73,9 @@ class FailureIndex:
     def __init__(self, cluster: Cluster, clock: Clock, audience: Audience) -> None:
         self._cluster = cluster
         self._audience = audience
-        self._cache: Remembered[None, tuple[list[Failure], set[str]]] = Remembered(clock, 1, lambda _: _CACHE_SECONDS)
+        self._cache: LoadingCache[None, tuple[list[Failure], set[str]]] = LoadingCache(
+            clock, 1, lambda _: _CACHE_SECONDS
+        )
 
     async def correlate(self, incident: Incident, hypotheses: Sequence[Hypothesis]) -> Correlation | None:
         """Return None, without a request, if the top hypothesis rules out a shared cause. Raises ``ClusterError``."""

@@ -10,8 +10,8 @@ from datetime import datetime, timedelta
 from pydantic import ValidationError
 
 from incident_commander.actions.rollouts import require_rolling
-from incident_commander.actions.send import look
-from incident_commander.actions.write import is_undone, shows
+from incident_commander.actions.send import fetch_object
+from incident_commander.actions.write import is_undone, written_address
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident, Phase
@@ -23,7 +23,7 @@ from incident_commander.api.statement import AlertState, Assessment, CitationKin
 from incident_commander.consensus.envelope import open_envelope, read_unverified
 from incident_commander.coordinator.cascades import Topologies, read_effect
 from incident_commander.coordinator.measurement import observe
-from incident_commander.coordinator.phases.recovery import asked_by_hand, may_heal, over
+from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import undecidable, votes_of
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
@@ -32,7 +32,7 @@ from incident_commander.guards.gather import read_policy
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.recompute import changed_since, confirm_step
 from incident_commander.ports import Clock, Cluster, Metrics, Object
-from incident_commander.verification.cause import is_asked
+from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.observation import Observation
 
 _ACTING_PHASES = frozenset({Phase.EXECUTING, Phase.VERIFYING})
@@ -41,12 +41,12 @@ _RECOVERABLE_PHASES = frozenset(
 )
 _CRASHED_WITHIN = timedelta(minutes=2)
 """A container that crashes every minute is ready in between."""
-CITED_BOUND = 24
+MAX_CITED_OBJECTS = 24
 """Maximum number of objects read to check the citations of one round."""
 
 
 @dataclass(frozen=True, slots=True)
-class Outside:
+class CoordinatorContext:
     """The coordinator's ports, settings and shared caches."""
 
     cluster: Cluster
@@ -56,7 +56,7 @@ class Outside:
     settings: CoordinatorSettings = field(default_factory=CoordinatorSettings)
 
 
-async def gather_view(outside: Outside, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
+async def gather_view(outside: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
     """Read the inputs that ``decide`` needs in the current phase. Raises ``ClusterError``."""
     phase, now = incident.status.phase, outside.clock.now()
     view = View(now=now, incident=incident, settings=outside.settings)
@@ -70,11 +70,11 @@ async def gather_view(outside: Outside, incident: Incident, earlier: Mapping[str
         return replace(view, effect=effect, policy=policy, target=state)
     if phase.terminal and incident.spec.undo is None:
         return replace(view, observation=await _observe(outside, incident, {})) if may_heal(incident) else view
-    if phase is Phase.VOTING and not view.overdue and not over(incident) and undecidable(incident):
+    if phase is Phase.VOTING and not view.overdue and not are_alerts_resolved(incident) and undecidable(incident):
         # Every vote triggers a reconcile, but too few have arrived to decide the round.
         return replace(view, target=(await _read_target(outside.cluster, target))[1])
     # Executing and Verifying reconcile often and ignore statements, so skip reading the Agents.
-    needs_statements = phase not in _ACTING_PHASES or is_asked(incident.status.verification)
+    needs_statements = phase not in _ACTING_PHASES or is_cause_check_requested(incident.status.verification)
     (obj, state), agents = await asyncio.gather(
         _read_target(outside.cluster, target), read_agents(outside.cluster) if needs_statements else _no_agents()
     )
@@ -84,7 +84,7 @@ async def gather_view(outside: Outside, incident: Incident, earlier: Mapping[str
         state, stale = await _check_plan_targets(outside.cluster, incident, state)
     cited, violations, policy, observation = await asyncio.gather(
         _read_cited_objects(outside.cluster, incident, agents),
-        _outside(outside.cluster, incident, statements, obj),
+        _find_catalogue_violations(outside.cluster, incident, statements, obj),
         read_policy(outside.cluster, incident, obj),
         _observe(outside, incident, statements),
     )
@@ -113,7 +113,7 @@ async def gather_view(outside: Outside, incident: Incident, earlier: Mapping[str
     )
 
 
-async def look_again(outside: Outside, view: View) -> View:
+async def recheck_health(outside: CoordinatorContext, view: View) -> View:
     """Return the view with a fresh check of the target and its alerts, made just before escalating."""
     since = view.now - _CRASHED_WITHIN
     plan = VerificationPlan(window_seconds=int(_CRASHED_WITHIN.total_seconds()))
@@ -195,7 +195,9 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
     return state, stale
 
 
-async def _observe(outside: Outside, incident: Incident, statements: Mapping[str, Statement]) -> Observation | None:
+async def _observe(
+    outside: CoordinatorContext, incident: Incident, statements: Mapping[str, Statement]
+) -> Observation | None:
     """Run the health checks during verification, or earlier if the target may have recovered on its own."""
     status, target = incident.status, incident.spec.target_ref
     if status.phase is Phase.VERIFYING and status.plan is not None and status.verification is not None:
@@ -206,8 +208,8 @@ async def _observe(outside: Outside, incident: Incident, statements: Mapping[str
         return await observe(outside.cluster, outside.metrics, outside.clock, incident, plan, target, since, attempt)
     bodies = [s.body for s in statements.values()]
     alert_gone = any(isinstance(b, Assessment) and b.state is AlertState.GONE for b in bodies)
-    reported_healthy = asked_by_hand(incident) and any(isinstance(b, Diagnosis) and b.healthy for b in bodies)
-    if (over(incident) or alert_gone or reported_healthy) and status.phase in _RECOVERABLE_PHASES:
+    reported_healthy = is_manual_incident(incident) and any(isinstance(b, Diagnosis) and b.healthy for b in bodies)
+    if (are_alerts_resolved(incident) or alert_gone or reported_healthy) and status.phase in _RECOVERABLE_PHASES:
         return await observe(
             outside.cluster, outside.metrics, outside.clock, incident, VerificationPlan(), target, None
         )
@@ -223,7 +225,7 @@ async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None
         if not step.undo_operations:
             continue
         try:
-            if is_undone(step, current := await look(cluster, shows(step))) is None:
+            if is_undone(step, current := await fetch_object(cluster, written_address(step))) is None:
                 return False, ""
         except (ClusterError, Refusal):
             return None, ""
@@ -242,7 +244,7 @@ def _get_proposal_envelope(incident: Incident, statements: Mapping[str, Statemen
     return incident.metadata.annotations.get(statement_annotation(name), "") if name is not None else ""
 
 
-async def _outside(
+async def _find_catalogue_violations(
     cluster: Cluster, incident: Incident, statements: Mapping[str, Statement], target: Object | None
 ) -> tuple[str, ...]:
     """Return how the first proposed plan differs from the catalogue's output for unchanged objects."""
@@ -278,7 +280,7 @@ async def _read_cited_objects(cluster: Cluster, incident: Incident, agents: Sequ
             continue
         if isinstance(body, Vote):
             references |= {c.ref for c in body.evidence if c.kind is CitationKind.OBJECT and c.resource_version}
-    selected = sorted(references)[:CITED_BOUND]
+    selected = sorted(references)[:MAX_CITED_OBJECTS]
     objects = await asyncio.gather(*(_read_cited_object(cluster, reference) for reference in selected))
     return {reference: obj for reference, obj in zip(selected, objects, strict=True) if obj is not None}
 

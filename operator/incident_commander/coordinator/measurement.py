@@ -6,21 +6,21 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 
 from incident_commander.actions.authorship import changed_back_by, last_writer
-from incident_commander.actions.send import look
-from incident_commander.actions.write import is_done, is_undone, shows
+from incident_commander.actions.send import fetch_object
+from incident_commander.actions.write import is_done, is_undone, written_address
 from incident_commander.api import kinds
 from incident_commander.api.incident import Attempt, Check, CheckResult, Incident, StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Verb, VerificationPlan
-from incident_commander.coordinator.alerts import alerts_over
+from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
 from incident_commander.evidence import fields, pods, queries
 from incident_commander.evidence.config_state import has_started_since
 from incident_commander.evidence.dependants import WORKLOAD_KINDS
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.health import WorkloadHealth, workload_health
-from incident_commander.evidence.health.course import Course, course
-from incident_commander.evidence.health.crashing import RECORDED, held_up, keeps_failing
+from incident_commander.evidence.health.course import RolloutProgress, course
+from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY, describe_blocked_rollout, keeps_failing
 from incident_commander.evidence.health.resizing import unfinished_resize
 from incident_commander.evidence.owners import Objects, find, pods_of
 from incident_commander.evidence.revisions import revisions
@@ -76,7 +76,7 @@ async def observe(
         return observation
     checks = list(observation.checks)
     if plan.alert_resolved and incident.spec.alerts:
-        checks.append(await alerts_over(metrics, incident.spec.alerts, target, clock.now()))
+        checks.append(await check_alerts_resolved(metrics, incident.spec.alerts, target, clock.now()))
     for check in plan.promql:
         try:
             if metrics is None:
@@ -123,11 +123,13 @@ def _add_health_check(
     if since is not None and obj is not None:
         if health.restarts and now - window > since:
             health = workload_health(target, objects, since=now - window)
-        blocked = held_up(obj, objects, since, now)
+        blocked = describe_blocked_rollout(obj, objects, since, now)
         if crashes := blocked or keeps_failing(obj, objects, since, now):
             health = replace(health, healthy=False, failed=True, message=crashes)
-        trend = Course.BLOCKED if blocked else course(health, obj, objects, since, now)
-        started = any(pods.ready(pod) and has_started_since(pod, since - RECORDED) for pod in pods_of(obj, objects))
+        trend = RolloutProgress.BLOCKED if blocked else course(health, obj, objects, since, now)
+        started = any(
+            pods.ready(pod) and has_started_since(pod, since - MAX_RECORDING_DELAY) for pod in pods_of(obj, objects)
+        )
         observation = replace(
             observation, course=trend, released_by=_find_later_releaser(obj, objects, since), has_new_ready_pod=started
         )
@@ -149,7 +151,9 @@ def _find_later_releaser(obj: Object, objects: Objects, since: datetime) -> str:
     written = fields.parse_moment(writer.time) if writer is not None else None
     revision_created = next((fields.created(newest.source) for newest in revisions(obj, objects)), None)
     return (
-        str(writer) if written and revision_created and since < written and since + RECORDED < revision_created else ""
+        str(writer)
+        if written and revision_created and since < written and since + MAX_RECORDING_DELAY < revision_created
+        else ""
     )
 
 
@@ -158,7 +162,7 @@ async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observat
     written = [s for s in attempt.steps if s.verb in _PERSISTENT_VERBS and s.outcome is StepOutcome.APPLIED]
     for step in written:
         try:
-            current = await look(cluster, shows(step))
+            current = await fetch_object(cluster, written_address(step))
             applied = is_done(step, current)
         except (ClusterError, Refusal) as error:
             return _build_change_observation(CheckResult.INCONCLUSIVE, f"{step.target} could not be read: {error}")

@@ -16,7 +16,7 @@ REASON = "ModelCostsAtLimit"
 _log = structlog.get_logger(__name__)
 
 
-class CapNews:
+class SpendingLimitReporter:
     """Reports a reached limit with a metric and an Event on the cost ConfigMap."""
 
     def __init__(self, cluster: Cluster, clock: Clock, namespace: str, telemetry: Telemetry) -> None:

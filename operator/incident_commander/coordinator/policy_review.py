@@ -59,7 +59,7 @@ def review(
     return _update_conditions(policy.status.conditions, policy.metadata.generation, accepted, effective, now)
 
 
-def not_understood(body: dict[str, Any], error: ValidationError, now: datetime) -> list[Condition]:
+def build_unparsable_conditions(body: dict[str, Any], error: ValidationError, now: datetime) -> list[Condition]:
     """Return the conditions of a policy that this version cannot parse."""
     errors = error.errors(include_url=False, include_context=False)[:3]
     detail = "; ".join(f"{'.'.join(map(str, e['loc']))}: {e['msg']} (found {e.get('input')!r:.60})" for e in errors)

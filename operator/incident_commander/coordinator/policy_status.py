@@ -11,10 +11,10 @@ from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicyStatus
 from incident_commander.coordinator.gather import read_agents
-from incident_commander.coordinator.policy_review import not_understood, review
-from incident_commander.coordinator.query_checks import AskedQueries
+from incident_commander.coordinator.policy_review import build_unparsable_conditions, review
+from incident_commander.coordinator.query_checks import QueryValidator
 from incident_commander.errors import NotFound
-from incident_commander.planning.policy import understood
+from incident_commander.planning.policy import parse_stored_policy
 from incident_commander.ports import Clock, Cluster, Metrics, Object, PatchType
 
 REVIEW_SECONDS = 10.0
@@ -34,7 +34,7 @@ class PolicyReviewer:
         disabled_actions: Collection[ActionName] = (),
         metrics: Metrics | None = None,
     ) -> None:
-        self._queries = AskedQueries(metrics)
+        self._queries = QueryValidator(metrics)
         self._cluster = cluster
         self._clock = clock
         self._disabled = disabled_actions
@@ -51,9 +51,9 @@ class PolicyReviewer:
             try:
                 readable[name] = RemediationPolicy.model_validate(body)
             except ValidationError as error:
-                conditions = not_understood(body, error, now)
+                conditions = build_unparsable_conditions(body, error, now)
                 statuses[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
-        policies = [understood(body) for body in bodies]
+        policies = [parse_stored_policy(body) for body in bodies]
         refused = await self._queries.refused((q for p in policies for q in p.spec.verification.promql), now)
         for name, policy in readable.items():
             conditions = review(policy, policies, agents, now, self._disabled, refused)

@@ -11,10 +11,10 @@ from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phas
 from incident_commander.api.names import LABEL_ARCHIVED
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.evidence import fields
-from incident_commander.intake.correlate import QUIET
+from incident_commander.intake.correlate import RECURRENCE_WINDOW
 
 MIN_RECOVERY_TIME = timedelta(minutes=1)
-FLAP_RECOVERY_TIME = QUIET + MIN_RECOVERY_TIME
+FLAP_RECOVERY_TIME = RECURRENCE_WINDOW + MIN_RECOVERY_TIME
 """Outlasts the window in which a recurrence rejoins the Incident, so that a flapping workload is one page."""
 WEBHOOK_TIMEOUT = timedelta(minutes=15)
 """How long after an Incident ends the webhook alone is trusted to report that unsilenced alerts resolved."""

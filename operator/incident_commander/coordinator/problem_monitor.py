@@ -14,7 +14,7 @@ from incident_commander.api.incident import AlertStatus, CheckResult, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.paging import Problem
-from incident_commander.coordinator.alerts import alerts_over
+from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.coordinator.problem import (
     Recovery,
     apply_recovery,
@@ -115,7 +115,9 @@ class ProblemMonitor:
             # A silenced alert resolves without a webhook: it only disappears from Alertmanager.
             resolved = {"status": AlertStatus.RESOLVED}
             alerts = [alert if alert.fingerprint in states else alert.model_copy(update=resolved) for alert in alerts]
-        result = (await alerts_over(self._metrics, alerts, target, self._clock.now())).result if alerts else None
+        result = (
+            (await check_alerts_resolved(self._metrics, alerts, target, self._clock.now())).result if alerts else None
+        )
         firing = any(alert.status is AlertStatus.FIRING for alert in alerts)
         if result is CheckResult.FAIL or (firing and result is CheckResult.INCONCLUSIVE):
             return None

@@ -14,7 +14,7 @@ _RETRY_INTERVAL = timedelta(minutes=5)
 """Delay before retrying a query while Prometheus is unavailable."""
 
 
-class AskedQueries:
+class QueryValidator:
     """Validation results for the queries in use. Without ``metrics`` nothing is validated."""
 
     def __init__(self, metrics: Metrics | None) -> None:

@@ -17,10 +17,10 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator.archiving import Change, change
 from incident_commander.coordinator.cascades import Topologies, may_have_late_root, read_effect, wait_for_root
-from incident_commander.coordinator.decide import calls_people, decide
-from incident_commander.coordinator.diagnosis_queue import Turns
+from incident_commander.coordinator.decide import decide, escalates_without_changes
+from incident_commander.coordinator.diagnosis_queue import DiagnosisQueue
 from incident_commander.coordinator.failures import Audience, FailureIndex, is_waiting
-from incident_commander.coordinator.gather import Outside, gather_view, look_again
+from incident_commander.coordinator.gather import CoordinatorContext, gather_view, recheck_health
 from incident_commander.coordinator.phases.vote import votes_of
 from incident_commander.coordinator.shared_fixes import apply_shared_fix
 from incident_commander.coordinator.status_patch import status_patch
@@ -31,11 +31,11 @@ from incident_commander.errors import AlreadyExists, ClusterError, Conflict, For
 from incident_commander.history import feed
 from incident_commander.history.events import event
 from incident_commander.history.timeline import last_serial
-from incident_commander.ports import Clock, Cluster, Metrics, PatchType, Telemetry, Uncounted
+from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, PatchType, Telemetry
 
 _log = structlog.get_logger(__name__)
 
-REMEMBERED_VOTES = 4096
+MAX_CACHED_VOTES = 4096
 """Maximum number of votes cached to detect equivocation. Recorded votes also persist in the status."""
 
 
@@ -49,7 +49,7 @@ class _SentTransition:
 
     def stored_in(self, incident: Incident) -> bool:
         """Return True if the write succeeded although its response was lost, judging by the last timeline entry."""
-        entries = feed.recorded(self.incident.status, self.transition.status)
+        entries = feed.list_new_entries(self.incident.status, self.transition.status)
         return entries[-1:] == incident.status.timeline[-1:] != []
 
 
@@ -75,9 +75,11 @@ class Coordinator:
         self._destinations = destinations
         self._settled = settled
         """Returns the last timeline serial for each destination that has no pending notification."""
-        self._context = Outside(cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings())
-        self._telemetry: Telemetry = telemetry or Uncounted()
-        self._queue = Turns(self._context.settings.diagnosed_at_once)
+        self._context = CoordinatorContext(
+            cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings()
+        )
+        self._telemetry: Telemetry = telemetry or NullTelemetry()
+        self._queue = DiagnosisQueue(self._context.settings.diagnosed_at_once)
         self._vote_cache: OrderedDict[tuple[str, int, str], str] = OrderedDict()
         self._unreported: dict[str, _SentTransition] = {}
         """Writes whose response was lost, by Incident UID."""
@@ -139,8 +141,8 @@ class Coordinator:
         """Decide the next transition, after the extra reads that may make an escalation unnecessary."""
         context, incident = self._context, view.incident
         transition = decide(view)
-        if calls_people(incident, transition):
-            view = await look_again(context, view)
+        if escalates_without_changes(incident, transition):
+            view = await recheck_health(context, view)
             transition = decide(view)
         if may_have_late_root(incident, transition):
             namespace = context.settings.operator_namespace
@@ -176,7 +178,7 @@ class Coordinator:
         incident, transition, view = written.incident, written.transition, written.view
         self._unreported.pop(incident.metadata.uid, None)
         after = transition.status
-        for entry in feed.recorded(incident.status, after):
+        for entry in feed.list_new_entries(incident.status, after):
             _log.info(entry.message, incident=incident.key, step=after.phase.value, reason=entry.reason)
         count(self._telemetry, incident, transition, view)
         await self._raise_suspicion(view, transition)
@@ -225,7 +227,7 @@ class Coordinator:
         uid, consensus = incident.metadata.uid, incident.status.consensus
         for agent, envelope in votes_of(incident, (member.agent for member in consensus.members)).items():
             self._vote_cache.setdefault((uid, consensus.round, agent), envelope)
-        while len(self._vote_cache) > REMEMBERED_VOTES:
+        while len(self._vote_cache) > MAX_CACHED_VOTES:
             self._vote_cache.popitem(last=False)
 
     async def _quarantine(self, view: View, transition: Transition) -> None:

@@ -12,12 +12,12 @@ import structlog
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.names import LABEL_KEEP, LABEL_RESTORED
-from incident_commander.coordinator.accounts import PATIENCE
+from incident_commander.coordinator.accounts import MAX_RECOVERY_WAIT
 from incident_commander.coordinator.archiving import Change, change, needed_change, over_since, waits_to_be_stored
 from incident_commander.errors import Conflict, Forbidden, Invalid, NotFound
 from incident_commander.evidence import fields
-from incident_commander.guards.gather import read_kept_attempts
-from incident_commander.history.audit.pending import waits_for
+from incident_commander.guards.gather import read_stored_attempts
+from incident_commander.history.audit.pending import list_pending_sinks
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.cluster import pages
 
@@ -25,10 +25,10 @@ SWEEP_SECONDS = 3600.0
 STORED_SECONDS = 60.0
 """Time for the executor to save the attempt history after an upgrade or a restore."""
 MORE_SECONDS = 5.0
-MOST_AT_ONCE = 200
+MAX_BATCH_SIZE = 200
 """Maximum number of Incidents deleted or labelled in one batch."""
 PAGE_PAUSE_SECONDS = 0.25
-YIELD_SECONDS, MOST_YIELDS = 2.0, 60
+YIELD_SECONDS, MAX_YIELDS = 2.0, 60
 """A sweep yields to urgent work for at most two minutes, because a list's continue token expires after five."""
 
 _log = structlog.get_logger(__name__)
@@ -66,7 +66,7 @@ def ended(
     at = over_since(incident, stored, now)
     if at is None or fields.text(incident, "metadata", "labels", LABEL_KEEP) == "true":
         return None
-    if not fields.mapping(incident, "status", "impact") and now - at < 2 * PATIENCE:
+    if not fields.mapping(incident, "status", "impact") and now - at < 2 * MAX_RECOVERY_WAIT:
         return None  # Its history record, which reports depend on, has not been written yet.
     alerts = fields.items(incident, "spec", "alerts")
     resolved = all(fields.text(alert, "status") == AlertStatus.RESOLVED for alert in alerts)
@@ -74,7 +74,7 @@ def ended(
     uid, version = (fields.text(incident, "metadata", key) for key in ("uid", "resourceVersion"))
     if LABEL_RESTORED in fields.strings(incident, "metadata", "labels"):
         at = fields.created(incident) or at  # Retention restarts when an Incident is restored.
-    waits = bool(waits_for(incident, sinks, now))
+    waits = bool(list_pending_sinks(incident, sinks, now))
     return Ended(fields.namespace(incident), fields.name(incident), uid, version, at, settled, waits)
 
 
@@ -82,7 +82,7 @@ def surplus(found: Sequence[Ended], now: datetime, rule: Rule) -> list[Ended]:
     """Return the Incidents to delete: expired ones, oldest first, then those over the count limit.
 
     Over the limit, settled Incidents go first, since the others may be firing or need an undo. Incidents with
-    undelivered audit events go last, and do not expire until ``waits_for`` times out.
+    undelivered audit events go last, and do not expire until ``list_pending_sinks`` times out.
     """
     cutoff = now - timedelta(days=rule.days)
     expired = [incident for incident in found if rule.days and incident.at < cutoff and not incident.waits]
@@ -130,7 +130,7 @@ class Retention:
 
         An Incident that changed after it was read is left for the next sweep. Raises ``ClusterError``.
         """
-        if self._yields < MOST_YIELDS and self._urgent():
+        if self._yields < MAX_YIELDS and self._urgent():
             self._yields += 1
             return YIELD_SECONDS
         if not self._due:
@@ -138,7 +138,7 @@ class Retention:
             if await anext(scan, False):
                 self._current_scan = scan
                 return PAGE_PAUSE_SECONDS
-        for _ in range(min(MOST_AT_ONCE, len(self._due))):
+        for _ in range(min(MAX_BATCH_SIZE, len(self._due))):
             item = self._due.popleft()
             try:
                 await (self._delete(item) if isinstance(item, Ended) else change(self._cluster, item))
@@ -160,7 +160,7 @@ class Retention:
     async def _scan(self) -> AsyncIterator[bool]:
         """Queue the deletions and label changes, yielding between pages so that a long scan does not look stalled."""
         now = self._clock.now()
-        history = await read_kept_attempts(self._cluster, self._namespace) or []
+        history = await read_stored_attempts(self._cluster, self._namespace) or []
         stored = {(past.incident_uid, past.attempt.id) for past in history}
         finished: list[Ended] = []
         changes: list[Change] = []
@@ -189,7 +189,7 @@ class Retention:
 
     def _get_pending_work(self, incident: Object) -> object:
         """Return the pending executor work or audit deliveries of a finished Incident, or None."""
-        return self._busy(incident) or waits_for(incident, self._sinks, self._clock.now()) or None
+        return self._busy(incident) or list_pending_sinks(incident, self._sinks, self._clock.now()) or None
 
     async def _delete(self, incident: Ended) -> None:
         key = (kinds.INCIDENT, incident.namespace, incident.name)

@@ -10,7 +10,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import NOT_ARCHIVED
-from incident_commander.coordinator.gather import Outside, look_again
+from incident_commander.coordinator.gather import CoordinatorContext, recheck_health
 from incident_commander.coordinator.phases.shared_fix import find_shared_fix, may_share_fix, share_fix
 from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.view import View
@@ -21,7 +21,7 @@ from incident_commander.ports import Cluster
 from incident_commander.ports.cluster import pages
 
 
-async def apply_shared_fix(outside: Outside, view: View, transition: Transition) -> Transition:
+async def apply_shared_fix(outside: CoordinatorContext, view: View, transition: Transition) -> Transition:
     """Return the transition, adjusted if another Incident is fixing the same cause. A failed read delays no page."""
     incident, target = view.incident, view.incident.spec.target_ref
     if target is None or not target.namespace or not may_share_fix(incident, transition):
@@ -34,7 +34,7 @@ async def apply_shared_fix(outside: Outside, view: View, transition: Transition)
     fix = find_shared_fix(incident, transition.status.cause, dependencies, others)
     if fix is None:
         return transition
-    return share_fix(view if view.last_look else await look_again(outside, view), transition, fix)
+    return share_fix(view if view.last_look else await recheck_health(outside, view), transition, fix)
 
 
 async def _read_dependencies(cluster: Cluster, target: TargetRef, status: IncidentStatus) -> set[str]:

@@ -12,7 +12,7 @@ from incident_commander.api.conditions import ConditionType, set_condition
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase, TimelineEntry
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.suspicion import Suspicion
-from incident_commander.history.timeline import extended
+from incident_commander.history.timeline import append_entry
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,7 +85,7 @@ class Draft:
     def tell(self, reason: Reason, message: str, *, warning: bool = False, event: bool = True) -> Draft:
         """Add a timeline entry and, optionally, an Event (subject to ``_select_events``)."""
         entry = TimelineEntry(at=self.now, actor=self.actor, reason=reason, message=message[:1024])
-        self.fields["timeline"] = extended(self.fields.get("timeline", self.incident.status.timeline), entry)
+        self.fields["timeline"] = append_entry(self.fields.get("timeline", self.incident.status.timeline), entry)
         if event:
             self.announcements.append(Announcement(reason, message, warning))
         return self

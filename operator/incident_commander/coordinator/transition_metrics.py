@@ -25,7 +25,7 @@ _DECIDED = {
 def count(telemetry: Telemetry, incident: Incident, transition: Transition, view: View) -> None:
     """Update the metrics for a stored transition."""
     roles = {agent.metadata.name: agent.spec.role.value for agent in view.agents}
-    for event in feed.happened(incident, transition.status, view.now):
+    for event in feed.derive_events(incident, transition.status, view.now):
         if isinstance(event, feed.RoundDecided):
             _count_round(telemetry, event, [roles.get(agent, "unknown") for agent in transition.silent])
         else:

@@ -17,7 +17,7 @@ _REPORT_INTERVAL_SECONDS = 86400.0
 _log = structlog.get_logger(__name__)
 
 
-class Unusable:
+class InvalidSettingsReporter:
     """Logs a configuration error immediately, and emits a daily Event on the settings ConfigMap."""
 
     def __init__(self, cluster: Cluster, clock: Clock, config_map: tuple[str, str], reason: str, message: str) -> None:

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Phase, StepOutcome
 from incident_commander.api.plan import Verb
-from incident_commander.history.reports.verdicts import measured
+from incident_commander.history.reports.verdicts import get_verification_result
 from incident_commander.history.words.differences import changes
-from incident_commander.history.words.plans import restarts
+from incident_commander.history.words.plans import is_restart_only
 
 
 def describe_claim_effect(incident: Incident) -> str:
@@ -48,7 +48,7 @@ def warn_about_fault(incident: Incident, attempt: Attempt) -> Iterator[str]:
     status = incident.status
     patched = [step for step in attempt.steps if step.verb is Verb.PATCH and step.undo_possible]
     diff = [change for step in patched for change in changes(step.operations, step.pre_image)]
-    if not status.hypotheses or restarts(diff) or measured(incident, attempt) is CheckResult.FAIL:
+    if not status.hypotheses or is_restart_only(diff) or get_verification_result(incident, attempt) is CheckResult.FAIL:
         return
     cause = status.plan.cause if status.plan is not None and status.plan.digest == attempt.plan_digest else None
     hypothesis = next((candidate for candidate in status.hypotheses if candidate.cause is cause), status.hypotheses[0])

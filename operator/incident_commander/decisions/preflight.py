@@ -9,14 +9,14 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from incident_agents.preflight import RulebookReader
-from incident_commander.actions.fields import stands
-from incident_commander.actions.send import look
-from incident_commander.actions.write import is_undone, shows, to_undo
+from incident_commander.actions.fields import has_recorded_value
+from incident_commander.actions.send import fetch_object
+from incident_commander.actions.write import build_undo_request, is_undone, written_address
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Attempt, Certificate, Incident
 from incident_commander.api.plan import Plan
-from incident_commander.consensus.certificate import flaw_of
+from incident_commander.consensus.certificate import explain_invalid_certificate
 from incident_commander.decisions.errors import PlanRefused, StaleRequest
 from incident_commander.errors import Forbidden, NotFound, Refusal
 from incident_commander.ports import Cluster
@@ -38,7 +38,7 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
             raise StaleRequest(f"{ref} was deleted", _NO_DECISION_NEEDED) from None
         if ref.uid and target.get("metadata", {}).get("uid") != ref.uid:
             raise StaleRequest(f"{ref} was replaced by another object with the same name", _NO_DECISION_NEEDED)
-        if changed := next((field for field in step.pre_image if not stands(target, field)), None):
+        if changed := next((field for field in step.pre_image if not has_recorded_value(target, field)), None):
             raise StaleRequest(
                 f"{ref} changed since the plan was made: {changed.path} was {changed.value or 'absent'}",
                 "a new plan is requested within seconds; review and approve that one",
@@ -50,7 +50,7 @@ def check_certificate(incident: Incident, plan: Plan, agents: Sequence[Agent] | 
     certificate = incident.status.consensus.certificate
     if certificate is None:
         raise PlanRefused("the plan has no certificate", "check the votes", "verify")
-    if agents is not None and (flaw := flaw_of(certificate, incident, plan, agents, now)):
+    if agents is not None and (flaw := explain_invalid_certificate(certificate, incident, plan, agents, now)):
         raise PlanRefused(f"the plan's certificate is invalid: {flaw}", "check the votes", "verify")
     return certificate
 
@@ -77,9 +77,9 @@ async def check_undo(cluster: Cluster, attempt: Attempt) -> None:
         if not step.undo_possible:
             continue
         try:
-            target = await look(cluster, shows(step))
+            target = await fetch_object(cluster, written_address(step))
             if is_undone(step, target) is None:
-                to_undo(step, target)
+                build_undo_request(step, target)
         except Forbidden:
             continue
         except Refusal as refusal:

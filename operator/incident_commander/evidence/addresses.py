@@ -9,7 +9,7 @@ from functools import cached_property, lru_cache
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.lexicon import phrases
 
-TROUBLE = phrases(
+CONNECTION_FAILURES = phrases(
     "ConnectionRefused",
     "ConnectionLost",
     "ConnectionReset",
@@ -96,7 +96,7 @@ class Address:
 
 
 @dataclass(frozen=True)
-class Complaint:
+class LoggedConnectionError:
     """A log line about a connection that failed."""
 
     address: Address
@@ -113,12 +113,12 @@ class Complaint:
 
 def addresses(line: str) -> tuple[Address, ...]:
     """Return the addresses in a connection error. Other lines, including quotes of such errors, have none."""
-    return hosts(line) if is_trouble(line) else ()
+    return hosts(line) if is_connection_failure(line) else ()
 
 
-def is_trouble(line: str) -> bool:
+def is_connection_failure(line: str) -> bool:
     """Return True if a log line reports a connection failure."""
-    return TROUBLE.match(line) is not None
+    return CONNECTION_FAILURES.match(line) is not None
 
 
 def hosts(line: str) -> tuple[Address, ...]:
@@ -152,7 +152,7 @@ def _parse_hosts(line: str) -> tuple[Address, ...]:
     return tuple(by_host.values())
 
 
-def in_value(written: str) -> list[Address]:
+def parse_config_addresses(written: str) -> list[Address]:
     """Return the address in a configuration value (host, URL or connection string), or an empty list."""
     written = _TRAILING_DOT.sub(r"\1", written)
     url = _URL.search(written) or _DSN.search(written)

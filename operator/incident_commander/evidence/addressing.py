@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection
 
 from incident_commander.evidence.documents import document, values
-from incident_commander.evidence.placeholders import filled, named
+from incident_commander.evidence.placeholders import expand_placeholders, list_placeholder_variables
 
 _HOST = r"[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?"
 _PLAIN = re.compile(rf"(?:[a-z][a-z0-9+.-]{{0,15}}://)?(?P<host>{_HOST})(?::[0-9]{{1,5}})?/?")
@@ -31,7 +31,7 @@ _MAX_FILE_LENGTH, _MAX_ADDRESSES = 65536, 50
 """Characters scanned and addresses retained per file."""
 
 
-def says_host(key: str) -> bool:
+def is_host_key(key: str) -> bool:
     """Return True if a variable or key name indicates that its value is a host."""
     return _HOST_KEY.search(key) is not None
 
@@ -50,7 +50,7 @@ def address(key: str, value: str, services: Collection[str]) -> str:
     plain = [_PLAIN.fullmatch(part.strip()) for part in parts]
     if all(match is not None for match in plain):
         hosts = {match["host"].split(".", 1)[0] for match in plain if match is not None}
-        return text if "://" in text or hosts <= set(services) or (says_host(key) and not text.isdigit()) else ""
+        return text if "://" in text or hosts <= set(services) or (is_host_key(key) and not text.isdigit()) else ""
     match = _URL.match(text)
     return f"{match['before']}{match['at']}" if match is not None else ""
 
@@ -79,9 +79,12 @@ def settings(text: str, services: Collection[str]) -> list[str]:
         return []
     lines = []
     for key, value in values(document(text)):
-        endpoint = address(key, filled(value, {}), services) if _KEY.fullmatch(key) else ""
+        endpoint = address(key, expand_placeholders(value, {}), services) if _KEY.fullmatch(key) else ""
         if endpoint:
-            lines.append(f"set {key}={endpoint}" + (f" unless {','.join(names)}" if (names := named(value)) else ""))
+            lines.append(
+                f"set {key}={endpoint}"
+                + (f" unless {','.join(names)}" if (names := list_placeholder_variables(value)) else "")
+            )
         if len(lines) >= _MAX_ADDRESSES:
             break
     return lines if any(not line.partition("=")[2].isdigit() for line in lines) else []

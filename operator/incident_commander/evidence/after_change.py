@@ -8,7 +8,7 @@ from typing import Any
 
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.evidence import Evidence, Log, Measured
+from incident_commander.evidence.evidence import Evidence, Log, QueryResult
 from incident_commander.evidence.health.batch import finished_at
 from incident_commander.evidence.logs.times import time_in
 from incident_commander.evidence.trim import event_time
@@ -17,7 +17,7 @@ from incident_commander.ports import Object
 _STATUSES = ("initContainerStatuses", "containerStatuses")
 
 
-def seen_since(evidence: Evidence, moment: datetime) -> Evidence:
+def filter_evidence_since(evidence: Evidence, moment: datetime) -> Evidence:
     """Return the current objects with only the events, terminations, log lines and samples since ``moment``.
 
     Jobs and pods that had already finished are dropped. A log line without a timestamp is treated as old unless its
@@ -91,7 +91,7 @@ def _trim_log(evidence: Evidence, log: Log, moment: datetime) -> Log | None:
     return replace(log, lines=log.lines[first:], numbers=log.numbers[first:]) if first < len(log.lines) else None
 
 
-def _trim_samples(measured: Measured, moment: datetime) -> Measured:
+def _trim_samples(measured: QueryResult, moment: datetime) -> QueryResult:
     """Drop the samples that reflect the state before ``moment``.
 
     A rate includes old data until its window has passed, unless the series started after the change.
@@ -102,4 +102,4 @@ def _trim_samples(measured: Measured, moment: datetime) -> Measured:
         (series, since if any(at < changed for at, _ in series.points) else changed) for series in measured.series
     )
     trimmed = (replace(series, points=[p for p in series.points if p[0] >= start]) for series, start in starts)
-    return Measured(measured.query, tuple(series for series in trimmed if series.points))
+    return QueryResult(measured.query, tuple(series for series in trimmed if series.points))

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from incident_commander.api.kinds import NODE, Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields
-from incident_commander.evidence.content import REPORTED
+from incident_commander.evidence.content import STATUS_ANNOTATIONS
 from incident_commander.ports import Object
 
 _TOOLS = {
@@ -25,7 +25,7 @@ _TOOLS = {
     "kubelet": "the kubelet",
     FIELD_MANAGER_EXECUTOR: "Incident Commander",
 }
-BORN = timedelta(seconds=2)
+CREATION_WINDOW = timedelta(seconds=2)
 """Writes this soon after an object's creation are treated as part of the creation."""
 
 
@@ -55,7 +55,7 @@ def last_edit(obj: Object | None, kind: Kind | None = None) -> Edit | None:
 def last_alteration(obj: Object | None) -> Edit | None:
     """Return the latest edit, or None if the object is unchanged since its creation."""
     edit, created = last_edit(obj), fields.created(obj or {})
-    return edit if edit is not None and (created is None or edit.at - created > BORN) else None
+    return edit if edit is not None and (created is None or edit.at - created > CREATION_WINDOW) else None
 
 
 def tool(manager: str) -> str:
@@ -75,5 +75,5 @@ def _owns_configuration(kind: Kind | None, owned: dict[str, Any]) -> bool:
     if owned.keys() - {"f:metadata", "f:status"}:
         return True
     meta = fields.mapping(owned, "f:metadata")
-    annotations = fields.mapping(meta, "f:annotations").keys() - {".", *(f"f:{key}" for key in REPORTED)}
+    annotations = fields.mapping(meta, "f:annotations").keys() - {".", *(f"f:{key}" for key in STATUS_ANNOTATIONS)}
     return bool(annotations or meta.keys() - {"f:annotations"})

@@ -13,8 +13,8 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.consensus.canonical import digest
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.differences import MAX_TEXT, Difference, differing
-from incident_commander.evidence.edited import Edited, edits
+from incident_commander.evidence.differences import MAX_TEXT, Difference, diff_values
+from incident_commander.evidence.edited import ObjectChange, edits
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.revisions import Revision, revisions
 from incident_commander.evidence.trim import event_time
@@ -47,7 +47,7 @@ _HASH_LENGTH = 10
 
 _SYSTEM_CONFIG_MAPS = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
 """ConfigMaps that the cluster creates in every namespace."""
-_CHANGES = frozenset(
+_CHANGE_REASONS = frozenset(
     {"ScalingReplicaSet", "SuccessfulRescale", "DeploymentRollback", "NodeNotSchedulable", "NodeSchedulable"}
     | {"Rebooted", "Starting", "RegisteredNode", "RemovingNode", "DeletingNode", "TaintManagerEviction"}
 )
@@ -70,7 +70,7 @@ class Change:
 def timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
     """Return the entries in the ``window`` before capture, oldest first, keeping the first of any duplicates."""
     since = evidence.captured_at - window
-    entries = [c for c in _all(evidence) if since <= c.at <= evidence.captured_at + timedelta(minutes=5)]
+    entries = [c for c in _collect_entries(evidence) if since <= c.at <= evidence.captured_at + timedelta(minutes=5)]
     entries.sort(key=lambda change: (change.at, change.symptom, change.ref))
     seen: dict[tuple[str, str], Change] = {}
     for change in entries:
@@ -81,7 +81,7 @@ def timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
     return list(seen.values())
 
 
-def _all(evidence: Evidence) -> Iterator[Change]:
+def _collect_entries(evidence: Evidence) -> Iterator[Change]:
     for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET):
         for workload in evidence.of(kind):
             yield from _list_rollouts(workload, revisions(workload, evidence.objects))
@@ -120,23 +120,25 @@ def _list_rollouts(workload: Object, history: list[Revision]) -> Iterator[Change
 def differences(old: Any, new: Any) -> list[str]:
     """Describe up to six differences between two pod templates as ``path: old → new``, with secrets redacted."""
     was, now = ({"annotations": fields.strings(template, "metadata", "annotations")} for template in (old, new))
-    spec = differing(fields.mapping(old, "spec"), fields.mapping(new, "spec"))
-    return in_short([*spec, *differing(was, now)])
+    spec = diff_values(fields.mapping(old, "spec"), fields.mapping(new, "spec"))
+    return summarise_differences([*spec, *diff_values(was, now)])
 
 
-def in_short(found: Iterable[Difference]) -> list[str]:
+def summarise_differences(found: Iterable[Difference]) -> list[str]:
     """Format the first six differences, followed by the number omitted."""
     texts = [text for difference in found if (text := str(difference))]
     return texts if len(texts) <= _MAX_DIFF else [*texts[:_MAX_DIFF], f"and {len(texts) - _MAX_DIFF} more"]
 
 
-def _describe_journal_edit(edit: Edited) -> str:
+def _describe_journal_edit(edit: ObjectChange) -> str:
     """Describe an edit from the change journal. Pod template changes are omitted, since rollouts report them."""
-    by = citing.spoken(edit.version.by, _MAX_TEXT)
+    by = citing.redact_and_truncate(edit.version.by, _MAX_TEXT)
     if edit.what in ("Created", "Deleted"):
         return f"{edit.what.lower()}{f' by {by}' if by else ''}"
     diffs = [difference for difference in edit.differences if not difference.path.startswith("spec.template.")]
-    detail = ", ".join(in_short(diffs)) or (edit.unseen() if edit.version.kind.kind not in _WITH_REVISIONS else "")
+    detail = ", ".join(summarise_differences(diffs)) or (
+        edit.unseen() if edit.version.kind.kind not in _WITH_REVISIONS else ""
+    )
     return f"edited by {by or 'an unknown client'}: {detail}" if detail else ""
 
 
@@ -145,7 +147,7 @@ def _list_edits(obj: Object) -> Iterator[Change]:
         return
     created = fields.created(obj)
     writes = [
-        (at, citing.spoken(fields.text(entry, "manager"), _MAX_TEXT) or "an unknown client")
+        (at, citing.redact_and_truncate(fields.text(entry, "manager"), _MAX_TEXT) or "an unknown client")
         for entry in fields.items(obj, "metadata", "managedFields")
         if (at := fields.moment(entry, "time")) is not None
         and not fields.text(entry, "subresource")
@@ -177,7 +179,9 @@ def _list_node_transitions(node: Object) -> Iterator[Change]:
             continue
         unhealthy = status != ("True" if type_ == "Ready" else "False")
         citation = citing.of_object(node, f"status.conditions[{index}].status")
-        yield Change(at, reference(node), citing.spoken(f"{type_} became {status}", _MAX_TEXT), unhealthy, citation)
+        yield Change(
+            at, reference(node), citing.redact_and_truncate(f"{type_} became {status}", _MAX_TEXT), unhealthy, citation
+        )
     if fields.flag(node, "spec", "unschedulable"):
         for taint in fields.items(node, "spec", "taints"):
             if at := fields.moment(taint, "timeAdded"):
@@ -192,7 +196,9 @@ def _list_terminations(pod: Object) -> Iterator[Change]:
             continue
         reason = fields.text(termination[1], "reason") or "Error"
         code = fields.integer(termination[1], "exitCode")
-        text = citing.spoken(f"container {container.name} terminated: {reason}, exit code {code}", 2 * _MAX_TEXT)
+        text = citing.redact_and_truncate(
+            f"container {container.name} terminated: {reason}, exit code {code}", 2 * _MAX_TEXT
+        )
         yield Change(at, reference(pod), text, symptom=True, evidence=citing.of_object(pod, f"{termination[0]}.reason"))
 
 
@@ -200,8 +206,10 @@ def _convert_event(event: Object) -> Iterator[Change]:
     first = fields.moment(event, "firstTimestamp") or fields.parse_moment(event_time(event))
     reason = fields.text(event, "reason")
     warning = fields.text(event, "type") == "Warning"
-    if first is None or not (warning or reason in _CHANGES):
+    if first is None or not (warning or reason in _CHANGE_REASONS):
         return
     citation = citing.of_event(event)
-    symptom = warning and reason not in _CHANGES
-    yield Change(first, citation.ref, citing.spoken(f"{reason}: {citation.value}", 3 * _MAX_TEXT), symptom, citation)
+    symptom = warning and reason not in _CHANGE_REASONS
+    yield Change(
+        first, citation.ref, citing.redact_and_truncate(f"{reason}: {citation.value}", 3 * _MAX_TEXT), symptom, citation
+    )

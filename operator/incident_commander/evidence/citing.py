@@ -19,7 +19,7 @@ from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.redaction.settings import mask_field, split_path
-from incident_commander.evidence.structured import abridged
+from incident_commander.evidence.structured import shorten_json_record
 from incident_commander.ports import Object, Query, Series
 
 MAX_VALUE = 600
@@ -31,13 +31,13 @@ _STEP = re.compile(r"([A-Za-z][A-Za-z0-9]*)|\[([0-9]{1,6})\]")
 _REDACTOR = Redactor()
 
 
-def spoken(text: str, limit: int = MAX_VALUE) -> str:
+def redact_and_truncate(text: str, limit: int = MAX_VALUE) -> str:
     """Return untrusted text as one printable, redacted line of at most ``limit`` characters.
 
     A long JSON record is reduced to its message fields.
     """
     redacted = _REDACTOR.text(clean_line(text))
-    if len(redacted) > limit and (short := abridged(redacted, limit)) is not None:
+    if len(redacted) > limit and (short := shorten_json_record(redacted, limit)) is not None:
         return short
     return redacted[:limit]
 
@@ -46,7 +46,7 @@ def setting(name: str, value: Any) -> str:
     """Format the value of the field at path ``name`` on one line, hiding configuration that is not clearly harmless."""
     text = _serialize(mask_field(split_path(name), value))
     key = name.removesuffix(".value").rstrip("]").rsplit("[", 1)[-1]
-    return _REDACTOR.hide(text, "named") if holds_secret(key, text) else spoken(text)
+    return _REDACTOR.hide(text, "named") if holds_secret(key, text) else redact_and_truncate(text)
 
 
 def _serialize(value: Any) -> str:
@@ -74,7 +74,7 @@ def value_at(obj: Object, path: str) -> Any:
 def of_object(obj: Object, path: str) -> Citation:
     """Cite a field of an object."""
     raw = _serialize(value_at(obj, path))
-    shown = spoken(_serialize(_mask_at(obj, path)))
+    shown = redact_and_truncate(_serialize(_mask_at(obj, path)))
     version = fields.text(obj, "metadata", "resourceVersion")
     exact = shown == raw.strip()
     return Citation(
@@ -92,7 +92,7 @@ def of_entry(obj: Object, key: str, text: str, within: str = "data") -> Citation
         kind=CitationKind.OBJECT,
         ref=clean_line(reference(obj))[:1024],
         path=clean_line(f"{within}.{key}")[:1024],
-        value=spoken(text),
+        value=redact_and_truncate(text),
     )
 
 
@@ -104,7 +104,7 @@ def of_event(event: Object) -> Citation:
         kind=CitationKind.EVENT,
         ref=clean_line("/".join(part for part in parts if part))[:1024],
         path=clean_line(fields.text(event, "reason"))[:256],
-        value=spoken(fields.text(event, "message")),
+        value=redact_and_truncate(fields.text(event, "message")),
     )
 
 
@@ -118,12 +118,14 @@ def of_log(log: Log, line: str) -> Citation:
     previous = ":previous" if log.previous else ""
     ref = clean_line(f"Pod/{log.namespace}/{log.pod}/{log.container}{previous}")[:1024]
     number = log.number_of(line)
-    return Citation(kind=CitationKind.LOG, ref=ref, path=f"line {number}" if number else "", value=spoken(line))
+    return Citation(
+        kind=CitationKind.LOG, ref=ref, path=f"line {number}" if number else "", value=redact_and_truncate(line)
+    )
 
 
 def of_note(note: Note, line: str) -> Citation:
     """Cite a line of another tool's saved output."""
-    return Citation(kind=CitationKind.NOTE, ref=clean_line(note.name)[:1024], value=spoken(line))
+    return Citation(kind=CitationKind.NOTE, ref=clean_line(note.name)[:1024], value=redact_and_truncate(line))
 
 
 def of_series(name: str, series: Series, value: str) -> Citation:
@@ -138,7 +140,9 @@ def of_alert(alert: Alert) -> Citation:
     summary, description = (alert.annotations.get(name, "").strip() for name in ("summary", "description"))
     heading = [summary.rstrip(".")] if summary and summary not in description else []
     text = "; ".join(filter(None, [*heading, description])) or _format_labels(alert.labels)
-    return Citation(kind=CitationKind.ALERT, ref=clean_line(alert.name)[:1024], path="", value=spoken(text))
+    return Citation(
+        kind=CitationKind.ALERT, ref=clean_line(alert.name)[:1024], path="", value=redact_and_truncate(text)
+    )
 
 
 def _format_labels(labels: Mapping[str, str]) -> str:

@@ -84,7 +84,7 @@ def relies_on_edit(
     if any(has_started_since(pod, at) for pod in working) or (succeeded is not None and succeeded > at):
         return True
     broken = any(
-        pods.troubles(pod) and has_started_since(pod, at) and (readiness_changed_at(pod) or at) >= at
+        pods.find_container_problems(pod) and has_started_since(pod, at) and (readiness_changed_at(pod) or at) >= at
         for pod in reader.pods
     )
     return not broken and any(pods.ready(pod) and is_updated_in_place(pod_spec(pod), source) for pod in working)

@@ -10,7 +10,7 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
 _METADATA_KEYS = ("labels", "annotations", "ownerReferences", "finalizers")
-REPORTED = frozenset(
+STATUS_ANNOTATIONS = frozenset(
     {
         "kubectl.kubernetes.io/last-applied-configuration",  # duplicates the spec
         "deployment.kubernetes.io/revision",  # set by the Deployment controller
@@ -26,7 +26,7 @@ def content(kind: Kind, obj: Object) -> Object:
     """Return the configurable part of an object. Identically configured objects give equal results."""
     meta = fields.mapping(obj, "metadata")
     metadata = {key: meta[key] for key in _METADATA_KEYS if meta.get(key)}
-    if annotations := {k: v for k, v in fields.mapping(meta, "annotations").items() if k not in REPORTED}:
+    if annotations := {k: v for k, v in fields.mapping(meta, "annotations").items() if k not in STATUS_ANNOTATIONS}:
         metadata["annotations"] = annotations
     else:
         metadata.pop("annotations", None)

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.redaction.settings import mask_field, split_path
-from incident_commander.evidence.revisions import OF_CONTENT, RESTARTED
+from incident_commander.evidence.revisions import CHECKSUM_ANNOTATION, RESTART_ANNOTATIONS
 
 MAX_TEXT = 80
 _MAX_DEPTH = 12
@@ -31,12 +31,12 @@ class Difference(NamedTuple):
     def __str__(self) -> str:
         """Describe the difference with secrets redacted. Empty if a rollback only reverted a restart annotation."""
         if self.path.endswith(f"annotations.{self.key}"):
-            if self.key in RESTARTED:
+            if self.key in RESTART_ANNOTATIONS:
                 # Only a newer timestamp is a restart. A missing or older one means a rollback.
                 by = "this operator" if self.key == ANNOTATION_RESTARTED_AT else "hand (kubectl rollout restart)"
                 return f"restarted by {by}" if str(self.after or "") > str(self.before or "") else ""
-            if OF_CONTENT.search(self.key):
-                return citing.spoken(f"{self.key}: ConfigMap or Secret content changed", 2 * MAX_TEXT)
+            if CHECKSUM_ANNOTATION.search(self.key):
+                return citing.redact_and_truncate(f"{self.key}: ConfigMap or Secret content changed", 2 * MAX_TEXT)
             return self._format_values(f"annotation {self.key}")
         return self._format_values(_POD_SPEC_PREFIX.sub("", self.path))
 
@@ -49,11 +49,11 @@ class Difference(NamedTuple):
         old, new = (citing.setting(self.path, value)[:MAX_TEXT] for value in (self.before, self.after))
         if self.before is None or self.after is None:
             text = f"{label}: {new} (new)" if self.before is None else f"{label}: removed, it was {old}"
-            return citing.spoken(text, 4 * MAX_TEXT)
-        return citing.spoken(f"{label}: {old} → {new}", 4 * MAX_TEXT)
+            return citing.redact_and_truncate(text, 4 * MAX_TEXT)
+        return citing.redact_and_truncate(f"{label}: {old} → {new}", 4 * MAX_TEXT)
 
 
-def differing(old: Any, new: Any, path: str = "", key: str = "", depth: int = 0) -> Iterator[Difference]:
+def diff_values(old: Any, new: Any, path: str = "", key: str = "", depth: int = 0) -> Iterator[Difference]:
     """Yield the smallest differences between two values, ordered by path."""
     if old == new:
         return
@@ -62,7 +62,7 @@ def differing(old: Any, new: Any, path: str = "", key: str = "", depth: int = 0)
     if isinstance(old, dict) and isinstance(new, dict) and depth < _MAX_DEPTH:
         for part in sorted(old.keys() | new.keys(), key=str):
             child_path = f"{path}.{part}" if path else str(part)
-            yield from differing(old.get(part), new.get(part), child_path, str(part), depth + 1)
+            yield from diff_values(old.get(part), new.get(part), child_path, str(part), depth + 1)
     elif (
         isinstance(old, list)
         and isinstance(new, list)
@@ -71,7 +71,7 @@ def differing(old: Any, new: Any, path: str = "", key: str = "", depth: int = 0)
     ):
         before, after = {_item_name(o): o for o in old}, {_item_name(o): o for o in new}
         for name in sorted(before.keys() | after.keys()):
-            yield from differing(before.get(name), after.get(name), f"{path}[{name}]", name, depth + 1)
+            yield from diff_values(before.get(name), after.get(name), f"{path}[{name}]", name, depth + 1)
     elif isinstance(old, str) and isinstance(new, str) and "\n" in old.strip() and "\n" in new.strip():
         yield from _diff_lines(old.split("\n"), new.split("\n"), path, key)
     else:

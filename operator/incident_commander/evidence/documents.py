@@ -12,9 +12,9 @@ from typing import Any
 
 import yaml
 
-from incident_commander.evidence.placeholders import referred, variable
+from incident_commander.evidence.placeholders import expand_known_placeholders, variable
 
-_MAX_FILE_LENGTH, _MAX_DEPTH, _MOST = 400_000, 40, 4000
+_MAX_FILE_LENGTH, _MAX_DEPTH, _MAX_LINES = 400_000, 40, 4000
 _ANCHOR = re.compile(r"(?:^|[\s\[{,:-])&[A-Za-z0-9_]+(?:\s|$)", re.MULTILINE)
 _SECTION = re.compile(r"\[{1,2}(?P<name>[^\[\]\n]{1,200})\]{1,2}")
 _PAIR = re.compile(r"(?:export +)?(?P<key>[A-Za-z_][\w.\[\]-]{0,200})\s*(?P<by>[=:])\s*(?P<value>.*)")
@@ -40,7 +40,7 @@ def document(text: str) -> Any:
 
 def _resolve_references(node: Any, literals: Mapping[str, str], depth: int) -> Any:
     if isinstance(node, str):
-        return referred(node, literals)
+        return expand_known_placeholders(node, literals)
     if depth < _MAX_DEPTH and isinstance(node, dict):
         return {key: _resolve_references(child, literals, depth + 1) for key, child in node.items()}
     if depth < _MAX_DEPTH and isinstance(node, list):
@@ -83,7 +83,7 @@ def _parse_properties(lines: list[str]) -> dict[Any, Any]:
     """Parse INI sections and properties such as ``routes[0].uri=...`` into nested dicts."""
     tree: dict[Any, Any] = {}
     section = ""
-    for line in lines[:_MOST]:
+    for line in lines[:_MAX_LINES]:
         if heading := _SECTION.fullmatch(line):
             section = f"{heading['name']}."
         elif pair := _PAIR.fullmatch(line):

@@ -11,13 +11,13 @@ from typing import Any
 from incident_commander.api.kinds import SECRET
 from incident_commander.api.meta import format_time
 from incident_commander.evidence.authors import tool
-from incident_commander.evidence.differences import Difference, differing
-from incident_commander.evidence.revisions import RESTARTED
+from incident_commander.evidence.differences import Difference, diff_values
+from incident_commander.evidence.revisions import RESTART_ANNOTATIONS
 from incident_commander.ports import Version
 
 
 @dataclass(frozen=True)
-class Edited:
+class ObjectChange:
     """A change to an object. ``before`` is None if the object is new or its previous version was not recorded."""
 
     version: Version
@@ -37,7 +37,9 @@ class Edited:
         if self.version.created:
             return "Created"
         diffs = self.differences
-        return "Restarted" if diffs and all(difference.key in RESTARTED for difference in diffs) else "Changed"
+        return (
+            "Restarted" if diffs and all(difference.key in RESTART_ANNOTATIONS for difference in diffs) else "Changed"
+        )
 
     @property
     def by(self) -> str:
@@ -58,7 +60,7 @@ class Edited:
         before, after = self.before, self.version
         if before is None or before.content is None or after.content is None:
             return []
-        found = [difference for difference in differing(before.content, after.content) if str(difference)]
+        found = [difference for difference in diff_values(before.content, after.content) if str(difference)]
         return sorted(found, key=lambda difference: "metadata" in difference.path.split("."))
 
     def unseen(self) -> str:
@@ -95,16 +97,16 @@ class Edited:
         }
 
 
-def edits(versions: Sequence[Version], since: datetime | None = None) -> list[Edited]:
+def edits(versions: Sequence[Version], since: datetime | None = None) -> list[ObjectChange]:
     """Return the changes after ``since``. Both ``versions`` and the result are ordered newest first."""
-    changes: list[Edited] = []
+    changes: list[ObjectChange] = []
     successor_index: dict[tuple[object, ...], int] = {}
     for version in versions:
         key = (version.kind, version.namespace, version.name)
         if (index := successor_index.pop(key, None)) is not None:
-            changes[index] = Edited(changes[index].version, version)
+            changes[index] = ObjectChange(changes[index].version, version)
         if since is None or version.at > since:
             successor_index[key] = len(changes)
-            changes.append(Edited(version, None))
+            changes.append(ObjectChange(version, None))
     # An object's oldest recorded version is a change only if it is the creation or was written after `since`.
     return [edit for edit in changes if edit.before is not None or edit.version.created or since is not None]

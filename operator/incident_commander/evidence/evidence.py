@@ -38,7 +38,7 @@ class Log:
 
 
 @dataclass(frozen=True, slots=True)
-class Measured:
+class QueryResult:
     """The result of a named query. Empty ``series`` means that the query succeeded with no data."""
 
     query: Query
@@ -72,7 +72,7 @@ class Evidence:
     captured_at: datetime
     objects: Mapping[str, Sequence[Object]] = field(default_factory=dict)
     logs: Sequence[Log] = ()
-    metrics: Mapping[str, Measured] = field(default_factory=dict)
+    metrics: Mapping[str, QueryResult] = field(default_factory=dict)
     gaps: Sequence[str] = ()
     series: Mapping[str, Sequence[Series]] = field(default_factory=dict)
     notes: Sequence[Note] = ()
@@ -121,4 +121,4 @@ def target_of(obj: Object) -> TargetRef:
     )
 
 
-__all__ = ["Citation", "Evidence", "Log", "Measured", "Note", "reference", "target_of"]
+__all__ = ["Citation", "Evidence", "Log", "Note", "QueryResult", "reference", "target_of"]

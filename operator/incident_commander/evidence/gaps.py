@@ -34,16 +34,16 @@ class Gaps:
 
 def _format_gap(sources: Sequence[str], reason: str) -> str:
     names = [name for name in sources if name]
-    return f"{listed(names, _MAX_NAMES)}: {reason}" if names else reason
+    return f"{format_names(names, _MAX_NAMES)}: {reason}" if names else reason
 
 
-def listed(named: Sequence[str], most: int) -> str:
+def format_names(named: Sequence[str], most: int) -> str:
     """Format up to ``most`` names, as in ``web, api and 3 more``."""
     more = f" and {len(named) - most} more" if len(named) > most else ""
     return ", ".join(named[:most]) + more
 
 
-def shortened(gap: str) -> str:
+def shorten_gap(gap: str) -> str:
     """Shorten the list of names in a gap message."""
     sources, colon, reason = gap.partition(": ")
-    return f"{listed(sources.split(', '), _MAX_SHORT_NAMES)}{colon}{reason}" if colon else gap
+    return f"{format_names(sources.split(', '), _MAX_SHORT_NAMES)}{colon}{reason}" if colon else gap

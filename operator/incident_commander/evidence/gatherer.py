@@ -13,23 +13,23 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.errors import NotFound, NotRecorded, Throttled, Unavailable
-from incident_commander.evidence import entrances, fields
+from incident_commander.evidence import fields, ingress_controllers
 from incident_commander.evidence.bookkeeping import is_own
-from incident_commander.evidence.evidence import Evidence, Log, Measured, Note
+from incident_commander.evidence.evidence import Evidence, Log, Note, QueryResult
 from incident_commander.evidence.gaps import NOT_IN_BUNDLE, Gaps
 from incident_commander.evidence.lines import clean_line, clean_lines
 from incident_commander.evidence.listing import SYSTEM, Listing, fewest_first, listings, of_nodes
-from incident_commander.evidence.log_places import called_by, worth_reading
 from incident_commander.evidence.log_reader import live_logs, recorded_logs
+from incident_commander.evidence.log_selection import called_by, select_logs
 from incident_commander.evidence.log_summaries import summarised_logs
-from incident_commander.evidence.namespace_queries import around
+from incident_commander.evidence.namespace_queries import build_namespace_queries
 from incident_commander.evidence.owners import custom_owner, pods_of
 from incident_commander.evidence.platform import waits_for_platform
-from incident_commander.evidence.query_selection import released_beside, worth_asking
-from incident_commander.evidence.request_budget import Calls
+from incident_commander.evidence.query_selection import find_other_recent_rollouts, select_queries
+from incident_commander.evidence.request_budget import RequestBudget
 from incident_commander.evidence.scope import DEFAULT_LIMITS, FULL, Limits, Scope
-from incident_commander.evidence.trim import relevant_first, size_of, sound, trim
-from incident_commander.evidence.webhooks import places
+from incident_commander.evidence.trim import is_well_formed, relevant_first, size_of, trim
+from incident_commander.evidence.webhooks import find_webhook_namespaces
 from incident_commander.ports import (
     ChangeHistory,
     Clock,
@@ -107,7 +107,7 @@ class _Gathering:
         self._cluster, self._metrics = cluster, metrics
         self._namespace, self._target, self._limits = namespace, target, limits
         self._gaps = Gaps()
-        self._calls = Calls(clock, limits, self._gaps)
+        self._calls = RequestBudget(clock, limits, self._gaps)
         self._clock = clock
         self._bytes = 0
         self._unanswered: list[Kind] = []
@@ -116,7 +116,7 @@ class _Gathering:
         self._never_recorded: set[Kind] = set()
         self._objects: dict[str, list[Object]] = {}
         self._logs: list[Log] = []
-        self._measured: dict[str, Measured] = {}
+        self._measured: dict[str, QueryResult] = {}
         self._ranged: set[str] = set()
         self._recorded = False
         self._series: Mapping[str, Sequence[Series]] = {}
@@ -181,13 +181,13 @@ class _Gathering:
         """Return lists for other namespaces: failing webhooks' backends, platform and ingress controllers."""
         if self._namespace is None:
             return []
-        webhook_namespaces = places(by_kind.get(kinds.EVENT) or (), self._namespace)
+        webhook_namespaces = find_webhook_namespaces(by_kind.get(kinds.EVENT) or (), self._namespace)
         wanted = [Listing(kind, namespace) for namespace in webhook_namespaces for kind in _WEBHOOK_BACKEND_KINDS]
         local_pods = [pod for pod in by_kind.get(kinds.POD) or () if fields.namespace(pod) == self._namespace]
         if self._namespace != SYSTEM and waits_for_platform(local_pods):
             wanted += [Listing(kind, SYSTEM) for kind in (kinds.POD, kinds.REPLICA_SET, kinds.DEPLOYMENT)]
         if scope.logs and by_kind.get(kinds.INGRESS):
-            wanted += entrances.LISTINGS
+            wanted += ingress_controllers.LISTINGS
         return wanted
 
     async def _list_and_merge(
@@ -255,7 +255,7 @@ class _Gathering:
         bounds = replace(
             limits, calls=limits.custom_kinds + 1, concurrency=_CUSTOM_LIST_CONCURRENCY, seconds=limits.custom_seconds
         )
-        calls = Calls(self._clock, bounds, self._gaps)
+        calls = RequestBudget(self._clock, bounds, self._gaps)
         known = await calls.ask("custom resource discovery", cluster.custom_kinds) or ()
         known = [kind for kind in known if kind.resource not in self._objects]
         wanted = fewest_first(known)[: limits.custom_kinds]
@@ -272,7 +272,7 @@ class _Gathering:
 
     def _store_objects(self, kind: Kind, objects: list[Object], services: frozenset[str]) -> None:
         retained: list[Object] = []
-        readable = [o for o in objects if sound(o)]
+        readable = [o for o in objects if is_well_formed(o)]
         if len(readable) < len(objects):
             self._gaps.add(f"{len(objects) - len(readable)} are not well-formed objects", kind.resource)
             self._partial.append(kind)
@@ -305,13 +305,13 @@ class _Gathering:
             return
         target_pods = self._pods_of_target()
         called = called_by(target_pods, self._objects)
-        chosen, gaps = worth_reading(
+        chosen, gaps = select_logs(
             all_pods, target_pods, self._target is not None, self._limits, self._namespace, called
         )
         for gap in gaps:
             self._gaps.add(gap, "logs")
         logs = await live_logs(chosen, cluster=self._cluster, calls=self._calls, limits=self._limits, gaps=self._gaps)
-        self._logs = entrances.narrowed(logs, self._objects, self._namespace)
+        self._logs = ingress_controllers.filter_logs_to_namespace(logs, self._objects, self._namespace)
 
     def _pods_of_target(self) -> list[Object]:
         if self._target is None:
@@ -333,11 +333,16 @@ class _Gathering:
         claims = bool(self._objects.get(kinds.PERSISTENT_VOLUME_CLAIM.resource))
         live_namespace = self._namespace if not self._recorded else None
         released = (
-            released_beside(self._target, self._objects, self._calls.started) if surroundings and live_namespace else []
+            find_other_recent_rollouts(self._target, self._objects, self._calls.started)
+            if surroundings and live_namespace
+            else []
         )
-        ranges, instants = worth_asking(self._target, self._namespace, live_namespace, claims, alert_labels, released)
+        ranges, instants = select_queries(self._target, self._namespace, live_namespace, claims, alert_labels, released)
         if surroundings and live_namespace is not None:
-            ranges |= {query.name: query for query in around(live_namespace, self._nodes_in_use(live_namespace))}
+            ranges |= {
+                query.name: query
+                for query in build_namespace_queries(live_namespace, self._nodes_in_use(live_namespace))
+            }
         await asyncio.gather(
             *(self._run_query(key, query, ranged=True) for key, query in ranges.items()),
             *(self._run_query(key, query, ranged=False) for key, query in instants.items()),
@@ -372,5 +377,5 @@ class _Gathering:
                 self._gaps.add(
                     f"only {limit} of {len(series)} series were analysed (limit reached)", f"query {query.name}"
                 )
-            self._measured[key] = Measured(query, tuple(series[:limit]))
+            self._measured[key] = QueryResult(query, tuple(series[:limit]))
             self._ranged.update([key] if ranged else [])

@@ -15,10 +15,10 @@ from itertools import accumulate
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addressing import says_host
+from incident_commander.evidence.addressing import is_host_key
 from incident_commander.evidence.evidence import Evidence, Log, reference
 from incident_commander.evidence.mounts import Use, of_environment, of_volume
-from incident_commander.evidence.topology import STANDING, Topology
+from incident_commander.evidence.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.ports import Object
 
 _ADDRESS = re.compile(r"(?<![\w.-])([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)((?:\.[a-z0-9-]{1,63}){0,4}):(\d{2,5})(?!\d)")
@@ -27,7 +27,7 @@ _URL = re.compile(
     r"([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)((?:\.[a-z0-9-]{1,63}){0,4})(?![\w.:@-])"
 )
 """A URL without an explicit port."""
-OF_CALLERS = re.compile(r"(?:cors|origins?|referr?ers?|allowed_?hosts?)(?![a-z])", re.IGNORECASE)
+ALLOWED_CLIENT_SETTINGS = re.compile(r"(?:cors|origins?|referr?ers?|allowed_?hosts?)(?![a-z])", re.IGNORECASE)
 """Setting names whose values list permitted clients rather than dependencies."""
 _MAX_LINES = 400
 _MAX_LINE = 1000
@@ -79,7 +79,7 @@ def graph(evidence: Evidence) -> Graph:
         reference(topology.top(p)) for p in evidence.of(kinds.POD) if not pods.ready(p) and pods.phase(p) != "Succeeded"
     }
     nodes = {end for edge in edges for end in (edge.source, edge.target)}
-    nodes |= {reference(topology.top(o)) for kind in (kinds.POD, *STANDING) for o in evidence.of(kind)}
+    nodes |= {reference(topology.top(o)) for kind in (kinds.POD, *LONG_RUNNING_KINDS) for o in evidence.of(kind)}
     nodes |= {reference(service) for service in evidence.of(kinds.SERVICE)}
     return Graph(tuple(sorted(nodes)), edges, frozenset(unhealthy | _find_empty_services(evidence, topology)))
 
@@ -275,14 +275,14 @@ def _find_metric_calls(evidence: Evidence, services: dict[tuple[str, str], str])
 
 def _resolve_setting(name: str, value: str, namespace: str, services: dict[tuple[str, str], str]) -> Iterator[str]:
     """Yield the Services that a setting refers to by address, URL or bare hostname (such as DATABASE_HOST)."""
-    if OF_CALLERS.search(name):
+    if ALLOWED_CLIENT_SETTINGS.search(name):
         return
     yield from _resolve_addresses(value[:_MAX_LINE], namespace, services)
     for match in _URL.finditer(value[:_MAX_LINE].lower()) if "://" in value else ():
         yield from _resolve_host(match[1], match[2].lstrip("."), namespace, services)
     for item in value[:_MAX_LINE].lower().split(",") if ":" not in value else ():
         host, _, domain = item.strip().partition(".")
-        if says_host(name) or "svc" in domain.split("."):
+        if is_host_key(name) or "svc" in domain.split("."):
             yield from _resolve_host(host, domain, namespace, services)
 
 

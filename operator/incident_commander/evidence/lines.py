@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from incident_commander.evidence.structured import LARGEST, abridged
+from incident_commander.evidence.structured import MAX_RECORD_LENGTH, shorten_json_record
 
 MAX_LINE = 2000
 """Characters kept of one line."""
@@ -24,7 +24,7 @@ def clean_line(line: str) -> str:
 
     A longer JSON record loses its non-message fields first and remains valid JSON.
     """
-    if MAX_LINE < len(line) <= LARGEST and (short := abridged(line, MAX_LINE)) is not None:
+    if MAX_LINE < len(line) <= MAX_RECORD_LENGTH and (short := shorten_json_record(line, MAX_LINE)) is not None:
         line = short
     text = line[: 4 * MAX_LINE]
     if not text.isprintable():  # the patterns only match unprintable text

@@ -12,11 +12,11 @@ from incident_commander.errors import LogsUnavailable
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.gaps import Gaps
 from incident_commander.evidence.lines import MAX_LINE, numbered_lines
-from incident_commander.evidence.log_refusals import in_words, nothing_written
-from incident_commander.evidence.logs import Excerpt, Room, excerpt, sampled
-from incident_commander.evidence.request_budget import Calls
+from incident_commander.evidence.log_refusals import normalise_log_error, nothing_written
+from incident_commander.evidence.logs import Excerpt, ExcerptLimits, excerpt, sample_lines
+from incident_commander.evidence.request_budget import RequestBudget
 from incident_commander.evidence.scope import Limits
-from incident_commander.ports import Cluster, LogPlace, Recording
+from incident_commander.ports import Cluster, LogRef, Recording
 
 _MIN_RETAINED_BYTES = 8192
 """Minimum retention budget per log."""
@@ -26,22 +26,22 @@ _TRUNCATED_MESSAGE = f"lines longer than {MAX_LINE:,} characters were truncated"
 
 
 async def live_logs(
-    places: Sequence[LogPlace], *, cluster: Cluster, calls: Calls, limits: Limits, gaps: Gaps
+    places: Sequence[LogRef], *, cluster: Cluster, calls: RequestBudget, limits: Limits, gaps: Gaps
 ) -> list[Log]:
     """Fetch the tail of each log concurrently."""
 
-    async def fetch(source: LogPlace) -> str | None:
+    async def fetch(source: LogRef) -> str | None:
         where, caps = (source.namespace, source.pod, source.container), (limits.log_lines, limits.log_bytes)
         try:
             return await cluster.logs(*where, previous=source.previous, tail_lines=caps[0], limit_bytes=caps[1])
         except LogsUnavailable as error:
             if nothing_written(str(error)):
                 return None
-            raise LogsUnavailable(in_words(str(error))) from error
+            raise LogsUnavailable(normalise_log_error(str(error))) from error
 
-    async def read(source: LogPlace) -> Log | None:
-        text = await calls.ask(named(source), lambda: fetch(source))
-        if text is None or _is_kubelet_error(text, named(source), gaps):
+    async def read(source: LogRef) -> Log | None:
+        text = await calls.ask(format_log_name(source), lambda: fetch(source))
+        if text is None or _is_kubelet_error(text, format_log_name(source), gaps):
             return None
         return _parse_tail(source, text, limits, gaps)
 
@@ -61,17 +61,17 @@ def _is_kubelet_error(text: str, name: str, gaps: Gaps) -> bool:
     return gone
 
 
-def _parse_tail(source: LogPlace, text: str, limits: Limits, gaps: Gaps) -> Log:
+def _parse_tail(source: LogRef, text: str, limits: Limits, gaps: Gaps) -> Log:
     """Build a Log from a fetched tail. The API does not report truncation, so reaching a limit is taken as such."""
     complete = text.rstrip("\n").count("\n") + 1 < limits.log_lines
     if not complete:
-        gaps.add(f"only the last {limits.log_lines:,} lines were read", named(source))
+        gaps.add(f"only the last {limits.log_lines:,} lines were read", format_log_name(source))
     elif len(text.encode("utf-8", "replace")) >= limits.log_bytes:
         complete, text = False, text.partition("\n")[2] or text
-        gaps.add(f"only the last {limits.log_bytes:,} bytes were read", named(source))
+        gaps.add(f"only the last {limits.log_bytes:,} bytes were read", format_log_name(source))
     lines = numbered_lines(text, limits.log_lines)
     if long := sum(len(line) == MAX_LINE for _, line in lines):
-        gaps.add(_TRUNCATED_MESSAGE, f"{named(source)} ({long:,} lines)")
+        gaps.add(_TRUNCATED_MESSAGE, f"{format_log_name(source)} ({long:,} lines)")
     numbers = tuple(number for number, _ in lines) if complete else ()
     return Log(
         source.namespace, source.pod, source.container, source.previous, tuple(line for _, line in lines), numbers
@@ -90,45 +90,46 @@ class _Budget:
         return amount // max(1, self.logs)
 
 
-def recorded_logs(recording: Recording, *, calls: Calls, limits: Limits, gaps: Gaps) -> list[Log]:
+def recorded_logs(recording: Recording, *, calls: RequestBudget, limits: Limits, gaps: Gaps) -> list[Log]:
     """Read every log in a recording from its start, within the byte and time limits."""
     sizes = {source: _read_size(recording, source, gaps) for source in recording.log_places()}
     waiting = sorted((size, n, source) for n, (source, size) in enumerate(sizes.items()) if size is not None)
     budget = _Budget(len(waiting), limits.log_files_bytes, limits.logs_kept_bytes)
-    logs: dict[LogPlace, Log] = {}
+    logs: dict[LogRef, Log] = {}
     for size, _, source in waiting:
         try:
-            log = _recorded(recording, source, size, budget, calls, limits, gaps)
-            if not _is_kubelet_error("\n".join(log.lines[:2]), named(source), gaps):
+            log = _read_recorded_log(recording, source, size, budget, calls, limits, gaps)
+            if not _is_kubelet_error("\n".join(log.lines[:2]), format_log_name(source), gaps):
                 logs[source] = log
         except (LogsUnavailable, OSError) as error:
-            gaps.add(str(error), named(source))
+            gaps.add(str(error), format_log_name(source))
         budget.logs -= 1
     return [logs[source] for source in sizes if source in logs]
 
 
-def _read_size(recording: Recording, source: LogPlace, gaps: Gaps) -> int | None:
+def _read_size(recording: Recording, source: LogRef, gaps: Gaps) -> int | None:
     try:
         with recording.log(source) as file:
             return file.seek(0, os.SEEK_END)
     except (LogsUnavailable, OSError) as error:
-        gaps.add(str(error), named(source))
+        gaps.add(str(error), format_log_name(source))
         return None
 
 
-def _recorded(
-    recording: Recording, source: LogPlace, size: int, budget: _Budget, calls: Calls, limits: Limits, gaps: Gaps
+def _read_recorded_log(
+    recording: Recording, source: LogRef, size: int, budget: _Budget, calls: RequestBudget, limits: Limits, gaps: Gaps
 ) -> Log:
     max_read = min(limits.log_file_bytes, budget.share(budget.read))
     max_retained = max(_MIN_RETAINED_BYTES, budget.share(budget.kept))
-    size_limit = Room(
+    size_limit = ExcerptLimits(
         min(limits.log_lines, max_retained // (2 * _LINE_OVERHEAD_BYTES)), min(limits.log_bytes, max_retained * 2 // 3)
     )
     seconds = calls.seconds_left() / max(1, budget.logs)
     reserved_seconds = calls.seconds_left() - seconds
     with recording.log(source) as file:
         result = excerpt(
-            sampled(file, size, max_bytes=max_read, in_time=lambda: calls.seconds_left() > reserved_seconds), size_limit
+            sample_lines(file, size, max_bytes=max_read, in_time=lambda: calls.seconds_left() > reserved_seconds),
+            size_limit,
         )
     budget.read -= min(size, max_read)
     budget.kept -= sum(map(len, result.lines)) + _LINE_OVERHEAD_BYTES * len(result.lines)
@@ -136,8 +137,8 @@ def _recorded(
     return Log(source.namespace, source.pod, source.container, source.previous, result.lines, result.numbers)
 
 
-def _report_gaps(source: LogPlace, size: int, result: Excerpt, gaps: Gaps) -> None:
-    name = named(source)
+def _report_gaps(source: LogRef, size: int, result: Excerpt, gaps: Gaps) -> None:
+    name = format_log_name(source)
     if result.skipped_bytes:
         read = size - result.skipped_bytes
         reason = "only the start, the end and samples in between were read"
@@ -153,6 +154,6 @@ def _report_gaps(source: LogPlace, size: int, result: Excerpt, gaps: Gaps) -> No
         gaps.add(_TRUNCATED_MESSAGE, f"{name} ({result.cut:,} lines)")
 
 
-def named(place: LogPlace) -> str:
+def format_log_name(place: LogRef) -> str:
     """Return the name of a log for use in gap messages."""
     return f"log of {place.namespace}/{place.pod}/{place.container}{' (previous)' if place.previous else ''}"

@@ -19,7 +19,7 @@ def nothing_written(refusal: str) -> bool:
     return _NOT_STARTED.search(refusal) is not None
 
 
-def in_words(refusal: str) -> str:
+def normalise_log_error(refusal: str) -> str:
     """Return the error message without the request URL and the log's name."""
     if (match := _NODE.search(refusal)) is not None:
         return f"cannot fetch logs from node {match['node']}: {_DIAL_PREFIX.sub('', match['why'])}"

@@ -15,7 +15,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.queries import RATE_WINDOW_SECONDS, equals, matches
 from incident_commander.ports import Object, Query
 
-MOST_NODES = 20
+MAX_QUERIED_NODES = 20
 """Maximum nodes included in node queries."""
 
 _WINDOW = f"[{RATE_WINDOW_SECONDS}s]"
@@ -75,7 +75,7 @@ https://github.com/prometheus-community/postgres_exporter, and the default queri
 SESSION_LIMIT = "pg_settings_max_connections"
 
 
-def around(namespace: str, nodes: Sequence[Object]) -> Iterable[Query]:
+def build_namespace_queries(namespace: str, nodes: Sequence[Object]) -> Iterable[Query]:
     """Yield all range queries for a namespace and its nodes: twelve, or nine if no node is known."""
     yield request_latency(namespace)
     yield request_rate(namespace)
@@ -191,7 +191,7 @@ def _build_node_query(name: str, template: str, unit: str) -> Query:
 def _instance_matcher(nodes: Sequence[Object]) -> str:
     """Return an ``instance`` matcher for the nodes' names and addresses, with an optional port."""
     names: dict[str, None] = {}
-    for node in nodes[:MOST_NODES]:
+    for node in nodes[:MAX_QUERIED_NODES]:
         names[fields.name(node)] = None
         for address in fields.items(node, "status", "addresses"):
             names[fields.text(address, "address")] = None

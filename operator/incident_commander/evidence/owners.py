@@ -17,7 +17,7 @@ from incident_commander.ports import Object
 Objects = Mapping[str, Sequence[Object]]
 """Objects by ``Kind.resource``, as in ``Evidence.objects``."""
 
-MAX_CLIMB = 6
+MAX_OWNER_DEPTH = 6
 """Longest chain of owners that is followed (Pod, Job, CronJob and a few custom controllers)."""
 
 TEAM_KEYS = (f"{GROUP}/service-owner", "team", "owner", "squad")
@@ -78,7 +78,7 @@ def find_owner(obj: Object, objects: Objects) -> Object | None:
 def chain(obj: Object, objects: Objects) -> list[Object]:
     """Return the object followed by its chain of controllers, as far as ``objects`` contains them."""
     lineage = [obj]
-    while len(lineage) <= MAX_CLIMB and (owner := find_owner(lineage[-1], objects)) is not None:
+    while len(lineage) <= MAX_OWNER_DEPTH and (owner := find_owner(lineage[-1], objects)) is not None:
         lineage.append(owner)
     return lineage
 

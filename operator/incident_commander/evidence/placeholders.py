@@ -27,7 +27,7 @@ def variable(name: str) -> str:
     return re.sub(r"\W+", "_", name.replace("-", "")).upper()
 
 
-def filled(text: str, variables: Mapping[str, str]) -> str:
+def expand_placeholders(text: str, variables: Mapping[str, str]) -> str:
     """Expand placeholders from ``variables`` or their defaults, leaving unresolved ones unchanged.
 
     Keys must be normalised with ``variable``. Two passes resolve one level of nesting.
@@ -39,11 +39,11 @@ def filled(text: str, variables: Mapping[str, str]) -> str:
     return text
 
 
-def referred(text: str, known: Mapping[str, str]) -> str:
+def expand_known_placeholders(text: str, known: Mapping[str, str]) -> str:
     """Expand only the placeholders in ``known``, without applying defaults."""
     return _PLACEHOLDER.sub(lambda m: known.get(variable(m["name"]), m[0]), text) if "${" in text else text
 
 
-def named(text: str) -> list[str]:
+def list_placeholder_variables(text: str) -> list[str]:
     """Return the environment variables that a text's placeholders refer to."""
     return [variable(m["name"]) for m in _PLACEHOLDER.finditer(text)] if "${" in text else []

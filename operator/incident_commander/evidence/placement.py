@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from incident_commander.evidence import fields
-from incident_commander.evidence.selectors import holds
+from incident_commander.evidence.selectors import matches_expression
 from incident_commander.ports import Object
 
 _CONTROL_PLANE = ("node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master")
@@ -26,7 +26,7 @@ def labels_of(node: Object) -> dict[str, str]:
     return {"kubernetes.io/hostname": fields.name(node)} | fields.strings(node, "metadata", "labels")
 
 
-def selected(pod: Object, node: Object) -> bool:
+def matches_node_selector(pod: Object, node: Object) -> bool:
     """Return True if the node has every label in the pod's ``spec.nodeSelector``."""
     labels = labels_of(node)
     return all(labels.get(key) == value for key, value in fields.strings(pod, "spec", "nodeSelector").items())
@@ -38,7 +38,7 @@ def required_terms(pod: Object) -> list[dict[str, Any]]:
     return fields.items(pod, "spec", "affinity", "nodeAffinity", required, "nodeSelectorTerms")
 
 
-def liked(pod: Object, node: Object) -> bool:
+def matches_node_affinity(pod: Object, node: Object) -> bool:
     """Return True if the node satisfies the pod's required node affinity."""
     terms = required_terms(pod)
     return not terms or any(meets(term, node) for term in terms)
@@ -46,7 +46,7 @@ def liked(pod: Object, node: Object) -> bool:
 
 def allowed(pod: Object, nodes: Sequence[Object]) -> list[Object]:
     """Return the nodes that satisfy the pod's node selector and required affinity."""
-    return [n for n in nodes if selected(pod, n) and liked(pod, n)]
+    return [n for n in nodes if matches_node_selector(pod, n) and matches_node_affinity(pod, n)]
 
 
 def meets(term: dict[str, Any], node: Object) -> bool:
@@ -57,7 +57,7 @@ def meets(term: dict[str, Any], node: Object) -> bool:
     if not wanted and not names:
         return False
     named = {"metadata.name": fields.name(node)}
-    return all(holds(e, labels) for e in wanted) and all(holds(e, named) for e in names)
+    return all(matches_expression(e, labels) for e in wanted) and all(matches_expression(e, named) for e in names)
 
 
 def tolerates(pod: Object, taint: dict[str, Any]) -> bool:

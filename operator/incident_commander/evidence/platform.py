@@ -24,7 +24,7 @@ def waits_for_platform(found: Iterable[Object]) -> bool:
     )
 
 
-def is_of_platform(pod: Object) -> bool:
+def is_platform_controller(pod: Object) -> bool:
     """Return True if the pod runs a platform controller. DaemonSet pods are excluded."""
     owner = controller(pod)
     return _NAMES.search(fields.name(pod)) is not None and (owner is None or owner.kind != "DaemonSet")

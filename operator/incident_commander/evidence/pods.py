@@ -59,7 +59,7 @@ class Container:
 
 
 @dataclass(frozen=True, slots=True)
-class Trouble:
+class ContainerProblem:
     """A failing or unready container, with the reason from its status."""
 
     pod: str
@@ -108,7 +108,7 @@ def terminating(pod: Object) -> bool:
 _STUCK_TERMINATING_AFTER = timedelta(minutes=10)
 
 
-def lingers(pod: Object, now: datetime) -> bool:
+def is_stuck_terminating(pod: Object, now: datetime) -> bool:
     """Return True if the pod is stuck in Terminating long after its grace period."""
     until = fields.moment(pod, "metadata", "deletionTimestamp")
     return until is not None and now - until > _STUCK_TERMINATING_AFTER
@@ -132,7 +132,7 @@ def ready(pod: Object) -> bool:
     return phase(pod) == "Running" and bool(serving) and all(c.ready for c in serving)
 
 
-def offers(pod: Object, port: object) -> bool:
+def exposes_port(pod: Object, port: object) -> bool:
     """Return True if a container or running sidecar declares or is probed on the port, by number or name."""
     return any(
         port in (fields.value(entry, key) for entry in _ports(c.spec) for key in ("containerPort", "name", "port"))
@@ -153,19 +153,19 @@ def finished(pod: Object) -> bool:
     return phase(pod) in ("Succeeded", "Failed")
 
 
-def troubles(pod: Object) -> list[Trouble]:
+def find_container_problems(pod: Object) -> list[ContainerProblem]:
     """Return a problem for each container that is waiting on an error, has failed, or is running but unready."""
     if phase(pod) == "Succeeded":
         return []
     return [
-        Trouble(fields.name(pod), c.name, c.init, reason, message, c.restarts, code)
+        ContainerProblem(fields.name(pod), c.name, c.init, reason, message, c.restarts, code)
         for c in containers(pod)
         if (problem := _detect_problem(c)) is not None
         for reason, message, code in [problem]
     ]
 
 
-def keeps_room(pod: Object) -> bool:
+def is_overprovisioning_placeholder(pod: Object) -> bool:
     """Return True for an overprovisioning placeholder: a Pending pod with negative priority.
 
     https://kubernetes.io/docs/tasks/administer-cluster/node-overprovisioning/
@@ -173,7 +173,7 @@ def keeps_room(pod: Object) -> bool:
     return phase(pod) == "Pending" and (fields.integer(pod, "spec", "priority") or 0) < 0
 
 
-def killed_for_memory(pod: Object) -> bool:
+def was_oom_killed(pod: Object) -> bool:
     """Return True if a container's current or last state is OOMKilled."""
     return any(
         fields.text(c.status, state, "terminated", "reason") == "OOMKilled"

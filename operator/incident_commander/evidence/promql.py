@@ -70,7 +70,7 @@ def selectors(promql: str) -> tuple[Selector, ...]:
     return tuple(site.selector for site in _Parser(promql).read())
 
 
-def narrowed(promql: str, labels: Mapping[str, str]) -> str:
+def inject_label_matchers(promql: str, labels: Mapping[str, str]) -> str:
     """Add equality matchers for ``labels`` to every selector in the expression. Raises ``QueryRefused``."""
     parts, offset = [], 0
     reader = _Parser(promql)

@@ -20,7 +20,7 @@ Queries = dict[str, Query]
 """Queries by the key under which their result is stored."""
 
 
-def worth_asking(
+def select_queries(
     target: TargetRef | None,
     namespace: str | None,
     whole: str | None,
@@ -65,7 +65,7 @@ def worth_asking(
     return ranges, instants
 
 
-def released_beside(target: TargetRef | None, objects: Objects, now: datetime) -> list[TargetRef]:
+def find_other_recent_rollouts(target: TargetRef | None, objects: Objects, now: datetime) -> list[TargetRef]:
     """Return the other workloads in the namespace with the most recent rollouts, as rollback candidates."""
     if target is None:
         return []

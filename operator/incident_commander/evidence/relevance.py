@@ -46,7 +46,7 @@ class Concern:
     words: str
 
 
-def concern(evidence: Evidence, ref: TargetRef) -> Concern:
+def assess_relevance(evidence: Evidence, ref: TargetRef) -> Concern:
     """Check whether an object is part of the target, is unhealthy, or shares a dependency link with the target."""
     kind = kinds.kind_of(ref.api_version, ref.kind)
     if kind is None or not evidence.asked(kind):
@@ -84,7 +84,7 @@ def _describe_routing_fault(evidence: Evidence, topology: Topology, ref: TargetR
         ports = [port.get("targetPort", port.get("port")) for port in fields.items(obj, "spec", "ports")]
         backends = [pod for pod in topology.pods_of(obj) if pods.ready(pod)]
         declares = any(fields.items(container.spec, "ports") for pod in backends for container in pods.containers(pod))
-        if declares and ports and not any(pods.offers(pod, port) for pod in backends for port in ports):
+        if declares and ports and not any(pods.exposes_port(pod, port) for pod in backends for port in ports):
             return f"{ref} targets no port that its pods expose"
     if fields.integer(obj, "spec", "replicas") == 0:
         labels = fields.strings(obj, "spec", "template", "metadata", "labels")

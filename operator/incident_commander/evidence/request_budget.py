@@ -32,7 +32,7 @@ def _format_error(error: ClusterError) -> str:
     return message if not error.status or message.startswith(f"{error.reason}:") else f"{error.reason}: {message}"
 
 
-class Calls:
+class RequestBudget:
     """A request budget. Failed, timed-out and over-budget requests are recorded as gaps."""
 
     def __init__(self, clock: Clock, limits: Limits, gaps: Gaps) -> None:

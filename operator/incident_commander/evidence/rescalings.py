@@ -12,9 +12,9 @@ from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.versions import versions_of
 from incident_commander.ports import Object
 
-SLIP = timedelta(minutes=30)
+ACCIDENTAL_SCALE_WINDOW = timedelta(minutes=30)
 """A scale change that went unnoticed for longer than this is assumed to be intentional."""
-BY_HAND = frozenset({"kubectl", "kubectl-patch", "kubectl-edit"})
+MANUAL_FIELD_MANAGERS = frozenset({"kubectl", "kubectl-patch", "kubectl-edit"})
 """Field managers of manual scaling.
 
 ``kubectl scale`` to zero records no manager, because a Scale omits a count of 0 (k8s.io/api, autoscaling/v1).
@@ -33,7 +33,7 @@ def rescaling(evidence: Evidence, workload: Object) -> Rescaling | None:
     """Return the workload's latest change if it is recent and only moved between non-zero replica counts."""
     kind = kinds.kind_named(fields.text(workload, "kind"))
     history = versions_of(evidence.versions, kind, fields.namespace(workload), fields.name(workload)) if kind else []
-    if len(history) < 2 or evidence.captured_at - history[0].at > SLIP:
+    if len(history) < 2 or evidence.captured_at - history[0].at > ACCIDENTAL_SCALE_WINDOW:
         return None
     after, before = (fields.integer(version.content, "spec", "replicas") for version in history[:2])
     replicas_only = [difference.path for difference in edits(history[:2])[0].differences] == ["spec.replicas"]
@@ -42,10 +42,12 @@ def rescaling(evidence: Evidence, workload: Object) -> Rescaling | None:
     return None
 
 
-def may_be_by_hand(workload: Object) -> bool:
+def may_be_manually_scaled(workload: Object) -> bool:
     """Return True if the replica count may have been set manually, so the journal is worth querying."""
     entries = fields.items(workload, "metadata", "managedFields")
     owned = (
-        fields.mapping(entry, "fieldsV1", "f:spec") for entry in entries if fields.text(entry, "manager") in BY_HAND
+        fields.mapping(entry, "fieldsV1", "f:spec")
+        for entry in entries
+        if fields.text(entry, "manager") in MANUAL_FIELD_MANAGERS
     )
     return fields.integer(workload, "spec", "replicas") == 0 or any("f:replicas" in spec for spec in owned)

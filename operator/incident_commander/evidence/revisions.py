@@ -21,9 +21,11 @@ _DEFAULT_HISTORY_LIMIT, _DEFAULT_PROGRESS_DEADLINE_SECONDS = 10, 600
 _HASHES = ("pod-template-hash", "rollouts-pod-template-hash")
 _HASH = "controller-revision-hash"
 
-RESTARTED = frozenset({"kubectl.kubernetes.io/restartedAt", "cattle.io/timestamp", ANNOTATION_RESTARTED_AT})
+RESTART_ANNOTATIONS = frozenset({"kubectl.kubernetes.io/restartedAt", "cattle.io/timestamp", ANNOTATION_RESTARTED_AT})
 """Pod template annotations that kubectl, Rancher and this operator set to trigger a restart."""
-OF_CONTENT = re.compile(r"checksum|(?:^|[/.-])(?:hash|sha(?:1|256)?)(?:$|[/.-])|last-reloaded-from", re.IGNORECASE)
+CHECKSUM_ANNOTATION = re.compile(
+    r"checksum|(?:^|[/.-])(?:hash|sha(?:1|256)?)(?:$|[/.-])|last-reloaded-from", re.IGNORECASE
+)
 """Annotations that Helm charts, Kustomize and reloaders use to roll out ConfigMap or Secret changes."""
 
 FIRST_ROLLOUT = timedelta(minutes=10)
@@ -59,7 +61,7 @@ def revisions(workload: Object, objects: Objects) -> list[Revision]:
     return []
 
 
-def program(template: dict[str, Any], *, content: bool = False) -> dict[str, Any]:
+def normalise_template(template: dict[str, Any], *, content: bool = False) -> dict[str, Any]:
     """Return a pod template without restart annotations and hash labels, for comparing revisions.
 
     A rollback between equal templates only restarts the pods. ``content`` retains config checksum annotations, which
@@ -67,7 +69,7 @@ def program(template: dict[str, Any], *, content: bool = False) -> dict[str, Any
     """
 
     def is_significant(key: str) -> bool:
-        return key not in RESTARTED and (content or not OF_CONTENT.search(key))
+        return key not in RESTART_ANNOTATIONS and (content or not CHECKSUM_ANNOTATION.search(key))
 
     meta = {key: value for key, value in fields.mapping(template, "metadata").items() if value is not None}
     annotations = {key: value for key, value in fields.mapping(meta, "annotations").items() if is_significant(key)}
@@ -78,35 +80,37 @@ def program(template: dict[str, Any], *, content: bool = False) -> dict[str, Any
     }
 
 
-def same_program(one: Revision, other: Revision, *, content: bool = False) -> bool:
+def has_same_template(one: Revision, other: Revision, *, content: bool = False) -> bool:
     """Return True if two revisions have equivalent pod templates; False if only their ages are known."""
     if one.since and other.since and not fields.mapping(one.template, "spec"):
         return False
-    return program(one.template, content=content) == program(other.template, content=content)
+    return normalise_template(one.template, content=content) == normalise_template(other.template, content=content)
 
 
 def releases(known: Sequence[Revision]) -> list[Revision]:
     """Merge consecutive revisions that differ only by a restart into the newest, dated as the oldest."""
     merged: list[Revision] = []
     for revision in known:
-        if merged and same_program(merged[-1], revision, content=True):
+        if merged and has_same_template(merged[-1], revision, content=True):
             merged[-1] = replace(merged[-1], since=revision.since)
         else:
             merged.append(revision)
     return merged
 
 
-def served(revision: Revision, workload: Object, known: Sequence[Revision], own: Sequence[Object]) -> bool | None:
+def has_served_traffic(
+    revision: Revision, workload: Object, known: Sequence[Revision], own: Sequence[Object]
+) -> bool | None:
     """Return whether an earlier revision was healthy, or None if the objects do not show it.
 
     ``known`` is the workload's revision history and ``own`` its pods. Past availability is attributed to a revision
     only if it was the sole candidate, because a failed rollout leaves the previous pods running.
     """
     alive = [pod for pod in pods_of_revision(revision, own) if not pods.terminating(pod)]
-    if any(pods.ready(pod) and not pods.troubles(pod) for pod in alive):
+    if any(pods.ready(pod) and not pods.find_container_problems(pod) for pod in alive):
         return True
     if alive:
-        return False if all(pods.troubles(pod) for pod in alive) else None
+        return False if all(pods.find_container_problems(pod) for pod in alive) else None
     if fields.integer(revision.source, "status", "readyReplicas"):
         return True
     if fields.text(workload, "kind") == "StatefulSet":

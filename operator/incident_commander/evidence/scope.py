@@ -100,7 +100,9 @@ _DIAGNOSIS_ONLY_KINDS = frozenset(
         kinds.VOLUME_ATTACHMENT,
     }
 )
-JUDGED = Scope(tuple(kind for kind in FULL.kinds if kind not in _DIAGNOSIS_ONLY_KINDS), logs=False, surroundings=True)
+VOTER_SCOPE = Scope(
+    tuple(kind for kind in FULL.kinds if kind not in _DIAGNOSIS_ONLY_KINDS), logs=False, surroundings=True
+)
 """The scope of a voter's own diagnosis. Excludes logs and kinds that only the diagnosis agent may read."""
 
 RECORDED = Scope(
@@ -158,7 +160,7 @@ class Limits:
 DEFAULT_LIMITS = Limits()
 """Limits for an agent's diagnosis."""
 
-ASKED_LIMITS = Limits(seconds=30.0, log_lines=2000, log_bytes=512 * 1024)
+ON_DEMAND_LIMITS = Limits(seconds=30.0, log_lines=2000, log_bytes=512 * 1024)
 """Limits for an on-demand diagnosis, which reads more of each log than the agents do."""
 
 CAPTURE_LIMITS = Limits(

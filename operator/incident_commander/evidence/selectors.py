@@ -69,10 +69,10 @@ def matches_selector(labels: Mapping[str, str], selector: Mapping[str, Any] | No
     """Evaluate a ``metav1.LabelSelector``. None matches nothing; an empty selector matches everything."""
     if selector is None or any(labels.get(key) != v for key, v in fields.strings(selector, "matchLabels").items()):
         return False
-    return all(holds(expression, labels) for expression in fields.items(selector, "matchExpressions"))
+    return all(matches_expression(expression, labels) for expression in fields.items(selector, "matchExpressions"))
 
 
-def holds(expression: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
+def matches_expression(expression: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
     """Evaluate one ``matchExpressions`` entry. An unknown operator never matches."""
     key, operator, values = (
         fields.text(expression, "key"),

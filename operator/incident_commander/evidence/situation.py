@@ -21,10 +21,10 @@ from incident_commander.errors import Forbidden, NotFound
 from incident_commander.evidence import fields
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
 from incident_commander.evidence.mounts import Source, pod_spec, read_by
-from incident_commander.evidence.owners import MAX_CLIMB, Objects, Owner, controller, selects
-from incident_commander.evidence.rescalings import may_be_by_hand
+from incident_commander.evidence.owners import MAX_OWNER_DEPTH, Objects, Owner, controller, selects
+from incident_commander.evidence.rescalings import may_be_manually_scaled
 from incident_commander.evidence.revisions import revisions
-from incident_commander.evidence.scope import JUDGED
+from incident_commander.evidence.scope import VOTER_SCOPE
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
 
 _HISTORY: dict[str, Kind] = {
@@ -41,7 +41,7 @@ _RELATED_KINDS: dict[str, tuple[Kind, ...]] = {
 """Kinds listed in the target's namespace, by target kind."""
 _REVERTIBLE_KINDS = (kinds.CONFIG_MAP, kinds.SERVICE, kinds.HORIZONTAL_POD_AUTOSCALER, kinds.CRON_JOB)
 """Kinds that RevertChange supports, in addition to scaled workloads."""
-_READABLE_KINDS = frozenset({*JUDGED.kinds, *_REVERTIBLE_KINDS})
+_READABLE_KINDS = frozenset({*VOTER_SCOPE.kinds, *_REVERTIBLE_KINDS})
 """Kinds that the planner, voters and executor may read. Requesting others would add denials to the audit log."""
 _SCALABLE = frozenset({"Deployment", "StatefulSet", "ReplicaSet"})
 _RUNS_PODS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job"})
@@ -99,7 +99,7 @@ async def read_situation(
     for owner_kind, owner in ancestors:
         related[owner_kind.resource] = [*related.get(owner_kind.resource, []), owner]
     resize = target.kind == "Pod" and await cluster.offers(kinds.POD, "resize")
-    revertible = kind in _REVERTIBLE_KINDS or (target.kind in _SCALABLE and may_be_by_hand(obj))
+    revertible = kind in _REVERTIBLE_KINDS or (target.kind in _SCALABLE and may_be_manually_scaled(obj))
     versions = await _read_versions(changes, kind, obj) if changes is not None and revertible else None
     sources = [source for source in read_by(pod_spec(obj)) if source[1] != _CLUSTER_CA]
     config_maps = await _read_config_maps(cluster, namespace, sources) if with_config else []
@@ -221,7 +221,7 @@ async def _read_owners(cluster: Cluster, obj: Object) -> list[tuple[Kind, Object
     """
     owners: list[tuple[Kind, Object]] = []
     ref = _parent_reference(obj)
-    while ref is not None and len(owners) < MAX_CLIMB:
+    while ref is not None and len(owners) < MAX_OWNER_DEPTH:
         kind = kinds.kind_of(ref.api_version, ref.kind)
         if kind is None or not kind.namespaced:
             break  # a static pod is owned by its Node

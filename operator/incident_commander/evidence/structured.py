@@ -13,7 +13,7 @@ from typing import Any
 
 from incident_commander.evidence.redaction.redactor import Redactor
 
-LARGEST = 32 * 1024
+MAX_RECORD_LENGTH = 32 * 1024
 """Maximum length of a line that is parsed."""
 
 _PREFIX = re.compile(r"[^{\"]{0,160}(?=\{\s*\")")
@@ -48,7 +48,7 @@ def message_of(line: str, limit: int = 400) -> str:
     """
     record = record_of(line)
     messages = list(dict.fromkeys(_extract_messages(record, 0))) if record is not None else []
-    return shortened("; ".join(messages) if messages else line.strip(), limit)
+    return truncate_middle("; ".join(messages) if messages else line.strip(), limit)
 
 
 def parts_of(line: str) -> list[str]:
@@ -58,7 +58,7 @@ def parts_of(line: str) -> list[str]:
     return [part.strip() for text in texts for part in text.splitlines() if part.strip()]
 
 
-def shortened(text: str, limit: int) -> str:
+def truncate_middle(text: str, limit: int) -> str:
     """Shorten a text in the middle to ``limit``. Secrets are redacted first, since a cut secret is undetectable."""
     if len(text) <= limit or len(text := _REDACTOR.text(text)) <= limit:
         return text
@@ -66,7 +66,7 @@ def shortened(text: str, limit: int) -> str:
     return f"{text[:head]}{_ELLIPSIS}{text[len(text) - (limit - 1 - head) :]}"
 
 
-def abridged(line: str, limit: int) -> str | None:
+def shorten_json_record(line: str, limit: int) -> str | None:
     """Shorten a JSON log line to ``limit`` characters, preserving its keys and their order.
 
     Other fields and stack traces are shortened before messages, longest first. Returns None if the line is not JSON or
@@ -108,12 +108,12 @@ class _Encoder:
 def _shrink_value(value: Any, excess: int, min_length: int) -> Any:
     if not isinstance(value, str):
         return value if isinstance(value, (int, float)) or value is None else _ELLIPSIS
-    return shortened(value, max(min_length, len(value) - excess - _ESCAPED_ELLIPSIS_LENGTH))
+    return truncate_middle(value, max(min_length, len(value) - excess - _ESCAPED_ELLIPSIS_LENGTH))
 
 
 def _split_json(line: str) -> tuple[str, dict[str, Any] | None]:
     prefix = _PREFIX.match(line)
-    if prefix is None or len(line) > LARGEST:
+    if prefix is None or len(line) > MAX_RECORD_LENGTH:
         return "", None
     try:
         record = json.loads(line[prefix.end() :], strict=False)
@@ -125,14 +125,14 @@ def _split_json(line: str) -> tuple[str, dict[str, Any] | None]:
 def record_of(line: str) -> dict[str, Any] | None:
     """Parse a line as JSON, or as logfmt with a message field. Return None if it is neither."""
     _, record = _split_json(line)
-    record = relayed(record) if record is not None else None
-    if record is None and len(line) <= LARGEST and _LOGFMT.match(line):
+    record = unwrap_record(record) if record is not None else None
+    if record is None and len(line) <= MAX_RECORD_LENGTH and _LOGFMT.match(line):
         pairs = {key: _unquote(value) for key, value in _LOGFMT.findall(line)}
         record = pairs if not pairs.keys().isdisjoint(("msg", "message", "err", "error")) else None
     return record
 
 
-def relayed(record: dict[str, Any]) -> dict[str, Any]:
+def unwrap_record(record: dict[str, Any]) -> dict[str, Any]:
     """Unwrap a forwarded record, such as a PostgreSQL record logged by CloudNativePG."""
     inner = record.get("record")
     return inner if isinstance(inner, dict) and record.get("msg") == "record" else record

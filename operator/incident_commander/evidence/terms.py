@@ -8,7 +8,7 @@ from math import log
 
 from incident_commander.evidence.usual_terms import SHARES
 
-ALIKE = 0.09
+MIN_TEXT_SIMILARITY = 0.09
 """Minimum normalised BM25 score for two texts to be similar. Measured by ``bench/remembered.py``."""
 _SAFE = "bcdfghjklmnpqrstvwxz2456789"
 """The alphabet of generated Kubernetes names (``SafeEncodeString`` in apimachinery's ``util/rand``)."""
@@ -24,8 +24,8 @@ _IDS = re.compile(
 """UUIDs, digests, and trace and request IDs."""
 _CAMEL_BOUNDARY = re.compile(r"(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
 _WORD = re.compile(r"[^\W\d_]+")
-_LONGEST = 40
-_MOST = 400
+_MAX_TERM_LENGTH = 40
+_MAX_TERMS = 400
 """Terms used per text; more add little."""
 _STOP_WORDS = frozenset(
     re.findall(
@@ -42,7 +42,7 @@ _PRIOR_DOCUMENTS = 200
 """Size of the assumed background corpus, which smooths term frequencies when few texts are stored."""
 
 
-def lasting(text: str) -> str:
+def strip_generated_ids(text: str) -> str:
     """Remove IDs and generated name suffixes, which do not recur between incidents."""
     return _IDS.sub("", _GENERATED_SUFFIX.sub("", text))
 
@@ -60,7 +60,7 @@ def as_written(text: str) -> Mapping[str, str]:
     return by_term
 
 
-def wanted(text: str) -> str:
+def build_search_query(text: str) -> str:
     """Build a search query with both stemmed and unstemmed terms, since older releases indexed the latter."""
     known = as_written(text)
     return " ".join(dict.fromkeys([*known, *known.values()]))
@@ -73,10 +73,10 @@ def rarity(term: str, texts: int, having: int) -> float:
 
 
 def _tokenize(text: str) -> list[str]:
-    tokens = _WORD.findall(_CAMEL_BOUNDARY.sub(" ", lasting(text.replace("_", " "))).lower())
-    return [word[:_LONGEST] for word in tokens if word not in _STOP_WORDS and (len(word) > 2 or not word.isascii())][
-        :_MOST
-    ]
+    tokens = _WORD.findall(_CAMEL_BOUNDARY.sub(" ", strip_generated_ids(text.replace("_", " "))).lower())
+    return [
+        word[:_MAX_TERM_LENGTH] for word in tokens if word not in _STOP_WORDS and (len(word) > 2 or not word.isascii())
+    ][:_MAX_TERMS]
 
 
 def _singular(word: str) -> str:

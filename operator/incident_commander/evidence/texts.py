@@ -14,7 +14,7 @@ from itertools import chain
 from math import fsum
 
 from incident_commander.api.pattern import Pattern
-from incident_commander.evidence.terms import ALIKE, as_written, rarity, terms
+from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, as_written, rarity, terms
 from incident_commander.ports import Similar
 
 _K1, _B = 1.2, 0.75
@@ -48,7 +48,9 @@ class Search:
         score = fsum(self.counts[term] * there[term] / (there[term] + length_norm) for term in common)
         return score * (1 + _K1) / self.whole
 
-    def among(self, past: Iterable[tuple[Pattern, Counter[str]]], least: float = ALIKE) -> Iterator[Similar]:
+    def among(
+        self, past: Iterable[tuple[Pattern, Counter[str]]], least: float = MIN_TEXT_SIMILARITY
+    ) -> Iterator[Similar]:
         """Yield the past incidents that score at least ``least``, with their top shared terms."""
         for pattern, term_counts in past:
             if (score := self.share(term_counts)) and score >= least:
@@ -56,7 +58,7 @@ class Search:
                 yield Similar(pattern, score, [self.words[term] for term in common[:_MAX_SHOWN_TERMS]])
 
 
-def near(text: str, past: Sequence[Pattern], least: float = ALIKE) -> Iterator[Similar]:
+def find_similar_texts(text: str, past: Sequence[Pattern], least: float = MIN_TEXT_SIMILARITY) -> Iterator[Similar]:
     """Return the past incidents whose similarity to ``text`` is at least ``least``, unordered."""
     query = as_written(text)
     documents = [Counter(terms(pattern.text)) for pattern in past]

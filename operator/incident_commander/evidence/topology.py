@@ -9,10 +9,18 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import MAX_CLIMB, Objects, claims_of, controller, custom_owner, owns, selects
+from incident_commander.evidence.owners import (
+    MAX_OWNER_DEPTH,
+    Objects,
+    claims_of,
+    controller,
+    custom_owner,
+    owns,
+    selects,
+)
 from incident_commander.ports import Object
 
-STANDING = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
+LONG_RUNNING_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
 """Long-running workload kinds, which are relevant even without pods."""
 _WITHOUT_ROLLOUT = ("Pod", "ReplicaSet", "ControllerRevision")
 
@@ -45,7 +53,7 @@ class Topology:
     def made_by(self, obj: Object) -> Object | None:
         """Return the topmost custom resource that owns the object, whose controller would revert direct edits."""
         topmost: Object | None = None
-        for _ in range(MAX_CLIMB):
+        for _ in range(MAX_OWNER_DEPTH):
             parent = self._custom_owner(topmost or obj)
             if parent is None:
                 break
@@ -65,7 +73,7 @@ class Topology:
     def chain(self, obj: Object) -> list[Object]:
         """Return the object followed by its chain of known controllers."""
         lineage = [obj]
-        while len(lineage) <= MAX_CLIMB and (parent := self.owner(lineage[-1])) is not None:
+        while len(lineage) <= MAX_OWNER_DEPTH and (parent := self.owner(lineage[-1])) is not None:
             lineage.append(parent)
         return lineage
 
@@ -137,7 +145,7 @@ class Topology:
     def _idle(self) -> dict[str, list[Object]]:
         """The workloads without pods, by namespace."""
         index: dict[str, list[Object]] = {}
-        for kind in STANDING:
+        for kind in LONG_RUNNING_KINDS:
             for obj in self._objects.get(kind.resource, ()):
                 if not self.under(self.top(obj), kinds.POD):
                     index.setdefault(fields.namespace(obj), []).append(obj)

@@ -21,7 +21,7 @@ _MAX_EDITS, _MAX_FIELDS = 20, 50
 _SECRET_FIELDS: tuple[str, ...] = ("apiVersion", "kind", "metadata", "type", "immutable")
 
 
-def sound(obj: object) -> bool:
+def is_well_formed(obj: object) -> bool:
     """Return True if the value is a well-formed Kubernetes object. Corrupt bundles may contain other values."""
     if not isinstance(obj, dict) or not isinstance(meta := obj.get("metadata"), dict):
         return False
@@ -53,7 +53,7 @@ def trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
         return _strip_secret_values({**obj, "apiVersion": kind.api_version, "kind": kind.kind, "metadata": meta})
     if LAST_APPLIED in annotations:
         meta["annotations"] = {k: v for k, v in annotations.items() if k != LAST_APPLIED}
-    if kind == SERVICE and (ports := fields.items(applied(obj), "spec", "ports")):
+    if kind == SERVICE and (ports := fields.items(read_last_applied(obj), "spec", "ports")):
         meta["annotations"] = {**meta["annotations"], LAST_APPLIED: json.dumps({"spec": {"ports": ports}})}
     trimmed: Object = {"apiVersion": kind.api_version, "kind": kind.kind, **obj, "metadata": meta}
     if kind == CONFIG_MAP:
@@ -66,7 +66,7 @@ def trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
     return trimmed
 
 
-def applied(obj: Object) -> Object:
+def read_last_applied(obj: Object) -> Object:
     """Return the parsed last-applied-configuration annotation, or an empty dict."""
     annotation = fields.strings(obj, "metadata", "annotations").get(LAST_APPLIED, "")
     try:
@@ -76,7 +76,7 @@ def applied(obj: Object) -> Object:
     return parsed if isinstance(parsed, dict) else {}
 
 
-def notes(obj: Object) -> Iterator[tuple[str, str, str]]:
+def iter_annotations(obj: Object) -> Iterator[tuple[str, str, str]]:
     """Yield (field path, key, value) for the object's and its pod template's annotations, except last-applied."""
     for path in ("metadata.annotations", "spec.template.metadata.annotations"):
         entries = fields.strings(obj, *path.split("."))
@@ -85,7 +85,7 @@ def notes(obj: Object) -> Iterator[tuple[str, str, str]]:
 
 def applied_data(config_map: Object) -> dict[str, str]:
     """Return the ``data`` of a ConfigMap's last-applied configuration."""
-    return fields.strings(applied(config_map), "data")
+    return fields.strings(read_last_applied(config_map), "data")
 
 
 def edits(kind: Kind, obj: Object) -> list[dict[str, Any]]:

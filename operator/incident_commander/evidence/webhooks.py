@@ -22,7 +22,7 @@ def failed_call(message: str) -> re.Match[str] | None:
     return _CALL.search(clean_line(message))
 
 
-def places(events: Iterable[Object], namespace: str) -> list[str]:
+def find_webhook_namespaces(events: Iterable[Object], namespace: str) -> list[str]:
     """Return up to two other namespaces that host the webhooks failing in these Events."""
     calls = (failed_call(fields.text(event, "message")) for event in events if fields.text(event, "type") == "Warning")
     return [backend for backend in dict.fromkeys(call["place"] for call in calls if call) if backend != namespace][

@@ -31,14 +31,16 @@ class BreakerRule:
 
 
 @dataclass(frozen=True, slots=True)
-class Lately:
+class RecentAttempts:
     """The recent attempts, and the failures among them. An undo requested by a user is treated as a failure."""
 
     last: Sequence[PastAttempt]
     bad: Sequence[PastAttempt]
 
 
-def lately(history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime | None, rule: BreakerRule) -> Lately:
+def select_recent_attempts(
+    history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime | None, rule: BreakerRule
+) -> RecentAttempts:
     """Return the most recent finished attempts within the window and since the last reset."""
     since = now - rule.window
     if reset_at is not None:
@@ -48,19 +50,19 @@ def lately(history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime 
         key=lambda p: p.attempt.finished_at or now,
     )
     last = [p for p in finished if p.attempt.outcome in _FAILURE_OUTCOMES | _SUCCESS_OUTCOMES][-rule.of :]
-    return Lately(last, [p for p in last if p.attempt.outcome in _FAILURE_OUTCOMES])
+    return RecentAttempts(last, [p for p in last if p.attempt.outcome in _FAILURE_OUTCOMES])
 
 
 def should_trip(
     history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime | None, rule: BreakerRule
 ) -> str | None:
     """Return the reason to trip the breaker, or None."""
-    return _explain_trip(lately(history, now=now, reset_at=reset_at, rule=rule), rule)
+    return _explain_trip(select_recent_attempts(history, now=now, reset_at=reset_at, rule=rule), rule)
 
 
 def select_attempts(
     history: Sequence[PastAttempt], state: Breaker, scope: str | None, *, now: datetime, rule: BreakerRule
-) -> Lately:
+) -> RecentAttempts:
     """Select the attempts that count towards a namespace's breaker, or the cluster's if ``scope`` is None.
 
     The cluster's breaker counts only the latest failure of each namespace, so one team cannot trip it.
@@ -76,7 +78,7 @@ def select_attempts(
         attempts = [*(past for past in attempts if past.attempt.outcome in _SUCCESS_OUTCOMES), *failures.values()]
     else:
         attempts = [past for past in attempts if _get_namespace(past) == scope]
-    return lately(attempts, now=now, reset_at=state.reset_at, rule=rule)
+    return select_recent_attempts(attempts, now=now, reset_at=state.reset_at, rule=rule)
 
 
 def find_trips(
@@ -99,14 +101,14 @@ def _get_namespace(past: PastAttempt) -> str:
     return past.incident.partition("/")[0]
 
 
-def _explain_trip(recent: Lately, rule: BreakerRule) -> str | None:
+def _explain_trip(recent: RecentAttempts, rule: BreakerRule) -> str | None:
     if len(recent.bad) < rule.failures:
         return None
     names = ", ".join(f"{p.incident} ({_describe_outcome(p)})" for p in recent.bad)
     return f"{len(recent.bad)} of the last {len(recent.last)} {ATTEMPTS_FAILED}: {names}"[:1000]
 
 
-def once_undone(history: Sequence[PastAttempt], undone: PastAttempt, now: datetime) -> list[PastAttempt]:
+def simulate_undo(history: Sequence[PastAttempt], undone: PastAttempt, now: datetime) -> list[PastAttempt]:
     """Return the history as it would be after undoing the given attempt."""
     others = [p for p in history if (p.incident_uid, p.attempt.id) != (undone.incident_uid, undone.attempt.id)]
     attempt = undone.attempt.model_copy(update={"outcome": StepOutcome.UNDONE, "finished_at": now})

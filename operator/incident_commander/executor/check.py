@@ -16,8 +16,8 @@ from incident_commander.executor import gather, record
 from incident_commander.executor.certified import certified_plan
 from incident_commander.executor.write import write
 from incident_commander.guards.chain import evaluate, first_denial, waiting_until
-from incident_commander.guards.gather import Surroundings, read_breaker, read_runbook, read_surroundings
-from incident_commander.guards.guard import Breaker, GuardInput, PastAttempt, TakenOver
+from incident_commander.guards.gather import TargetContext, read_breaker, read_runbook, read_target_context
+from incident_commander.guards.guard import Breaker, ClaimedIncident, GuardInput, PastAttempt
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.provenance import require_provenance
@@ -25,7 +25,7 @@ from incident_commander.planning.recompute import confirm_step
 from incident_commander.ports import ChangeHistory, Cluster, Object
 
 
-class HeldUp(Exception):
+class GuardDeferred(Exception):
     """A temporary guard denial, to be retried at ``until``."""
 
     def __init__(self, guards: list[GuardResult], until: datetime) -> None:
@@ -50,7 +50,7 @@ class Reading:
     """A step recomputed from live objects, with all guard inputs except the attempt history."""
 
     step: Step
-    surroundings: Surroundings
+    surroundings: TargetContext
     breaker: Breaker
 
 
@@ -65,7 +65,7 @@ class Cleared:
     at: datetime
 
 
-async def prove(cluster: Cluster, incident: Incident, now: datetime) -> Plan:
+async def verify_plan(cluster: Cluster, incident: Incident, now: datetime) -> Plan:
     """Return the certified plan after verifying it against the current Agents, policy and Runbook.
 
     Raises ``Refusal`` (``InvalidCertificate``, ``RunbookDiffers``, ``TargetDeleted``, ...) or ``ClusterError``.
@@ -74,7 +74,7 @@ async def prove(cluster: Cluster, incident: Incident, now: datetime) -> Plan:
     if plan is None:
         raise Refusal("NoCertificate", "the Incident's status has no plan")
     try:
-        policy = (await read_surroundings(cluster, incident, plan.steps[0].target)).policy
+        policy = (await read_target_context(cluster, incident, plan.steps[0].target)).policy
     except Refusal as refusal:
         if refusal.reason != Reason.TARGET_DELETED or record.attempt_of(incident) is None:
             raise
@@ -102,7 +102,7 @@ async def read_step(
     Raises ``Refusal`` (PlanStale, TargetDeleted, ...) or ``ClusterError``.
     """
     surroundings, (breaker, _) = await asyncio.gather(
-        read_surroundings(cluster, incident, step.target, history, with_config=with_config),
+        read_target_context(cluster, incident, step.target, history, with_config=with_config),
         read_breaker(cluster, operator_namespace),
     )
     confirmed = confirm_step(plan, step, surroundings.situation, bounds_of(surroundings.policy))
@@ -117,9 +117,9 @@ def judge(
     now: datetime,
     operator_namespace: str,
     disabled_actions: Collection[ActionName] = (),
-    taken_over: Sequence[TakenOver] = (),
+    taken_over: Sequence[ClaimedIncident] = (),
 ) -> Cleared:
-    """Evaluate every guard for a step. Raises ``HeldUp`` or ``Denied``.
+    """Evaluate every guard for a step. Raises ``GuardDeferred`` or ``Denied``.
 
     This is synchronous, so nothing can change between the verdict and the reservation. The current attempt is excluded
     from locks and limits.
@@ -150,12 +150,12 @@ def judge(
     if first_denial(verdicts) is not None:
         until = waiting_until(verdicts)
         if until is not None:
-            raise HeldUp(guards, until)
+            raise GuardDeferred(guards, until)
         raise Denied(guards)
     return Cleared(found.step, surroundings.situation.target, surroundings.policy, tuple(guards), now)
 
 
-async def try_out(cluster: Cluster, cleared: Cleared) -> None:
+async def dry_run_step(cluster: Cluster, cleared: Cleared) -> None:
     """Dry-run the write on the API server. Raises ``Refusal`` (DryRunRefused, ...) or ``ClusterError``."""
     if cleared.step.verb is Verb.NONE:
         return

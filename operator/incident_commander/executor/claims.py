@@ -14,9 +14,9 @@ from pydantic import ValidationError
 from incident_commander.api.incident import Claim, Phase
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.guards.guard import TakenOver
+from incident_commander.guards.guard import ClaimedIncident
 
-WORKING = timedelta(hours=1)
+CLAIM_GRACE_PERIOD = timedelta(hours=1)
 """How long a claim on an escalated Incident applies without a firing alert. Alerts flap during manual work."""
 
 
@@ -24,13 +24,17 @@ class Claims:
     """Claims by Incident UID."""
 
     def __init__(self) -> None:
-        self._claims: dict[str, tuple[TakenOver, bool]] = {}
+        self._claims: dict[str, tuple[ClaimedIncident, bool]] = {}
         """Each claim, and whether its Incident is open or has a firing alert."""
         self._seen: set[str] = set()
 
-    def standing(self, now: datetime) -> list[TakenOver]:
+    def standing(self, now: datetime) -> list[ClaimedIncident]:
         """Return the claims that still apply."""
-        return [entry for entry, is_active in self._claims.values() if is_active or now - entry.claim.at < WORKING]
+        return [
+            entry
+            for entry, is_active in self._claims.values()
+            if is_active or now - entry.claim.at < CLAIM_GRACE_PERIOD
+        ]
 
     def begin(self) -> None:
         """Start a relist, evicting the Incidents that were not seen since the previous one."""
@@ -54,7 +58,7 @@ class Claims:
         object_keys = frozenset(fields.text(ref, "uid") or reference({**ref, "metadata": ref}) for ref in refs) - {""}
         firing = any(fields.text(alert, "status") == "firing" for alert in fields.items(body, "spec", "alerts"))
         key = f"{fields.namespace(body)}/{fields.name(body)}"
-        self._claims[uid] = TakenOver(uid, key, claim, object_keys), phase != Phase.ESCALATED or firing
+        self._claims[uid] = ClaimedIncident(uid, key, claim, object_keys), phase != Phase.ESCALATED or firing
 
     def look_again(self) -> None:
         """Ignore the watch's periodic resync."""

@@ -11,14 +11,14 @@ from incident_commander.actions.helm_drift import find_outdated_release
 from incident_commander.api.incident import Attempt, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.executor import gather, record
-from incident_commander.executor.check import Cleared, Reading, judge, prove, read_step, try_out
+from incident_commander.executor.check import Cleared, Reading, dry_run_step, judge, read_step, verify_plan
 from incident_commander.executor.claims import Claims
-from incident_commander.executor.cluster import one_look
+from incident_commander.executor.cluster import cache_reads
 from incident_commander.executor.ledger import Ledger
 from incident_commander.guards.gather import read_runbook
 from incident_commander.ports import ChangeHistory, Clock, Cluster
 
-FRESH = timedelta(seconds=2)
+MAX_READ_AGE = timedelta(seconds=2)
 """Maximum age of a read before a write. Older data is read again."""
 
 R = TypeVar("R")
@@ -59,7 +59,7 @@ class Clearance:
         """
 
         async def read() -> tuple[Plan, list[Reading]]:
-            snapshot, unverified = one_look(self._cluster), incident.status.plan
+            snapshot, unverified = cache_reads(self._cluster), incident.status.plan
             if unverified is not None:
                 # Prefetch concurrently. No result is used until the certificate has been verified.
                 step_reads = (self._read_step(snapshot, incident, unverified, step) for step in unverified.steps)
@@ -69,7 +69,7 @@ class Clearance:
                     asyncio.gather(*step_reads, *other_reads, return_exceptions=True),
                     self._ledger.recall(filter(None, targets)),
                 )
-            plan = await prove(snapshot, incident, self._clock.now())
+            plan = await verify_plan(snapshot, incident, self._clock.now())
             return plan, [await self._read_step(snapshot, incident, plan, step) for step in plan.steps]
 
         def decide(inputs: tuple[Plan, list[Reading]]) -> tuple[Plan, Attempt, list[Cleared]]:
@@ -85,7 +85,7 @@ class Clearance:
         plan, attempt, cleared = await self._decide(read, decide)
         try:
             for cleared_step in cleared:
-                await try_out(self._cluster, cleared_step)
+                await dry_run_step(self._cluster, cleared_step)
         except BaseException:
             self._ledger.release(incident, attempt)
             raise
@@ -95,15 +95,15 @@ class Clearance:
         """Clear one step of a running attempt. Raises the same errors as ``of_plan``."""
 
         async def read() -> Reading:
-            return await self._read_step(one_look(self._cluster), incident, plan, step)
+            return await self._read_step(cache_reads(self._cluster), incident, plan, step)
 
         cleared = await self._decide(read, lambda reading: self._evaluate_guards(reading, incident, plan))
-        await try_out(self._cluster, cleared)
+        await dry_run_step(self._cluster, cleared)
         return cleared
 
     def expired(self, cleared: Cleared) -> bool:
         """Return True if the clearance is too old to write with."""
-        return self._clock.now() - cleared.at > FRESH
+        return self._clock.now() - cleared.at > MAX_READ_AGE
 
     async def _read_step(self, snapshot: Cluster, incident: Incident, plan: Plan, step: Step) -> Reading:
         with_config = ActionName.REVERT_CHANGE not in self._disabled
@@ -116,7 +116,7 @@ class Clearance:
         while True:
             inputs, read_at = await read(), self._clock.now()
             async with self._gate:
-                if self._clock.now() - read_at <= FRESH:
+                if self._clock.now() - read_at <= MAX_READ_AGE:
                     return decide(inputs)
 
     def _evaluate_guards(self, reading: Reading, incident: Incident, plan: Plan) -> Cleared:

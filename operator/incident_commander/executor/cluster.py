@@ -15,7 +15,7 @@ _WRITES = frozenset({"create", "patch", "delete", "evict"})
 _READS = frozenset({"get", "list", "offers"})
 
 
-def in_charge(cluster: Cluster, held: Callable[[], bool], note: Callable[[Object], None]) -> Cluster:
+def restrict_writes_to_leader(cluster: Cluster, held: Callable[[], bool], note: Callable[[Object], None]) -> Cluster:
     """Wrap a cluster to reject writes unless the Lease is ``held``.
 
     ``note`` receives each Incident read or written.
@@ -23,7 +23,7 @@ def in_charge(cluster: Cluster, held: Callable[[], bool], note: Callable[[Object
     return cast(Cluster, _LeaderOnlyCluster(cluster, held, note))
 
 
-def one_look(cluster: Cluster) -> Cluster:
+def cache_reads(cluster: Cluster) -> Cluster:
     """Wrap a cluster so that identical reads share one request, for the duration of one decision."""
     return cast(Cluster, _CachingCluster(cluster))
 

@@ -6,8 +6,8 @@ import structlog
 
 from incident_commander.actions.handover import executor_paths, handover_patch
 from incident_commander.actions.json_patch import is_target
-from incident_commander.actions.send import look, send
-from incident_commander.actions.write import Write, shows
+from incident_commander.actions.send import fetch_object, send
+from incident_commander.actions.write import Write, written_address
 from incident_commander.api.incident import StepRecord
 from incident_commander.api.names import ANNOTATION_MADE_BY, FIELD_MANAGER_HANDOVER
 from incident_commander.api.plan import Step, Verb
@@ -34,7 +34,7 @@ async def hand_over(cluster: Cluster, step: Step | StepRecord, current: Object |
         try:
             await send(cluster, request, dry_run=False, field_manager=FIELD_MANAGER_HANDOVER)
         except (Conflict, NotFound):
-            current = await look(cluster, request.at)
+            current = await fetch_object(cluster, request.at)
             continue
         except ClusterError as error:
             if not executor_paths(current):
@@ -57,4 +57,4 @@ def _build_request(step: Step | StepRecord, current: Object) -> Write | None:
         and controller(current) is None
     )
     patch = handover_patch(current, recreated=recreated) if patched or recreated else []
-    return Write(Verb.PATCH, shows(step), patch) if patch else None
+    return Write(Verb.PATCH, written_address(step), patch) if patch else None

@@ -27,8 +27,14 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR, LABEL_ARCHIVED, LABEL_TARGET_HASH, NOT_ARCHIVED
 from incident_commander.errors import AlreadyExists, ClusterError, NotFound
 from incident_commander.evidence import fields
-from incident_commander.guards.attempt_record import filed_under, in_short, matters, past_attempts, to_text
-from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP, list_attempts, read_kept_attempts
+from incident_commander.guards.attempt_record import (
+    compact_attempt,
+    is_relevant_attempt,
+    locate_incidents,
+    past_attempts,
+    to_text,
+)
+from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP, list_attempts, read_stored_attempts
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 from incident_commander.ports.cluster import pages
@@ -54,7 +60,7 @@ class Ledger:
         """Reload the history. Raises ``ClusterError``, in which case the previous history is retained."""
         self._finished_during_load, self._updated_during_load = set(), {}
         try:
-            stored = await read_kept_attempts(self._cluster, self._namespace)
+            stored = await read_stored_attempts(self._cluster, self._namespace)
             # Attempts of archived Incidents come from the ConfigMap or ``recall``; see ``coordinator/archiving.py``.
             listed = await list_attempts(self._cluster, NOT_ARCHIVED if stored is not None else None)
             listed_uids = {past.incident_uid for past in listed}
@@ -71,19 +77,21 @@ class Ledger:
 
     async def recall(self, targets: Iterable[TargetRef]) -> None:
         """Load the attempts of archived Incidents about these objects. Raises ``ClusterError``."""
-        for namespace, label in sorted({filed_under(target, self._namespace) for target in targets}):
+        for namespace, label in sorted({locate_incidents(target, self._namespace) for target in targets}):
             labels = f"{LABEL_TARGET_HASH}={label},{LABEL_ARCHIVED}"
             async for page in pages(self._cluster, kinds.INCIDENT, labels, namespace):
                 for past in (past for incident in page for past in past_attempts(incident)[0]):
                     known = self._attempts.get(past.incident_uid, [])  # The in-memory entry may be newer.
-                    if matters(past, self._clock.now()) and all(entry.attempt.id != past.attempt.id for entry in known):
+                    if is_relevant_attempt(past, self._clock.now()) and all(
+                        entry.attempt.id != past.attempt.id for entry in known
+                    ):
                         self._put(past.incident_uid, [*known, past])
 
     def history(self) -> list[PastAttempt]:
         """Return the attempts that are still relevant to guards, and evict the rest."""
         now = self._clock.now()
         for uid, known in list(self._attempts.items()):
-            if not any(matters(past, now) for past in known):
+            if not any(is_relevant_attempt(past, now) for past in known):
                 del self._attempts[uid]
         return [past for known in self._attempts.values() for past in known]
 
@@ -96,7 +104,7 @@ class Ledger:
         """Reserve the target and a concurrency slot until ``note`` records the stored attempt."""
         uid = incident.metadata.uid
         self.release(incident, attempt)
-        reservation = PastAttempt(uid, incident.key, incident.status.phase.terminal, in_short(attempt.to_json()))
+        reservation = PastAttempt(uid, incident.key, incident.status.phase.terminal, compact_attempt(attempt.to_json()))
         self._put(uid, [*self._attempts.get(uid, ()), reservation])
 
     def release(self, incident: Incident, attempt: Attempt) -> None:

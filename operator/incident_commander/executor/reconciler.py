@@ -18,20 +18,20 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict, Refusal, Unavailable
 from incident_commander.executor import breaker, gather, journal, record
-from incident_commander.executor.check import Denied, HeldUp, prove
+from incident_commander.executor.check import Denied, GuardDeferred, verify_plan
 from incident_commander.executor.claims import Claims
-from incident_commander.executor.clearance import FRESH, Clearance
-from incident_commander.executor.cluster import in_charge
+from incident_commander.executor.clearance import MAX_READ_AGE, Clearance
+from incident_commander.executor.cluster import restrict_writes_to_leader
 from incident_commander.executor.ledger import Ledger
 from incident_commander.executor.locks import Locks
-from incident_commander.executor.step_writer import Carrying, Overtaken
-from incident_commander.executor.undo import note_undone, take_back
+from incident_commander.executor.step_writer import AttemptSuperseded, StepWriter
+from incident_commander.executor.undo import note_undone, undo_last_attempt
 from incident_commander.guards.gather import read_breaker
-from incident_commander.ports import ChangeHistory, Clock, Cluster, Telemetry, Uncounted
+from incident_commander.ports import ChangeHistory, Clock, Cluster, NullTelemetry, Telemetry
 
 _log = structlog.get_logger(__name__)
 
-KEEP_SECONDS = 2.0
+LEDGER_SAVE_SECONDS = 2.0
 """Interval between saves of the ledger."""
 
 
@@ -61,11 +61,13 @@ class Executor:
         term: Callable[[], int] = lambda: 1,
         history: ChangeHistory | None = None,
     ) -> None:
-        self._telemetry: Telemetry = telemetry or Uncounted()
+        self._telemetry: Telemetry = telemetry or NullTelemetry()
         self._clock = clock
         self._settings = settings or ExecutorSettings()
         self._term = term
-        self._cluster = in_charge(cluster, lambda: bool(self._term()), lambda obj: self.ledger.note(obj))
+        self._cluster = restrict_writes_to_leader(
+            cluster, lambda: bool(self._term()), lambda obj: self.ledger.note(obj)
+        )
         namespace, disabled = self._settings.operator_namespace, self._settings.disabled_actions
         self.ledger = Ledger(self._cluster, clock, namespace)
         self.claims = Claims()
@@ -76,7 +78,7 @@ class Executor:
         self._clearance = Clearance(
             self._cluster, clock, self.ledger, self.claims, self._gate, namespace, disabled, history
         )
-        self._step_writer = Carrying(self._cluster, clock, self._clearance, self._telemetry)
+        self._step_writer = StepWriter(self._cluster, clock, self._clearance, self._telemetry)
         self.wake: Callable[[str, str], None] | None = None
         """Callback that requeues a waiting Incident early when a slot becomes free."""
         self._queued: dict[tuple[str, str], None] = {}
@@ -108,7 +110,7 @@ class Executor:
         """Load the ledger once per leadership term, save any changes, and return the seconds until the next call."""
         await self._ensure_ledger_loaded()
         await self.ledger.save()
-        return KEEP_SECONDS
+        return LEDGER_SAVE_SECONDS
 
     async def _ensure_ledger_loaded(self) -> None:
         async with self._load_lock:
@@ -126,9 +128,9 @@ class Executor:
         await self._ensure_ledger_loaded()
         try:
             requeue_after = await (self._begin(incident) if attempt is None else self._resume(incident, attempt))
-        except Overtaken:
+        except AttemptSuperseded:
             requeue_after = 0.0
-        except HeldUp as deferral:
+        except GuardDeferred as deferral:
             if any(guard.reason == Reason.TOO_MANY_AT_ONCE for guard in deferral.guards):
                 self._queued[str(incident.metadata.namespace), incident.metadata.name] = None
                 return await self._wait(incident, deferral)
@@ -159,7 +161,7 @@ class Executor:
         """Resume an attempt whose intent was stored by this process or a previous leader."""
         async with self._targets.hold(_targets(attempt)):
             try:
-                plan = await prove(self._cluster, incident, self._clock.now())
+                plan = await verify_plan(self._cluster, incident, self._clock.now())
             except Refusal as refusal:
                 await self._step_writer.settle(incident, attempt, refusal)
                 return None
@@ -169,9 +171,9 @@ class Executor:
         """Undo the last attempt, waiting only for a concurrent write to the same target."""
         requested_at = self._clock.now()
         async with self._targets.hold(_targets(*incident.status.execution.attempts[-1:])):
-            if self._clock.now() - requested_at > FRESH:
+            if self._clock.now() - requested_at > MAX_READ_AGE:
                 return 0.0
-            for step in await take_back(self._cluster, self._clock, incident):
+            for step in await undo_last_attempt(self._cluster, self._clock, incident):
                 self._telemetry.step_finished(step.action.value, step.outcome.value)
         self._wake_next()
         await self._trip_if_needed()
@@ -184,7 +186,7 @@ class Executor:
             del self._queued[key]
             self.wake(*key)
 
-    async def _wait(self, incident: Incident, deferral: HeldUp) -> float | None:
+    async def _wait(self, incident: Incident, deferral: GuardDeferred) -> float | None:
         """Record the blocking guards if they have changed, and return the requeue delay in seconds."""
         execution, now = incident.status.execution, self._clock.now()
         recorded = [(guard.guard, guard.reason) for guard in execution.guards if not guard.allowed]

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from datetime import datetime, timedelta
 
 from incident_commander.api.incident import (
-    MOST_ATTEMPTS,
+    MAX_ATTEMPTS,
     Attempt,
     Execution,
     Incident,
@@ -21,7 +21,7 @@ from incident_commander.errors import Refusal
 
 EVICTION_PAUSE = 10.0
 """Seconds between retries of a refused eviction. ``kubectl drain`` also retries."""
-EVICTION_PATIENCE = timedelta(minutes=5)
+EVICTION_TIMEOUT = timedelta(minutes=5)
 """How long a drain waits for replacement pods to become ready before it is undone. Below the execution timeout."""
 _RETRYABLE_REASONS = frozenset({"DisruptionBudgetSpent", "DisruptionBudgetsUnknown", "BelowHealthyFloor"})
 
@@ -63,7 +63,7 @@ def with_attempt(execution: Execution, attempt: Attempt) -> Execution:
     if any(a.id == attempt.id for a in execution.attempts):
         attempts = [attempt if a.id == attempt.id else a for a in execution.attempts]
     else:
-        attempts = [*execution.attempts, attempt][-MOST_ATTEMPTS:]
+        attempts = [*execution.attempts, attempt][-MAX_ATTEMPTS:]
     return execution.model_copy(update={"attempts": attempts, "waiting_until": None})
 
 
@@ -73,11 +73,11 @@ def with_step(attempt: Attempt, index: int, **values: object) -> Attempt:
     return attempt.model_copy(update={"steps": steps})
 
 
-def worth_waiting(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> bool:
+def should_retry_eviction(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> bool:
     """Return True if an eviction is only temporarily blocked by earlier evictions of the same attempt."""
     refused_for_now = values.get("outcome") is StepOutcome.REFUSED and values.get("reason") in _RETRYABLE_REASONS
     begun = any(s.outcome is StepOutcome.APPLIED for s in attempt.steps)
-    return step.verb is Verb.EVICT and refused_for_now and begun and now < attempt.started_at + EVICTION_PATIENCE
+    return step.verb is Verb.EVICT and refused_for_now and begun and now < attempt.started_at + EVICTION_TIMEOUT
 
 
 def waiting(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> Attempt:

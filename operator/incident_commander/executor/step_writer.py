@@ -10,7 +10,7 @@ from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Conflict, Refusal
 from incident_commander.executor import gather, journal, record
-from incident_commander.executor.check import Cleared, HeldUp
+from incident_commander.executor.check import Cleared, GuardDeferred
 from incident_commander.executor.clearance import Clearance
 from incident_commander.executor.write import already_written, write
 from incident_commander.guards.claim import require_unclaimed
@@ -22,11 +22,11 @@ WRITE_TRIES = 5
 """Maximum tries for a write that conflicts. All checks are repeated on each try."""
 
 
-class Overtaken(Exception):
+class AttemptSuperseded(Exception):
     """The coordinator abandoned the attempt, or another executor took it over. No further writes are allowed."""
 
 
-class Carrying:
+class StepWriter:
     """Writes the steps of an attempt. The caller must hold the target locks."""
 
     def __init__(self, cluster: Cluster, clock: Clock, clearance: Clearance, telemetry: Telemetry) -> None:
@@ -41,7 +41,7 @@ class Carrying:
         """Write the remaining steps, then store the outcome.
 
         ``cleared`` is the fresh clearance of the first step, or None when resuming. Returns a requeue delay in seconds
-        if an eviction must wait for replacement pods. Raises ``Overtaken`` or ``ClusterError``; completed writes are
+        if an eviction awaits new pods. Raises ``AttemptSuperseded`` or ``ClusterError``; completed writes are
         then rediscovered from the cluster.
         """
         before, resumed = attempt, cleared is None
@@ -50,7 +50,7 @@ class Carrying:
                 continue
             values = await self._execute_step(incident, plan, step, cleared, resumed=resumed)
             cleared = None
-            if record.worth_waiting(attempt, step, values, self._clock.now()):
+            if record.should_retry_eviction(attempt, step, values, self._clock.now()):
                 if attempt != before or attempt.reason != values["reason"]:
                     await self._store(incident, record.waiting(attempt, step, values, self._clock.now()))
                 return record.EVICTION_PAUSE
@@ -87,7 +87,7 @@ class Carrying:
     async def _store(self, incident: Incident, attempt: Attempt) -> None:
         """Store the attempt, retrying on unrelated changes to the Incident.
 
-        Raises ``Overtaken`` if the coordinator abandoned the attempt, which then stays Intended and is undone.
+        Raises ``AttemptSuperseded`` if the coordinator abandoned the attempt, which then stays Intended and is undone.
         """
         while True:
             try:
@@ -115,7 +115,7 @@ class Carrying:
             except Conflict:
                 cleared = None
                 continue
-            except HeldUp as held:
+            except GuardDeferred as held:
                 return {"outcome": StepOutcome.REFUSED, "reason": held.reason, "message": str(held)}
             except Refusal as refusal:
                 if resumed and refusal.reason == Reason.PLAN_STALE:
@@ -138,7 +138,7 @@ class Carrying:
         return await already_written(self._cluster, step, resumed=resumed)
 
     async def _require_active_attempt(self, incident: Incident) -> Incident:
-        """Read the Incident again. Raises ``Overtaken`` if the attempt must no longer be executed."""
+        """Read the Incident again. Raises ``AttemptSuperseded`` if the attempt must no longer be executed."""
         current = await gather.read_incident(self._cluster, str(incident.metadata.namespace), incident.metadata.name)
         if (
             current is not None
@@ -148,7 +148,7 @@ class Carrying:
             attempt = record.attempt_of(current)
             if attempt is not None and attempt.outcome is StepOutcome.INTENDED:
                 return current
-        raise Overtaken(incident.key)
+        raise AttemptSuperseded(incident.key)
 
 
 _APPLIED = {"outcome": StepOutcome.APPLIED, "reason": "Applied"}

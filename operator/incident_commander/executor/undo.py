@@ -8,8 +8,8 @@ import structlog
 
 from incident_commander.actions.authorship import changed_back_by, last_writer
 from incident_commander.actions.json_patch import is_target
-from incident_commander.actions.send import look, send
-from incident_commander.actions.write import is_undone, shows, to_undo
+from incident_commander.actions.send import fetch_object, send
+from incident_commander.actions.write import build_undo_request, is_undone, written_address
 from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Verb, VerificationPlan
@@ -19,37 +19,37 @@ from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invali
 from incident_commander.executor import journal, record
 from incident_commander.executor.handover import hand_over
 from incident_commander.executor.write import already_written
-from incident_commander.guards.claim import held_by
+from incident_commander.guards.claim import describe_claim
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.verification.observation import reverted
 
 _log = structlog.get_logger(__name__)
 
 UNDO_TRIES = 5
-UNDO_PATIENCE = timedelta(minutes=5)
+UNDO_GRACE_PERIOD = timedelta(minutes=5)
 """How long after verification an automatic undo is still allowed, to cover restarts and leader changes."""
 
 
-async def take_back(cluster: Cluster, clock: Clock, incident: Incident) -> list[StepRecord]:
+async def undo_last_attempt(cluster: Cluster, clock: Clock, incident: Incident) -> list[StepRecord]:
     """Undo the Incident's last attempt if it is still applied, and return the updated step records.
 
     The RollingBack phase and the pre-image are the stored intent. The phase alone does not authorise the undo: that
-    takes a user's request or a recent attempt (``overdue``). A multi-step undo is recorded as started so that it is
+    takes a user's request or a recent attempt (``explain_late_undo``). A multi-step undo is marked started so it is
     always completed. The deny list is not checked again, because nothing on it can have been written.
 
     Raises ``ClusterError`` if an API request fails; progress is then rediscovered from the cluster.
     """
     attempts = incident.status.execution.attempts
-    if not attempts or not stands(attempts[-1]):
+    if not attempts or not is_still_applied(attempts[-1]):
         return []
     attempt, now = attempts[-1], clock.now()
-    refusal = overdue(incident, attempt, now)
+    refusal = explain_late_undo(incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
         attempt = await _recover_outcomes(cluster, attempt, now)
     refusal = refusal or _explain_claim_block(incident, attempt)
-    if refusal and stands(attempt):
+    if refusal and is_still_applied(attempt):
         attempt = attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": refusal})
-    if refusal or not stands(attempt):
+    if refusal or not is_still_applied(attempt):
         if attempt != attempts[-1]:
             _log.warning(attempt.message, incident=incident.key, step="undo", reason=attempt.reason)
             await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
@@ -92,7 +92,7 @@ def _find_remaining_rollback(steps: list[StepRecord]) -> StepRecord | None:
     return next((step for step in failed if step.action is ActionName.ROLLBACK_ROLLOUT), None)
 
 
-def overdue(incident: Incident, attempt: Attempt, now: datetime) -> str:
+def explain_late_undo(incident: Incident, attempt: Attempt, now: datetime) -> str:
     """Return why it is too late for an automatic undo, or an empty string if the undo is allowed.
 
     An automatic undo is part of verification, which lasts at most two windows. After that only a user can request one;
@@ -106,7 +106,7 @@ def overdue(incident: Incident, attempt: Attempt, now: datetime) -> str:
     certified = plan is not None and plan_digest(plan) == attempt.plan_digest
     verification = plan.verification if plan is not None and certified else VerificationPlan()
     deadline = (attempt.finished_at or attempt.started_at) + timedelta(seconds=2 * verification.window_seconds)
-    if now <= deadline + UNDO_PATIENCE:
+    if now <= deadline + UNDO_GRACE_PERIOD:
         return ""
     return (
         f"the change made at {attempt.started_at:%Y-%m-%d %H:%M} UTC remains applied: the window for an automatic "
@@ -119,7 +119,7 @@ def _explain_claim_block(incident: Incident, attempt: Attempt) -> str:
     claim = incident.spec.claim
     if claim is None or attempt.outcome is not StepOutcome.APPLIED or incident.undo_asked(attempt):
         return ""
-    return f"{held_by(claim)}; to revert the fix, run kubectl incident undo {incident.metadata.name}"
+    return f"{describe_claim(claim)}; to revert the fix, run kubectl incident undo {incident.metadata.name}"
 
 
 async def _recover_outcomes(cluster: Cluster, attempt: Attempt, now: datetime) -> Attempt:
@@ -143,7 +143,7 @@ async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> Non
     for index in _list_written_steps(attempt):
         step = attempt.steps[index]
         try:
-            current = await look(cluster, shows(step))
+            current = await fetch_object(cluster, written_address(step))
             undo_result = _check_undone(step, current)
         except Refusal:
             return
@@ -165,7 +165,7 @@ async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> Non
     )
 
 
-def stands(attempt: Attempt) -> bool:
+def is_still_applied(attempt: Attempt) -> bool:
     """Return True if any part of the attempt may have been written and has not been undone."""
     if attempt.outcome in (StepOutcome.APPLIED, StepOutcome.UNDOING, StepOutcome.INTENDED):
         return True
@@ -213,14 +213,16 @@ async def _undo_step(
     cluster: Cluster, step: StepRecord, reverted_earlier: bool
 ) -> tuple[StepOutcome, str, str, str | None]:
     try:
-        ref = shows(step)
+        ref = written_address(step)
         for _ in range(UNDO_TRIES):
-            current = await look(cluster, ref)
+            current = await fetch_object(cluster, ref)
             if (undo_result := _check_undone(step, current, reverted_earlier)) is not None:
                 reason, message, reverter = undo_result
                 return StepOutcome.UNDONE, reason, message + await hand_over(cluster, step, current), reverter
             try:
-                await send(cluster, to_undo(step, current), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
+                await send(
+                    cluster, build_undo_request(step, current), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR
+                )
             except (Conflict, NotFound, AlreadyExists):
                 continue
     except Refusal as refusal:

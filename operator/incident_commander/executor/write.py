@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from incident_commander.actions.send import look, send
-from incident_commander.actions.write import is_done, is_ours, shows, to_do
+from incident_commander.actions.send import fetch_object, send
+from incident_commander.actions.write import build_apply_request, is_done, is_ours, written_address
 from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Step, Verb
@@ -32,11 +32,15 @@ async def write(cluster: Cluster, step: Step, current: Object, *, dry_run: bool)
     ``NameTaken``), and other ``ClusterError``.
     """
     try:
-        result = await send(cluster, to_do(step, current), dry_run=dry_run, field_manager=FIELD_MANAGER_EXECUTOR)
+        result = await send(
+            cluster, build_apply_request(step, current), dry_run=dry_run, field_manager=FIELD_MANAGER_EXECUTOR
+        )
     except DisruptionRefused as error:
         raise Refusal("DisruptionBudgetSpent", f"{step.target} may not be evicted now: {error}") from error
     except AlreadyExists as error:
-        raise Refusal("NameTaken", f"{shows(step)} already exists and was not created by this plan: {error}") from error
+        raise Refusal(
+            "NameTaken", f"{written_address(step)} already exists and was not created by this plan: {error}"
+        ) from error
     return replace(_parse_write_result(result), warning="" if dry_run else await hand_over(cluster, step, result))
 
 
@@ -48,7 +52,7 @@ async def already_written(
     A write must be attributable to the executor, since another client may have made the same change. A deletion cannot
     be attributed, so it is assumed to be the executor's only after a restart (``resumed``).
     """
-    current = await look(cluster, shows(step))
+    current = await fetch_object(cluster, written_address(step))
     if is_ours(step, current):
         generation = _parse_write_result(current or {}).generation if is_done(step, current) else None
         summary = step.summary if isinstance(step, Step) else step.message

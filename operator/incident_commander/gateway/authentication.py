@@ -11,7 +11,7 @@ from typing import Any
 from incident_commander.api.kinds import INCIDENT, SUBJECT_ACCESS_REVIEW, TOKEN_REVIEW, Kind
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.ports import Clock, Cluster
-from incident_commander.ports.cache import Remembered
+from incident_commander.ports.cache import LoadingCache
 
 _MAX_CACHED_TOKENS = 256
 _MAX_CACHED_ACCESS_REVIEWS = 2048
@@ -38,10 +38,10 @@ class ClusterReviewer:
     def __init__(self, cluster: Cluster, clock: Clock, settings: GatewaySettings) -> None:
         self._cluster = cluster
         self._slots = asyncio.Semaphore(settings.api_concurrency)
-        self._users: Remembered[str, User | None] = Remembered(
+        self._users: LoadingCache[str, User | None] = LoadingCache(
             clock, _MAX_CACHED_TOKENS, lambda user: _CACHE_TTL_SECONDS if user is not None else 0.0
         )
-        self._access: Remembered[tuple[str, str], bool] = Remembered(
+        self._access: LoadingCache[tuple[str, str], bool] = LoadingCache(
             clock, _MAX_CACHED_ACCESS_REVIEWS, lambda allowed: _CACHE_TTL_SECONDS if allowed else 0.0
         )
 

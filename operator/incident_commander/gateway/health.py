@@ -12,7 +12,7 @@ from incident_commander.settings import Address
 
 Probe = Callable[[], str]
 """Returns an error message, or an empty string if healthy."""
-AskingProbe = Callable[[], Awaitable[str]]
+AsyncProbe = Callable[[], Awaitable[str]]
 """An asynchronous ``Probe``."""
 
 
@@ -27,7 +27,7 @@ class HealthServer:
         address: Address,
         registry: CollectorRegistry,
         alive: Probe,
-        ready: AskingProbe,
+        ready: AsyncProbe,
         *,
         before_scrape: Callable[[], None] | None = None,
     ) -> None:

@@ -9,7 +9,7 @@ from fastapi.openapi.utils import get_openapi
 
 from incident_commander.api.incident import AlertStatus
 from incident_commander.intake.correlate import Fate
-from incident_commander.intake.foreign import Left
+from incident_commander.intake.foreign import IgnoreReason
 
 ALERTS_PATH = "/api/v1/alerts"
 _Schema = dict[str, Any]
@@ -34,7 +34,7 @@ _ACKNOWLEDGED = _object(
     left={
         "type": "array",
         "description": "Alerts that were ignored. Omitted if there are none.",
-        "items": _object(fingerprint=_TEXT, reason=_one_of(Left.SIGNAL, Left.OTHER_CLUSTER)),
+        "items": _object(fingerprint=_TEXT, reason=_one_of(IgnoreReason.SIGNAL, IgnoreReason.OTHER_CLUSTER)),
     },
     unreadable={"type": "integer", "description": "Entries without labels, if any."},
 )
@@ -66,19 +66,21 @@ _WEBHOOK: _Schema = {
 _REFUSED = _object(error=_TEXT, field={"type": "string", "description": "e.g. alerts[2].startsAt"})
 
 
-def _answer(description: str, schema: _Schema) -> _Schema:
+def _describe_response(description: str, schema: _Schema) -> _Schema:
     return {"description": description, "content": {"application/json": {"schema": schema}}}
 
 
-ANSWERS: dict[int, _Schema] = {
-    200: _answer("Every alert is stored.", _ACKNOWLEDGED),
-    400: _answer("Malformed body. `field` is the path of the invalid value.", _REFUSED),
-    401: _answer("No bearer token, or one that the API server does not accept.", _REFUSED),
-    403: _answer("The token's user may not create Incidents in the namespace. Nothing was stored.", _REFUSED),
-    408: _answer("Timed out reading the body.", _REFUSED),
-    413: _answer("The body is too large.", _REFUSED),
-    415: _answer("Not application/json.", _REFUSED),
-    503: _answer("Overloaded, or the API server is unavailable. Retry after `Retry-After`.", _REFUSED),
+RESPONSES: dict[int, _Schema] = {
+    200: _describe_response("Every alert is stored.", _ACKNOWLEDGED),
+    400: _describe_response("Malformed body. `field` is the path of the invalid value.", _REFUSED),
+    401: _describe_response("No bearer token, or one that the API server does not accept.", _REFUSED),
+    403: _describe_response(
+        "The token's user may not create Incidents in the namespace. Nothing was stored.", _REFUSED
+    ),
+    408: _describe_response("Timed out reading the body.", _REFUSED),
+    413: _describe_response("The body is too large.", _REFUSED),
+    415: _describe_response("Not application/json.", _REFUSED),
+    503: _describe_response("Overloaded, or the API server is unavailable. Retry after `Retry-After`.", _REFUSED),
 }
 
 
@@ -91,7 +93,7 @@ def describe(app: FastAPI, alerts: str) -> _Schema:
         components["securitySchemes"] = {"bearer": {"type": "http", "scheme": "bearer"}}
         body = {"application/json": {"schema": {"$ref": "#/components/schemas/Webhook"}}}
         operation = {"summary": "Alerts", "description": alerts, "requestBody": {"required": True, "content": body}}
-        responses = {str(status): response for status, response in ANSWERS.items()}
+        responses = {str(status): response for status, response in RESPONSES.items()}
         document["paths"][ALERTS_PATH] = {"post": operation | {"security": [{"bearer": []}], "responses": responses}}
         app.openapi_schema = document
     return app.openapi_schema

@@ -9,7 +9,7 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 from incident_commander.planning.intent import find_step_conflict
 
 
-def approved(given: GuardInput) -> GuardVerdict:
+def check_approval(given: GuardInput) -> GuardVerdict:
     """Require a valid approval if the policy or the plan calls for one.
 
     Admission control guarantees that ``spec.approval.approver`` is the user who made the request.

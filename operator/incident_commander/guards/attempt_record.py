@@ -15,12 +15,12 @@ from incident_commander.api.plan import Verb
 from incident_commander.evidence import fields
 from incident_commander.guards import loop
 from incident_commander.guards.guard import PastAttempt
-from incident_commander.guards.past_attempts import last_moment
-from incident_commander.guards.undone_by_person import REMEMBERED, by_hand, digests
+from incident_commander.guards.past_attempts import last_activity_time
+from incident_commander.guards.undone_by_person import PRE_IMAGE_RETENTION, digests, find_manual_reverter
 from incident_commander.intake.naming import target_hash
 from incident_commander.ports import Object
 
-MOST_BYTES = 900_000
+MAX_HISTORY_BYTES = 900_000
 """Maximum size of the serialised history, about 1,300 attempts. A ConfigMap holds 1 MiB."""
 _CLUSTER_WIDE_WINDOW = timedelta(days=1)
 """Longer than the windows of the hourly budget and the circuit breaker, which count attempts across all targets."""
@@ -29,7 +29,7 @@ _ATTEMPT_KEYS = ("id", "round", "planDigest", "runbook", "startedAt", "finishedA
 _STEP_KEYS = ("name", "action", "target", "verb", "outcome", "finishedAt")
 
 
-def in_short(attempt: Mapping[str, Any]) -> Attempt:
+def compact_attempt(attempt: Mapping[str, Any]) -> Attempt:
     """Parse an attempt's JSON, dropping the written values. Raises ``ValueError`` if it is invalid."""
     steps = [{key: step[key] for key in _STEP_KEYS if key in step} for step in attempt.get("steps") or []]
     return Attempt.model_validate({key: attempt[key] for key in _ATTEMPT_KEYS if key in attempt} | {"steps": steps})
@@ -48,31 +48,31 @@ def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
     attempts = []
     for recorded in fields.mapping(status, "execution").get("attempts") or []:
         try:
-            attempt = in_short(recorded)
+            attempt = compact_attempt(recorded)
         except (ValueError, TypeError, AttributeError) as error:  # pydantic's errors are ValueErrors, too
             problem = str(error)
             continue
         undone = attempt.outcome in (StepOutcome.UNDONE, StepOutcome.UNDO_FAILED)
         requested = undone and undo.get("planDigest") == attempt.plan_digest
-        undone_by = fields.text(undo, "requester") if requested else by_hand(recorded)
+        undone_by = fields.text(undo, "requester") if requested else find_manual_reverter(recorded)
         terminal = not is_known_phase or Phase(phase).terminal
         uid, before = fields.text(incident, "metadata", "uid"), digests(fields.items(recorded, "steps"))
         attempts.append(PastAttempt(uid, incident_key, terminal, attempt, undone_by, before))
     return attempts, problem
 
 
-def matters(past: PastAttempt, now: datetime) -> bool:
+def is_relevant_attempt(past: PastAttempt, now: datetime) -> bool:
     """Return True if a guard may still need the attempt.
 
     Attempts are retained for the loop guard's window, longer if still applied, and permanently if a user undid them.
     """
     if not past.terminal or past.undone_by:
         return True
-    window = REMEMBERED if past.before and past.attempt.outcome is StepOutcome.APPLIED else loop.WINDOW
-    return past.attempt.outcome is not StepOutcome.REFUSED and now - last_moment(past.attempt) < window
+    window = PRE_IMAGE_RETENTION if past.before and past.attempt.outcome is StepOutcome.APPLIED else loop.WINDOW
+    return past.attempt.outcome is not StepOutcome.REFUSED and now - last_activity_time(past.attempt) < window
 
 
-def filed_under(target: TargetRef, operator_namespace: str) -> tuple[str, str]:
+def locate_incidents(target: TargetRef, operator_namespace: str) -> tuple[str, str]:
     """Return the namespace and the target hash label that locate the Incidents about an object."""
     return target.namespace or operator_namespace, target_hash(target)
 
@@ -81,15 +81,15 @@ def can_be_looked_up(incident: Object, past: PastAttempt, operator_namespace: st
     """Return True if guards need the attempt only for its Incident's target, so a label query will find it."""
     location = fields.namespace(incident), fields.text(incident, "metadata", "labels", LABEL_TARGET_HASH)
     written = [step.target for step in past.attempt.steps if step.verb is not Verb.NONE]
-    long_ago = now - last_moment(past.attempt) > _CLUSTER_WIDE_WINDOW
-    return long_ago and {filed_under(target, operator_namespace) for target in written} == {location}
+    long_ago = now - last_activity_time(past.attempt) > _CLUSTER_WIDE_WINDOW
+    return long_ago and {locate_incidents(target, operator_namespace) for target in written} == {location}
 
 
 def to_text(history: Iterable[PastAttempt], now: datetime) -> str:
     """Serialise the relevant attempts as JSON, one per line. At the size limit, drop the oldest finished ones."""
     relevant = sorted(
-        (p for p in history if matters(p, now)),
-        key=lambda p: (p.terminal and not p.undone_by, now - last_moment(p.attempt)),
+        (p for p in history if is_relevant_attempt(p, now)),
+        key=lambda p: (p.terminal and not p.undone_by, now - last_activity_time(p.attempt)),
     )
     lines, size = [], 0
     for past in relevant:
@@ -103,7 +103,7 @@ def to_text(history: Iterable[PastAttempt], now: datetime) -> str:
         }
         line = json.dumps(record, separators=(",", ":"), ensure_ascii=True)
         size += len(line) + 2
-        if size > MOST_BYTES:
+        if size > MAX_HISTORY_BYTES:
             break
         lines.append(line)
     return "[" + _SEPARATOR.join(lines) + "]"
@@ -126,7 +126,7 @@ def _parse_line(line: str) -> PastAttempt | None:
     record = json.loads(line)
     try:
         by = str(record.get("undoneBy") or "")
-        attempt = in_short(record["attempt"])
+        attempt = compact_attempt(record["attempt"])
         before = tuple(map(str, record.get("before") or ()))
         return PastAttempt(record["uid"], record["incident"], bool(record["ended"]), attempt, by, before)
     except (ValueError, TypeError, AttributeError, KeyError):

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
-from incident_commander.guards.approval import approved
+from incident_commander.guards.approval import check_approval
 from incident_commander.guards.attempts import attempts_left
 from incident_commander.guards.blast_radius import check_blast_radius
 from incident_commander.guards.breaker import breaker_closed
@@ -50,17 +50,17 @@ CHAIN: tuple[tuple[str, Guard], ...] = (
     ("loop", no_loop),
     ("gitops", not_reverted),
     ("claim", unclaimed),
-    ("approval", approved),
+    ("approval", check_approval),
 )
 """The guards by name. Permanent denials come before temporary ones."""
 
 
-PASSING = frozenset(
+TEMPORARY_REASONS = frozenset(
     {Reason.FREEZE_WINDOW, Reason.COOLDOWN, Reason.TARGET_LOCKED, Reason.TOO_MANY_AT_ONCE, Reason.HOURLY_BUDGET_SPENT}
 )
 """Denial reasons that expire with time and do not indicate a problem with the plan."""
 BEFORE_APPROVAL: tuple[tuple[str, Guard], ...] = tuple(
-    entry for entry in CHAIN if entry[1] not in (approved, unclaimed)
+    entry for entry in CHAIN if entry[1] not in (check_approval, unclaimed)
 )
 """The guards that can be evaluated before the vote: all except approval and claim."""
 

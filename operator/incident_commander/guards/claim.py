@@ -23,7 +23,7 @@ def unclaimed(given: GuardInput) -> GuardVerdict:
     """
     claim, retry_at = given.incident.spec.claim, given.now + _RETRY_INTERVAL
     if claim is not None:
-        return deny(Reason.CLAIMED, held_by(claim), retry_at=retry_at)
+        return deny(Reason.CLAIMED, describe_claim(claim), retry_at=retry_at)
     affected = [given.target, *given.impact.replaced_pods]
     affected += [obj for dependant in given.impact.dependants for obj in (dependant.workload, *dependant.pods)]
     uids = target_uids(given) | {
@@ -42,9 +42,9 @@ def unclaimed(given: GuardInput) -> GuardVerdict:
 def require_unclaimed(claim: Claim | None) -> None:
     """Raise ``Refusal`` if the Incident is claimed."""
     if claim is not None:
-        raise Refusal(Reason.CLAIMED, held_by(claim))
+        raise Refusal(Reason.CLAIMED, describe_claim(claim))
 
 
-def held_by(claim: Claim) -> str:
+def describe_claim(claim: Claim) -> str:
     """Return the standard status message for a claimed Incident."""
     return f"{claim.by} has claimed this Incident; remediation is paused until the claim is released"

@@ -8,9 +8,9 @@ from datetime import timedelta
 from incident_commander.api.policy import Limits
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import being_written, others
+from incident_commander.guards.past_attempts import being_written, list_other_attempts
 
-LOOK_AGAIN = timedelta(seconds=30)
+RETRY_INTERVAL = timedelta(seconds=30)
 
 
 def slot_free(given: GuardInput) -> GuardVerdict:
@@ -20,12 +20,12 @@ def slot_free(given: GuardInput) -> GuardVerdict:
     """
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_concurrent
     uid = given.incident.metadata.uid
-    busy = sorted({p.incident for p in others(given) if being_written(p) and p.incident_uid != uid})
+    busy = sorted({p.incident for p in list_other_attempts(given) if being_written(p) and p.incident_uid != uid})
     if len(busy) < limit:
         return allow("SlotFree", f"{len(busy)} of {limit} slots in use")
     return deny(
         Reason.TOO_MANY_AT_ONCE,
         f"{len(busy)} other fixes are running and the limit is {limit} (spec.limits.maxConcurrent):"
         f" {', '.join(busy[:3])}",
-        retry_at=given.now + LOOK_AGAIN,
+        retry_at=given.now + RETRY_INTERVAL,
     )

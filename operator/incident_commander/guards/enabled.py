@@ -11,11 +11,11 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 def enabled(given: GuardInput) -> GuardVerdict:
     """Deny a disabled action. Undoing a change made while the action was enabled is still allowed."""
-    problem = "" if given.undoing else switched_off(given.step, given.disabled_actions)
+    problem = "" if given.undoing else explain_disabled_action(given.step, given.disabled_actions)
     return deny(Reason.ACTION_DISABLED, problem) if problem else allow("ActionEnabled")
 
 
-def switched_off(step: Step, disabled: Collection[ActionName]) -> str:
+def explain_disabled_action(step: Step, disabled: Collection[ActionName]) -> str:
     """Describe the fix and how to enable its action, or return an empty string if it is enabled."""
     if step.action is ActionName.ESCALATE or step.action not in disabled:
         return ""

@@ -26,7 +26,7 @@ from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.attempt_record import from_text, past_attempts
 from incident_commander.guards.breaker import parse_breaker
 from incident_commander.guards.guard import Breaker, PastAttempt
-from incident_commander.planning.policy import select_policy, understood
+from incident_commander.planning.policy import parse_stored_policy, select_policy
 from incident_commander.planning.runbooks import packaged_runbook, runbooks_of
 from incident_commander.ports import ChangeHistory, Cluster, Object
 from incident_commander.ports.cluster import pages
@@ -46,7 +46,7 @@ _log = structlog.get_logger("incident_commander.surroundings")
 
 
 @dataclass(frozen=True, slots=True)
-class Surroundings:
+class TargetContext:
     """A target with its related objects, its namespace and its effective policy."""
 
     situation: Situation
@@ -55,16 +55,16 @@ class Surroundings:
     policies: Sequence[RemediationPolicy] = ()
 
 
-async def read_surroundings(
+async def read_target_context(
     cluster: Cluster,
     incident: Incident,
     target: TargetRef,
     history: ChangeHistory | None = None,
     *,
     with_config: bool = False,
-) -> Surroundings:
+) -> TargetContext:
     """Read a target and its context. Raises ``Refusal`` (TargetDeleted) if the target does not exist."""
-    reading = asyncio.gather(read_policies(cluster), _namespace(cluster, target), return_exceptions=True)
+    reading = asyncio.gather(read_policies(cluster), _read_namespace(cluster, target), return_exceptions=True)
     try:
         situation = await read_situation(cluster, target, history, with_config=with_config)
     except NotFound as error:
@@ -82,16 +82,16 @@ async def read_surroundings(
         severity=incident.spec.severity,
         target_kind=target.kind,
     )
-    return Surroundings(situation, namespace, policy, policies)
+    return TargetContext(situation, namespace, policy, policies)
 
 
-async def _namespace(cluster: Cluster, target: TargetRef) -> Object | None:
+async def _read_namespace(cluster: Cluster, target: TargetRef) -> Object | None:
     return await cluster.get(kinds.NAMESPACE, None, target.namespace) if target.namespace is not None else None
 
 
 async def read_policies(cluster: Cluster) -> list[RemediationPolicy]:
     """Read all policies. An invalid policy blocks remediation only for the objects that it might match."""
-    return [understood(stored) for stored in await cluster.list(kinds.REMEDIATION_POLICY)]
+    return [parse_stored_policy(stored) for stored in await cluster.list(kinds.REMEDIATION_POLICY)]
 
 
 async def read_policy(cluster: Cluster, incident: Incident, target: Object | None) -> RemediationPolicy | None:
@@ -113,7 +113,7 @@ async def read_history(cluster: Cluster, operator_namespace: str = "") -> list[P
 
     With ``operator_namespace``, read the executor's ConfigMap. If that is missing or forbidden, list all Incidents.
     """
-    stored = await read_kept_attempts(cluster, operator_namespace) if operator_namespace else None
+    stored = await read_stored_attempts(cluster, operator_namespace) if operator_namespace else None
     return stored if stored is not None else await list_attempts(cluster)
 
 
@@ -151,7 +151,7 @@ async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[Pas
     raise Unavailable("the Incidents changed faster than they could be listed", reason="Expired")
 
 
-async def read_kept_attempts(cluster: Cluster, namespace: str) -> list[PastAttempt] | None:
+async def read_stored_attempts(cluster: Cluster, namespace: str) -> list[PastAttempt] | None:
     """Read the attempt history from ``ATTEMPTS_CONFIG_MAP``, or return None if it is unavailable."""
     try:
         data = (await cluster.get(kinds.CONFIG_MAP, namespace, ATTEMPTS_CONFIG_MAP)).get("data") or {}

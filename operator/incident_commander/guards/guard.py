@@ -30,7 +30,7 @@ class PastAttempt:
 
 
 @dataclass(frozen=True, slots=True)
-class TakenOver:
+class ClaimedIncident:
     """A claimed Incident, with the UIDs and references of its objects."""
 
     incident_uid: str
@@ -65,7 +65,7 @@ class GuardInput:
     related: Mapping[str, Sequence[Object]] = field(default_factory=dict)
     """Pods of the target, PodDisruptionBudgets of the namespace, ... by ``Kind.resource``."""
     history: Sequence[PastAttempt] = ()
-    taken_over: Sequence[TakenOver] = ()
+    taken_over: Sequence[ClaimedIncident] = ()
     """All claimed Incidents in the cluster."""
     breaker: Breaker = Breaker()
     operator_namespace: str = "incident-commander"

@@ -7,7 +7,7 @@ from datetime import timedelta
 from incident_commander.api.policy import Limits
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import others, wrote
+from incident_commander.guards.past_attempts import list_other_attempts, wrote
 
 HOUR = timedelta(hours=1)
 
@@ -16,7 +16,9 @@ def within_budget(given: GuardInput) -> GuardVerdict:
     """Allow at most ``spec.limits.maxPerHour`` attempts with writes in any sliding hour."""
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_per_hour
     since = given.now - HOUR
-    times = sorted(p.attempt.started_at for p in others(given) if wrote(p.attempt) and p.attempt.started_at > since)
+    times = sorted(
+        p.attempt.started_at for p in list_other_attempts(given) if wrote(p.attempt) and p.attempt.started_at > since
+    )
     if len(times) < limit:
         return allow("WithinBudget", f"{len(times)} of {limit} this hour")
     retry_at = times[len(times) - limit] + HOUR

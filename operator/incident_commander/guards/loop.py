@@ -8,8 +8,8 @@ from incident_commander.actions.authorship import editors
 from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.evidence import fields
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import last_moment, others, target_uids, touches
-from incident_commander.guards.permission import settled
+from incident_commander.guards.past_attempts import last_activity_time, list_other_attempts, target_uids, touches
+from incident_commander.guards.permission import is_allowed_again
 from incident_commander.ports import Object
 
 MAX_RUNS = 2
@@ -26,8 +26,12 @@ def no_loop(given: GuardInput) -> GuardVerdict:
     fingerprints. The target stops matching once another client changes it: a new release may have a different fault.
     """
     since = given.now - WINDOW
-    recent = [p for p in others(given) if p.attempt.outcome is not StepOutcome.REFUSED and p.attempt.started_at > since]
-    runs = [p for p in recent if _is_same_fix(given, p.attempt) and not settled(given, p)]
+    recent = [
+        p
+        for p in list_other_attempts(given)
+        if p.attempt.outcome is not StepOutcome.REFUSED and p.attempt.started_at > since
+    ]
+    runs = [p for p in recent if _is_same_fix(given, p.attempt) and not is_allowed_again(given, p)]
     if len(runs) < MAX_RUNS:
         return allow("NoLoop", f"run {len(runs) + 1} of {MAX_RUNS}")
     incidents = ", ".join(sorted({p.incident for p in runs})[:3])
@@ -45,7 +49,7 @@ def _is_same_fix(given: GuardInput, attempt: Attempt) -> bool:
     if fingerprints & set(attempt.fingerprints):
         return True
     return touches(attempt, target_uids(given)) and not (
-        fingerprints and _was_edited_since(given.target, last_moment(attempt))
+        fingerprints and _was_edited_since(given.target, last_activity_time(attempt))
     )
 
 

@@ -14,7 +14,7 @@ _BEING_WRITTEN = frozenset({StepOutcome.INTENDED, StepOutcome.UNDOING})
 NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
 
 
-def others(given: GuardInput) -> list[PastAttempt]:
+def list_other_attempts(given: GuardInput) -> list[PastAttempt]:
     """Return all attempts except the one that is executing the current plan."""
     uid, digest = given.incident.metadata.uid, given.plan.digest
     attempts = {(past.incident_uid, past.attempt.id): past for past in given.history}
@@ -27,7 +27,7 @@ def others(given: GuardInput) -> list[PastAttempt]:
 
 def of_incident(given: GuardInput) -> list[Attempt]:
     """Return the earlier attempts of this Incident."""
-    return [p.attempt for p in others(given) if p.incident_uid == given.incident.metadata.uid]
+    return [p.attempt for p in list_other_attempts(given) if p.incident_uid == given.incident.metadata.uid]
 
 
 def being_written(past: PastAttempt) -> bool:
@@ -57,7 +57,7 @@ def touches(attempt: Attempt, uids: Iterable[str]) -> bool:
     return any(s.target.uid in wanted for s in attempt.steps if s.verb is not Verb.NONE)
 
 
-def last_moment(attempt: Attempt) -> datetime:
+def last_activity_time(attempt: Attempt) -> datetime:
     """Return the time of the attempt's last activity."""
     times = [s.finished_at for s in attempt.steps if s.finished_at is not None]
     return max([attempt.started_at, *times, *([attempt.finished_at] if attempt.finished_at else [])])

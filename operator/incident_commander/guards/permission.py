@@ -11,7 +11,7 @@ from incident_commander.api.plan import Verb
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import target_of
 from incident_commander.guards.guard import GuardInput, PastAttempt
-from incident_commander.guards.past_attempts import last_moment
+from incident_commander.guards.past_attempts import last_activity_time
 from incident_commander.ports import Object
 
 
@@ -31,10 +31,10 @@ def covers(said: str, at: datetime) -> bool:
     return since is not None and since >= at.replace(microsecond=0)
 
 
-def settled(given: GuardInput, past: PastAttempt) -> bool:
+def is_allowed_again(given: GuardInput, past: PastAttempt) -> bool:
     """Return True if a user re-enabled remediation of the attempt's target after the attempt finished."""
     targets = (step.target for step in past.attempt.steps if step.verb is not Verb.NONE)
-    return any(covers(allowed_since(given, target), last_moment(past.attempt)) for target in targets)
+    return any(covers(allowed_since(given, target), last_activity_time(past.attempt)) for target in targets)
 
 
 def same_object(one: TargetRef, other: TargetRef) -> bool:
@@ -42,7 +42,7 @@ def same_object(one: TargetRef, other: TargetRef) -> bool:
     return bool(one.uid and one.uid == other.uid) or (one.kind, str(one)) == (other.kind, str(other))
 
 
-def allowing(target: TargetRef) -> str:
+def format_allow_command(target: TargetRef) -> str:
     """Return the kubectl command that re-enables remediation of the target."""
     kind = kinds.kind_of(target.api_version, target.kind)
     namespace_flag = f" -n {target.namespace}" if target.namespace else ""

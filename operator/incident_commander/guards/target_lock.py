@@ -6,21 +6,26 @@ from datetime import timedelta
 
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import others, target_uids, touches, under_way
+from incident_commander.guards.past_attempts import list_other_attempts, target_uids, touches, under_way
 
-LOOK_AGAIN = timedelta(seconds=30)
+RETRY_INTERVAL = timedelta(seconds=30)
 
 
 def unlocked(given: GuardInput) -> GuardVerdict:
     """Deny a write or an undo while another open Incident is changing or verifying the same object."""
     incident_uid, uids = given.incident.metadata.uid, target_uids(given)
     holder = next(
-        (p for p in others(given) if p.incident_uid != incident_uid and under_way(p) and touches(p.attempt, uids)), None
+        (
+            p
+            for p in list_other_attempts(given)
+            if p.incident_uid != incident_uid and under_way(p) and touches(p.attempt, uids)
+        ),
+        None,
     )
     if holder is None:
         return allow("Unlocked")
     return deny(
         Reason.TARGET_LOCKED,
         f"Incident {holder.incident} has attempt {holder.attempt.id} in progress on {given.step.target}",
-        retry_at=given.now + LOOK_AGAIN,
+        retry_at=given.now + RETRY_INTERVAL,
     )

@@ -19,12 +19,12 @@ from incident_commander.api.stored_text import parse_reverter
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
-from incident_commander.guards.past_attempts import last_moment, others
-from incident_commander.guards.permission import allowed_since, allowing, covers, same_object
+from incident_commander.guards.past_attempts import last_activity_time, list_other_attempts
+from incident_commander.guards.permission import allowed_since, covers, format_allow_command, same_object
 from incident_commander.ports import Object
 
 REASON = "UndoneByPerson"
-REMEMBERED = timedelta(days=30)
+PRE_IMAGE_RETENTION = timedelta(days=30)
 """How long pre-image digests are retained, to detect a manual revert."""
 
 
@@ -37,9 +37,11 @@ def not_undone(given: GuardInput) -> GuardVerdict:
     refs = [r for r in (given.step.target, given.plan.object, given.incident.spec.target_ref) if r is not None]
     names, uids = {ref.name for ref in refs}, {ref.uid for ref in refs}
     candidates = (
-        p for p in others(given) if any(s.target.name in names or s.target.uid in uids for s in p.attempt.steps)
+        p
+        for p in list_other_attempts(given)
+        if any(s.target.name in names or s.target.uid in uids for s in p.attempt.steps)
     )
-    for past in sorted(candidates, key=lambda p: last_moment(p.attempt), reverse=True):
+    for past in sorted(candidates, key=lambda p: last_activity_time(p.attempt), reverse=True):
         steps = (step.target for step in past.attempt.steps if step.verb is not Verb.NONE)
         target = next((ref for ref in steps if any(same_object(ref, other) for other in refs)), None)
         revert = _find_user_revert(given, past) if target is not None else None
@@ -52,7 +54,7 @@ def not_undone(given: GuardInput) -> GuardVerdict:
         is_invalid = annotation and fields.parse_moment(annotation) is None
         warning = f" ({ANNOTATION_ALLOWED_SINCE} is {annotation!r}, which is not a timestamp)" if is_invalid else ""
         summary = f"{description}; remediation is blocked until re-enabled{warning}"
-        return deny(REASON, f"{summary}: {allowing(target)}", summary=summary)
+        return deny(REASON, f"{summary}: {format_allow_command(target)}", summary=summary)
     return allow("NotUndone")
 
 
@@ -69,7 +71,7 @@ def digests(steps: Iterable[Mapping[str, Any]]) -> tuple[str, ...]:
     return tuple(sorted(hashlib.sha256(text.encode()).hexdigest()[:12] for text in entries))
 
 
-def by_hand(attempt: Mapping[str, Any]) -> str:
+def find_manual_reverter(attempt: Mapping[str, Any]) -> str:
     """Return the client that reverted the attempt (as JSON) before the executor could, or an empty string."""
     steps = (step for step in fields.items(attempt, "steps") if fields.text(step, "reason") == Reason.CHANGED_BACK)
     return next((fields.text(step, "revertedBy") or parse_reverter(fields.text(step, "message")) for step in steps), "")
@@ -95,7 +97,7 @@ def _with_literal_pre_image(step: Step, target: Object) -> Object:
 
 def _find_user_revert(given: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
     """Return a description and the time of a user's undo or revert of the attempt, or None."""
-    at = last_moment(past.attempt)
+    at = last_activity_time(past.attempt)
     if past.undone_by:
         return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at
     current = set(digests([given.step.to_json(), _with_literal_pre_image(given.step, given.target)]))

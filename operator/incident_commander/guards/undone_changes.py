@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.guards.gather import read_kept_attempts
+from incident_commander.guards.gather import read_stored_attempts
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import Version
@@ -20,7 +20,7 @@ _EXECUTOR_MANAGERS = (FIELD_MANAGER_EXECUTOR, "")
 """Includes the empty name, because removing a field or an object records no field manager."""
 
 
-class MemoryForPeople(Memory):
+class AttributedHistory(Memory):
     """A change history for display, which names the requester of each undo if the attempt history is readable."""
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
@@ -28,10 +28,10 @@ class MemoryForPeople(Memory):
         versions = await super().since(namespace, moment)
         if all(version.by not in _EXECUTOR_MANAGERS for version in versions):
             return versions
-        return attributed(versions, await read_kept_attempts(self._cluster, self._namespace) or ())
+        return attribute_undos(versions, await read_stored_attempts(self._cluster, self._namespace) or ())
 
 
-def attributed(versions: Sequence[Version], past: Iterable[PastAttempt]) -> list[Version]:
+def attribute_undos(versions: Sequence[Version], past: Iterable[PastAttempt]) -> list[Version]:
     """Return the versions, adding the requester's name to the one closest in time to each requested undo."""
     result = list(versions)
     for attempt in past:

@@ -10,7 +10,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import Pattern
 from incident_commander.evidence import fields
-from incident_commander.evidence.edited import Edited
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.mounts import of_environment, of_volume
 from incident_commander.evidence.redaction.outbound import map_text, redact
 from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, SHARED_NAMESPACES
@@ -52,7 +52,7 @@ def may_recall(past: Pattern, present: Pattern) -> bool:
     return past.began < present.began and past.uid != present.uid and past.namespace in ("", present.namespace)
 
 
-def select_visible_edits(edits: Sequence[Edited], incident: Incident) -> list[Edited]:
+def select_visible_edits(edits: Sequence[ObjectChange], incident: Incident) -> list[ObjectChange]:
     """Return edits in the target's namespace, and edits of cluster-scoped objects that the Incident involves."""
     target = incident.spec.target_ref
     namespace = target.namespace if target is not None else incident.metadata.namespace
@@ -60,7 +60,7 @@ def select_visible_edits(edits: Sequence[Edited], incident: Incident) -> list[Ed
     return [e for e in edits if (e.version.namespace == namespace if e.version.namespace else e.ref in related)]
 
 
-def select_related_edits(edits: Sequence[Edited], incident: Incident) -> list[Edited]:
+def select_related_edits(edits: Sequence[ObjectChange], incident: Incident) -> list[ObjectChange]:
     """Return edits of the target, of its configuration, and of objects that the top hypothesis or the plan names."""
     target, status = str(incident.spec.target_ref), incident.status
     refs = {target, *(str(step.target) for step in (status.plan.steps if status.plan is not None else ()))}

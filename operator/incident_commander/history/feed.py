@@ -85,7 +85,7 @@ class Ended:
 Event = PhaseChanged | Diagnosed | RoundDecided | ApprovalEnded | Measured | UndoEnded | Ended
 
 
-def happened(incident: Incident, after: IncidentStatus, now: datetime) -> Iterator[Event]:
+def derive_events(incident: Incident, after: IncidentStatus, now: datetime) -> Iterator[Event]:
     """Yield the events implied by a status change from ``incident.status`` to ``after``."""
     before = incident.status
     if before.phase is not after.phase:
@@ -112,7 +112,7 @@ def happened(incident: Incident, after: IncidentStatus, now: datetime) -> Iterat
         yield Ended(after.outcome, after.cause or "Unknown", *seconds)
 
 
-def recorded(before: IncidentStatus, after: IncidentStatus) -> list[TimelineEntry]:
+def list_new_entries(before: IncidentStatus, after: IncidentStatus) -> list[TimelineEntry]:
     """Return the timeline entries that a write added."""
     return since(after.timeline, last_serial(before.timeline))
 

@@ -12,9 +12,9 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.ports import Series
 
-TOLERATED = 0.01
+DEFAULT_ERROR_RATIO = 0.01
 """The error ratio that is tolerated if the service has no objective."""
-BEFORE = timedelta(minutes=30)
+LOOKBACK = timedelta(minutes=30)
 """How far before the first alert to look for user impact."""
 _MINUTE = 60.0
 _MAX_ESTIMATE = 999_999_999_999_999.0
@@ -165,7 +165,7 @@ def _add_estimates(
 def _build_samples(signals: Signals, profile: ServiceProfile | None) -> list[_Sample]:
     """Return one sample for each timestamp that has error or readiness data."""
     objective = profile.spec.objective if profile is not None else None
-    tolerated = (100 - float(objective.percent)) / 100 if objective is not None else TOLERATED
+    tolerated = (100 - float(objective.percent)) / 100 if objective is not None else DEFAULT_ERROR_RATIO
     max_latency = objective.max_latency_milliseconds if objective is not None else None
     weights = {_get_label_set(series): dict(series.points) for series in signals.rate}
     error_ratios = _average_by_time(
@@ -221,7 +221,7 @@ def _select_incident_samples(samples: Sequence[_Sample], began: float, until: fl
 
 def _describe_impact_criterion(profile: ServiceProfile | None) -> str:
     objective = profile.spec.objective if profile is not None else None
-    threshold = f"{100 - float(objective.percent):.4g}%" if objective is not None else f"{TOLERATED:.0%}"
+    threshold = f"{100 - float(objective.percent):.4g}%" if objective is not None else f"{DEFAULT_ERROR_RATIO:.0%}"
     max_latency = objective.max_latency_milliseconds if objective is not None else None
     latency_clause = f", or they took more than {max_latency} ms" if max_latency is not None else ""
     return f"more than {threshold} of requests failed{latency_clause}, or no pod was ready"

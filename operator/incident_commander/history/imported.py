@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from incident_commander.api.kinds import CONFIG_MAP
-from incident_commander.api.pattern import Pattern, pattern_in
+from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import AlreadyExists, Invalid, NotFound, StoreError
 from incident_commander.evidence import fields
 from incident_commander.ports import Cluster, Object, PatchType
@@ -36,7 +36,9 @@ class Imported:
             except NotFound:
                 continue
             patterns += [
-                pattern for text in fields.strings(stored, "data").values() if (pattern := pattern_in(text)) is not None
+                pattern
+                for text in fields.strings(stored, "data").values()
+                if (pattern := parse_pattern(text)) is not None
             ]
         return patterns
 

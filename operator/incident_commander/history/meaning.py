@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
 
-from incident_commander.api.explanation import MOST_COMPARED
+from incident_commander.api.explanation import MAX_COMPARED
 from incident_commander.api.pattern import Pattern
-from incident_commander.evidence.texts import near
+from incident_commander.evidence.texts import find_similar_texts
 from incident_commander.history.audience import may_recall
 from incident_commander.ports import Similar
 
@@ -15,14 +15,14 @@ _WEIGHT = 0.15
 """Weight of embedding similarity relative to word overlap. Benchmark results barely change from 0.08 to 0.5."""
 
 
-def comparable(to: Pattern, past: Sequence[Pattern]) -> list[Pattern]:
+def select_embedding_candidates(to: Pattern, past: Sequence[Pattern]) -> list[Pattern]:
     """Return the patterns to embed: ``to``, followed by its best keyword matches among past Incidents."""
-    matches = near(to.text, [candidate for candidate in past if may_recall(candidate, to)])
+    matches = find_similar_texts(to.text, [candidate for candidate in past if may_recall(candidate, to)])
     ranked = sorted(matches, key=lambda candidate: candidate.share, reverse=True)
-    return [to, *islice((candidate.pattern for candidate in ranked), MOST_COMPARED)]
+    return [to, *islice((candidate.pattern for candidate in ranked), MAX_COMPARED)]
 
 
-def ordered(found: Iterable[Similar], likenesses: Mapping[str, int]) -> list[Similar]:
+def rerank_by_embedding(found: Iterable[Similar], likenesses: Mapping[str, int]) -> list[Similar]:
     """Rerank the results that have a score in ``likenesses`` (percent, by UID). The rest keep their positions."""
     found = [*found]
     scored = [result for result in found if result.pattern.uid in likenesses]

@@ -10,20 +10,20 @@ from math import log
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Attempt, CheckResult, Incident, StepOutcome, StepRecord
-from incident_commander.api.pattern import MOST_NAMES, MOST_TRIALS, Pattern, Trial
+from incident_commander.api.pattern import MAX_PATTERN_NAMES, MAX_TRIALS, Pattern, Trial
 from incident_commander.api.plan import Step, Verb
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.terms import lasting
+from incident_commander.evidence.terms import strip_generated_ids
 from incident_commander.history.audience import may_recall
-from incident_commander.history.reports.verdicts import measured, over_at
+from incident_commander.history.reports.verdicts import get_outage_end, get_verification_result
 from incident_commander.history.words.differences import changes
-from incident_commander.history.words.plans import in_words
+from incident_commander.history.words.plans import describe_changes
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import Similar
 
-_LONGEST = 120
+_MAX_TEXT_LENGTH = 120
 """Kept short because a month of records shares one 1 MiB ConfigMap."""
 _MAX_QUERY_LENGTH = 1024
 _DONE = frozenset({StepOutcome.APPLIED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
@@ -49,19 +49,19 @@ def pattern_of(incident: Incident, *, followed: bool | None = None) -> Pattern |
         namespace=meta.namespace or "",
         name=meta.name,
         began=began,
-        alerts=list(dict.fromkeys(alert.name[:_LONGEST] for alert in spec.alerts))[:MOST_NAMES],
+        alerts=list(dict.fromkeys(alert.name[:_MAX_TEXT_LENGTH] for alert in spec.alerts))[:MAX_PATTERN_NAMES],
         target=status.target,
-        around=list(islice(dict.fromkeys(_iter_related_objects(incident)), MOST_NAMES)),
+        around=list(islice(dict.fromkeys(_iter_related_objects(incident)), MAX_PATTERN_NAMES)),
         cause=status.cause,
         confidence=top.confidence if top is not None else 0,
-        says=_REDACTOR.text(log_summary or _summarise_cause(incident))[:_LONGEST],
-        tried=[*_iter_trials(incident, followed)][-MOST_TRIALS:],
+        says=_REDACTOR.text(log_summary or _summarise_cause(incident))[:_MAX_TEXT_LENGTH],
+        tried=[*_iter_trials(incident, followed)][-MAX_TRIALS:],
         outcome=status.outcome or "",
-        reason=_REDACTOR.text(next(filter(None, reasons), ""))[:_LONGEST],
+        reason=_REDACTOR.text(next(filter(None, reasons), ""))[:_MAX_TEXT_LENGTH],
     )
 
 
-def question_of(incident: Incident) -> Pattern | None:
+def build_search_pattern(incident: Incident) -> Pattern | None:
     """Build a search pattern for the Incident, with a longer description to match against post-mortems."""
     pattern = pattern_of(incident)
     return pattern and pattern.model_copy(
@@ -83,22 +83,22 @@ def _iter_related_objects(incident: Incident) -> Iterator[str]:
         cited = [citation.ref for citation in hypothesis.evidence if citation.kind in _OBJECTS]
         for ref in (str(hypothesis.object or target), *cited):
             if ref != target and not ref.startswith(("Pod/", "ReplicaSet/")):
-                yield ref[:_LONGEST]
+                yield ref[:_MAX_TEXT_LENGTH]
 
 
 def _iter_trials(incident: Incident, followed: bool | None) -> Iterator[Trial]:
     status = incident.status
     if followed and status.plan is not None:
         steps = [step for step in status.plan.steps if step.verb is not Verb.NONE]
-        recovered = over_at(incident) is not None or None
+        recovered = get_outage_end(incident) is not None or None
         yield from (_build_trial(step, recovered, status.plan.runbook) for step in steps)
     for attempt in status.execution.attempts:
         yield from _iter_attempt_trials(incident, attempt)
 
 
 def _build_trial(step: Step | StepRecord, helped: bool | None, runbook: str) -> Trial:
-    change = in_words(changes(step.operations, step.pre_image)) if step.operations else ""
-    return Trial(action=step.action, change=_REDACTOR.text(change)[:_LONGEST], helped=helped, runbook=runbook)
+    change = describe_changes(changes(step.operations, step.pre_image)) if step.operations else ""
+    return Trial(action=step.action, change=_REDACTOR.text(change)[:_MAX_TEXT_LENGTH], helped=helped, runbook=runbook)
 
 
 def _iter_attempt_trials(incident: Incident, attempt: Attempt) -> Iterator[Trial]:
@@ -115,7 +115,7 @@ def _has_helped(incident: Incident, attempt: Attempt) -> bool | None:
     """Return whether the attempt passed verification, or None if unknown. An automatic undo is a failure."""
     if attempt.outcome is not StepOutcome.APPLIED and not incident.undo_asked(attempt):
         return False
-    result = measured(incident, attempt)
+    result = get_verification_result(incident, attempt)
     return result is CheckResult.PASS if result in (CheckResult.PASS, CheckResult.FAIL) else None
 
 
@@ -159,9 +159,11 @@ def rank_similar(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
 def _extract_features(pattern: Pattern) -> dict[str, float]:
     """Return a pattern's weighted features. Message words are bare; other features are prefixed with their type."""
     names = set(_WORD.findall(f"{pattern.target} {pattern.namespace}".lower()))
-    words = set(_WORD.findall(lasting(pattern.says).lower())) - names
+    words = set(_WORD.findall(strip_generated_ids(pattern.says).lower())) - names
     features = {f"cause {pattern.cause}": _CAUSE_WEIGHT} if pattern.cause not in ("", Cause.UNKNOWN) else {}
     features |= {f"alert {name}": _ALERT_WEIGHT / len(pattern.alerts) for name in pattern.alerts}
-    features |= {f"target {lasting(pattern.target)}": _TARGET_WEIGHT} if pattern.target else {}
-    features |= {f"evidence {lasting(ref)}": _EVIDENCE_WEIGHT / len(pattern.around) for ref in pattern.around}
+    features |= {f"target {strip_generated_ids(pattern.target)}": _TARGET_WEIGHT} if pattern.target else {}
+    features |= {
+        f"evidence {strip_generated_ids(ref)}": _EVIDENCE_WEIGHT / len(pattern.around) for ref in pattern.around
+    }
     return features | {word: _TEXT_WEIGHT / len(words) for word in words}

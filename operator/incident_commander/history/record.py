@@ -14,7 +14,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.api.statement import Decision
 from incident_commander.history.memory import pattern_of
-from incident_commander.history.reports.verdicts import first_end, involves_human, over_at, people
+from incident_commander.history.reports.verdicts import first_end, get_outage_end, involves_human, list_involved_users
 
 
 class Record(Pattern):
@@ -75,11 +75,11 @@ def record_of(
         severity=incident.spec.severity,
         runbook=plan.runbook if plan is not None and not plan.only_asks else attempts[-1].runbook if attempts else "",
         mode=status.mode,
-        over=over_at(incident),
+        over=get_outage_end(incident),
         ended=ended,
         changed=applied,
         undone=any(attempt.outcome is StepOutcome.UNDONE for attempt in attempts),
-        people=len(people(incident)),
+        people=len(list_involved_users(incident)),
         human_involved=involves_human(incident) or None,
         why=reasons[-1] if reasons else "",
         followed=followed,

@@ -14,11 +14,11 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import Forbidden, StoreError
-from incident_commander.evidence.texts import near
+from incident_commander.evidence.texts import find_similar_texts
 from incident_commander.history.audience import may_recall
 from incident_commander.history.imported import Imported
-from incident_commander.history.meaning import ordered
-from incident_commander.history.memory import pattern_of, question_of, similar
+from incident_commander.history.meaning import rerank_by_embedding
+from incident_commander.history.memory import build_search_pattern, pattern_of, similar
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.ports import Cluster, PatternStore, Recalled, Similar
 from incident_commander.ports.cluster import pages
@@ -63,7 +63,7 @@ class RecordedMemory:
             gaps.append(f"imported post-mortems were not searched: {error}")
         recorded_uids = {record.uid for record in records}
         recent = [entry for entry in self._recent if entry.uid not in recorded_uids]
-        matches = [*similar(to, [*records, *recent, *imported]), *near(to.text, imported)]
+        matches = [*similar(to, [*records, *recent, *imported]), *find_similar_texts(to.text, imported)]
         if self._store is not None:
             try:
                 nearest = await self._store.nearest(to.text, _MAX_STORE_CANDIDATES)
@@ -71,7 +71,9 @@ class RecordedMemory:
             except StoreError as error:
                 gaps.append(f"the store was not searched: {error}")
         by_uid = {entry.pattern.uid: entry for entry in reversed(matches) if may_recall(entry.pattern, to)}
-        return Recalled(ordered(sorted(by_uid.values(), key=_get_sort_key, reverse=True), self._likenesses), gaps)
+        return Recalled(
+            rerank_by_embedding(sorted(by_uid.values(), key=_get_sort_key, reverse=True), self._likenesses), gaps
+        )
 
 
 def _get_sort_key(match: Similar) -> tuple[float, datetime]:
@@ -86,7 +88,7 @@ async def search_similar_incidents(
     store: PatternStore | None = None,
 ) -> Recalled:
     """Search the records, if the user may read them, and the namespace's recent Incidents. Raises ``ClusterError``."""
-    query = question_of(incident)
+    query = build_search_pattern(incident)
     if query is None:
         return Recalled([])
     recent = await _list_recent_patterns(cluster, incident.metadata.namespace)

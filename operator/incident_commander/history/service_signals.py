@@ -9,7 +9,7 @@ from datetime import datetime
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.evidence import namespace_queries, queries
-from incident_commander.history.impact import BEFORE, Signals
+from incident_commander.history.impact import LOOKBACK, Signals
 from incident_commander.ports import Metrics, Query, Series
 
 _POINTS = 360
@@ -23,7 +23,7 @@ async def service_signals(
     metrics: Metrics | None, target: TargetRef | None, began: datetime, until: datetime, profile: ServiceProfile | None
 ) -> Signals:
     """Query the target's errors, request rate, latency and readiness. Raises ``MetricsUnavailable``."""
-    start = began - BEFORE
+    start = began - LOOKBACK
     step = max(_MIN_STEP_SECONDS, int((until - start).total_seconds() / _POINTS))
     if metrics is None or target is None or target.namespace is None or target.kind not in queries.KINDS_WITH_PODS:
         return Signals(step)

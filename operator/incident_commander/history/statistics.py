@@ -49,7 +49,7 @@ def wilson(good: int, all_: int) -> tuple[float, float]:
     return max(0.0, middle - margin), min(1.0, middle + margin)
 
 
-def of_runbooks(records: Iterable[Record]) -> list[Standing]:
+def score_runbooks(records: Iterable[Record]) -> list[Standing]:
     """Return the results of each proposed Runbook, most frequent first."""
     counts: defaultdict[str, Counter[str]] = defaultdict(Counter)
     for record in records:
@@ -58,7 +58,7 @@ def of_runbooks(records: Iterable[Record]) -> list[Standing]:
     return _rank_standings(counts)
 
 
-def of_agents(records: Iterable[Record]) -> list[Standing]:
+def score_agents(records: Iterable[Record]) -> list[Standing]:
     """Return each agent's results. A vote is right if it approved a fix that worked or rejected one that did not."""
     counts: defaultdict[str, Counter[str]] = defaultdict(Counter)
     for record in records:
@@ -72,7 +72,7 @@ def of_agents(records: Iterable[Record]) -> list[Standing]:
     return _rank_standings(counts)
 
 
-def doubted(past: Iterable[Pattern]) -> dict[str, frozenset[str]]:
+def find_unreliable_runbooks(past: Iterable[Pattern]) -> dict[str, frozenset[str]]:
     """Return, by cause, the Runbooks whose success rate is below 50% with 95% confidence."""
     results: defaultdict[tuple[str, str], Counter[bool]] = defaultdict(Counter)
     for pattern in past:
@@ -113,7 +113,7 @@ def _rank_standings(counts: dict[str, Counter[str]]) -> list[Standing]:
 HEADS = ("Right", "Wrong", "Undone", "Not applied", "Accuracy (95% CI)")
 
 
-def in_words(standings: Iterable[Standing]) -> list[tuple[str, ...]]:
+def format_standings(standings: Iterable[Standing]) -> list[tuple[str, ...]]:
     """Format table rows: the name, followed by the columns in ``HEADS``."""
     return [
         (

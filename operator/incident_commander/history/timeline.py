@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from incident_commander.api.incident import TimelineEntry
 from incident_commander.consensus.canonical import digest
 
-BOUND = 64
+MAX_TIMELINE_ENTRIES = 64
 _RETAINED_HEAD_ENTRIES = 16
 """Initial entries that are retained when the timeline is full; entries are dropped from the middle."""
 
 
-def extended(timeline: Sequence[TimelineEntry], entry: TimelineEntry) -> list[TimelineEntry]:
+def append_entry(timeline: Sequence[TimelineEntry], entry: TimelineEntry) -> list[TimelineEntry]:
     """Return the timeline with an entry appended, numbered and linked to its predecessor."""
     previous = timeline[-1] if timeline else None
     linked = {
@@ -21,7 +21,7 @@ def extended(timeline: Sequence[TimelineEntry], entry: TimelineEntry) -> list[Ti
     }
     retained = (
         list(timeline)
-        if len(timeline) < BOUND
+        if len(timeline) < MAX_TIMELINE_ENTRIES
         else [*timeline[:_RETAINED_HEAD_ENTRIES], *timeline[_RETAINED_HEAD_ENTRIES + 1 :]]
     )
     return [*retained, entry.model_copy(update=linked)]

@@ -22,7 +22,7 @@ _UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u206
 """Control characters except tab and newline, bidirectional overrides, and lone surrogates."""
 
 
-def bounded(text: str, limit: int = TEXT_LIMIT) -> str:
+def sanitize_text(text: str, limit: int = TEXT_LIMIT) -> str:
     """Redact credentials, replace control characters with U+FFFD, and truncate to ``limit`` characters.
 
     Truncated text ends with ``…[cut N characters]``.
@@ -58,19 +58,21 @@ def bounded_maps(
     fitted: dict[str, str] = {}
     for limit in (TEXT_LIMIT, 256, 64):
         fitted_labels = {
-            bounded(n, min(limit, KEY_LIMIT)): bounded(hide_by_name(n, labels[n]), limit) for n in kept_labels
+            sanitize_text(n, min(limit, KEY_LIMIT)): sanitize_text(hide_by_name(n, labels[n]), limit)
+            for n in kept_labels
         }
         fitted = {
-            bounded(n, min(limit, KEY_LIMIT)): bounded(hide_by_name(n, annotations[n]), limit) for n in kept_annotations
+            sanitize_text(n, min(limit, KEY_LIMIT)): sanitize_text(hide_by_name(n, annotations[n]), limit)
+            for n in kept_annotations
         }
         if note:
-            fitted[OMITTED_KEY] = bounded(note, limit)
-        if weight(fitted_labels, fitted) <= ALERT_BYTES:
+            fitted[OMITTED_KEY] = sanitize_text(note, limit)
+        if estimate_size(fitted_labels, fitted) <= ALERT_BYTES:
             break
     return fitted_labels, fitted
 
 
-def weight(*maps: Mapping[str, str]) -> int:
+def estimate_size(*maps: Mapping[str, str]) -> int:
     """Estimate the maps' size in bytes as UTF-8 JSON."""
     return sum(len("".join([*texts, *texts.values()]).encode()) + 6 * len(texts) for texts in maps)
 

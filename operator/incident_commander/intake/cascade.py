@@ -15,9 +15,9 @@ from datetime import datetime, timedelta
 
 from incident_commander.evidence.dependencies import Link, Relation
 
-CAUSE_TOLD_LATER = timedelta(minutes=10)
+MAX_CAUSE_LAG = timedelta(minutes=10)
 """How long after its effect a cause may fire, since its rule may have a longer ``for``."""
-CAUSE_TOLD_BEFORE = timedelta(minutes=15)
+MAX_CAUSE_LEAD = timedelta(minutes=15)
 SILENT_HOPS = 1
 """The most consecutive objects without an Incident that a chain may pass through."""
 
@@ -129,7 +129,7 @@ def _may_cause(cause: Member, effect: Member) -> bool:
     if cause.alerts and all(map(_NO_IMPACT.search, cause.alerts)):
         return False
     ahead = effect.began - cause.began
-    return -CAUSE_TOLD_LATER <= ahead <= CAUSE_TOLD_BEFORE
+    return -MAX_CAUSE_LAG <= ahead <= MAX_CAUSE_LEAD
 
 
 def _count_effects(roots: Sequence[Member], members: Mapping[str, Member], needs: Needs) -> Mapping[str, int]:

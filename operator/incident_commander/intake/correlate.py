@@ -12,7 +12,7 @@ from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.draft import Draft, incident_of, patch_of
 from incident_commander.intake.fingerprint import firing_key
-from incident_commander.intake.known import Known, home_of
+from incident_commander.intake.known import StoredIncident, home_of
 from incident_commander.intake.naming import STORM_PREFIX, incident_names
 from incident_commander.intake.severity import highest, severity_of
 from incident_commander.intake.skew import sent_start
@@ -24,7 +24,7 @@ AFTERMATH = timedelta(minutes=5)
 Alerts for one fault fire at different times, depending on their ``for`` durations.
 """
 
-QUIET = timedelta(minutes=10)
+RECURRENCE_WINDOW = timedelta(minutes=10)
 """An alert that returns within this time is the same fault. The kubelet's restart backoff reaches five minutes."""
 
 
@@ -69,7 +69,7 @@ class Create:
 class Patch:
     """A change of a stored Incident."""
 
-    known: Known
+    known: StoredIncident
     operations: list[dict[str, Any]]
     fates: dict[int, Fate]
 
@@ -90,7 +90,7 @@ class Decision:
 
 def decide(
     lane: Lane,
-    knowns: Sequence[Known],
+    knowns: Sequence[StoredIncident],
     arrivals: Mapping[int, Arrival],
     truncated: Mapping[str, int],
     *,
@@ -102,9 +102,9 @@ def decide(
     alerts that Alertmanager omitted, by group key. If ``take_new`` is False, previously unseen alerts are left out.
 
     New alerts join the open Incident. A terminal Incident accepts repeats and resolutions of its own alerts (same
-    fingerprint and ``startsAt``), but no firing alert once it has recovered. While escalated (``Known.handed_over``)
+    fingerprint and ``startsAt``), but no firing alert once it has recovered. While escalated (``handed_over``)
     with a known cause, it also accepts alerts that started within ``AFTERMATH`` of its end and are no more severe. A
-    recurrence within ``QUIET`` reopens an Incident with no fix in effect (``Known.goes_on``). A terminal Incident
+    recurrence within ``RECURRENCE_WINDOW`` reopens an Incident with no fix in effect. A terminal Incident
     accepts no new firing once its target runs another revision.
 
     Any other firing alert opens a new Incident. An ongoing storm therefore opens one every five minutes.
@@ -138,7 +138,7 @@ def decide(
         draft_fates = {index: fate for index, (fate, owner) in fates.items() if owner is draft}
         if draft.base is None:
             if draft.changed:
-                decision.create = _create(lane, knowns, arrivals, truncated, draft, draft_fates)
+                decision.create = _build_create(lane, knowns, arrivals, truncated, draft, draft_fates)
         elif draft.changed:
             decision.patches.append(Patch(draft.base, patch_of(draft, draft.base), draft_fates))
             decision.joins |= bool(draft.added) or draft.omitted != draft.base.omitted
@@ -170,15 +170,15 @@ def _fires_after_recovery(draft: Draft, alert: Alert) -> bool:
     return alert.status is AlertStatus.FIRING and draft.base is not None and draft.base.healed
 
 
-def _is_same_fault(alert: Alert, known: Known) -> bool:
+def _is_same_fault(alert: Alert, known: StoredIncident) -> bool:
     """Return True if the terminal Incident's cause also explains this new alert."""
     if known.explained_until is None or alert.starts_at - known.explained_until > AFTERMATH:
         return False
     return highest((known.severity, severity_of(alert.labels))) is known.severity
 
 
-def _is_refiring(alert: Alert, known: Known) -> bool:
-    """Return True if one of the Incident's alerts fires again within ``QUIET``, which reopens the Incident.
+def _is_refiring(alert: Alert, known: StoredIncident) -> bool:
+    """Return True if one of the Incident's alerts fires again within ``RECURRENCE_WINDOW``, which reopens the Incident.
 
     If other alerts are still firing, this applies only after ``AFTERMATH`` has passed.
     """
@@ -189,10 +189,10 @@ def _is_refiring(alert: Alert, known: Known) -> bool:
     if others and (known.explained_until is None or alert.starts_at - known.explained_until <= AFTERMATH):
         return False
     more_severe = highest((known.severity, severity_of(alert.labels))) is not known.severity
-    return not more_severe and alert.starts_at - (entry.ends_at or entry.starts_at) <= QUIET
+    return not more_severe and alert.starts_at - (entry.ends_at or entry.starts_at) <= RECURRENCE_WINDOW
 
 
-def _is_recurrence(alert: Alert, known: Known) -> bool:
+def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
     """Return True if an alert with a new fingerprint may be the ended Incident's fault recurring.
 
     Replacement pods have new fingerprints. The coordinator diagnoses again to check that the cause is the same.
@@ -205,10 +205,10 @@ def _is_recurrence(alert: Alert, known: Known) -> bool:
     recovered = not any(entry.firing for entry in entries)
     another_pod = "pod" in alert.labels and any(entry.name == alert.name for entry in entries)
     last_activity = max(known.finished_at, *(entry.ends_at or entry.starts_at for entry in entries))
-    return (recovered or another_pod) and alert.starts_at - last_activity <= QUIET
+    return (recovered or another_pod) and alert.starts_at - last_activity <= RECURRENCE_WINDOW
 
 
-def _assign_to_terminal(alert: Alert, draft: Draft, known: Known, revision: str) -> Fate | None:
+def _assign_to_terminal(alert: Alert, draft: Draft, known: StoredIncident, revision: str) -> Fate | None:
     """Apply a new or changed alert to an escalated Incident. Return None if the alert does not belong to it."""
     firing = alert.status is AlertStatus.FIRING
     state = draft.state_of(alert.fingerprint)
@@ -302,9 +302,9 @@ def _has_counted_truncated(draft: Draft, group_key: str, count: int) -> bool:
     return draft.omitted.with_truncated(group_key, count) is draft.omitted
 
 
-def _create(
+def _build_create(
     lane: Lane,
-    knowns: Sequence[Known],
+    knowns: Sequence[StoredIncident],
     arrivals: Mapping[int, Arrival],
     truncated: Mapping[str, int],
     draft: Draft,

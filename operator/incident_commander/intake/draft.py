@@ -6,20 +6,20 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from incident_commander.api.evaluation import STATE_REASON, measured
+from incident_commander.api.evaluation import STATE_REASON, is_measured
 from incident_commander.api.incident import Alert, AlertStatus, IncidentSpec
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_STORM, LABEL_TARGET_HASH
 from incident_commander.api.statement import Severity
-from incident_commander.intake.bounds import TEXT_LIMIT, bounded, weight
+from incident_commander.intake.bounds import TEXT_LIMIT, estimate_size, sanitize_text
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.fingerprint import firing_key
-from incident_commander.intake.known import Known, KnownAlert
+from incident_commander.intake.known import StoredAlert, StoredIncident
 from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
 from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 from incident_commander.intake.severity import highest, severity_of
-from incident_commander.intake.skew import said_of, sent_start, skewed_fields
+from incident_commander.intake.skew import describe_skew, sent_start, skewed_fields
 from incident_commander.ports import Object
 
 ALERTS_LIMIT = 50
@@ -43,7 +43,7 @@ class AlertState(NamedTuple):
 class Draft:
     """Pending changes to the stored Incident ``base``, or the content of a new one if ``base`` is None."""
 
-    base: Known | None
+    base: StoredIncident | None
     limit: int = ALERTS_LIMIT
     omitted: Omitted = field(default_factory=Omitted)
     severity: Severity = Severity.INFO
@@ -55,7 +55,7 @@ class Draft:
     resolved: dict[str, Alert] = field(default_factory=dict)
 
     @classmethod
-    def of(cls, base: Known | None, lane: Lane) -> Draft:
+    def of(cls, base: StoredIncident | None, lane: Lane) -> Draft:
         """Create a draft with no changes."""
         limit = STORM_ALERTS_LIMIT if lane.storm else ALERTS_LIMIT
         return cls(base, limit) if base is None else cls(base, limit, base.omitted, base.severity)
@@ -116,10 +116,10 @@ class Draft:
 
 
 def _estimate_bytes(alert: Alert) -> int:
-    return weight(alert.labels, alert.annotations) + len(alert.generator_url)
+    return estimate_size(alert.labels, alert.annotations) + len(alert.generator_url)
 
 
-def patch_of(draft: Draft, base: Known) -> list[dict[str, Any]]:
+def patch_of(draft: Draft, base: StoredIncident) -> list[dict[str, Any]]:
     """Build the JSON Patch for a draft, with preconditions on the Incident that was read.
 
     It tests the UID, generation and phase, so that status updates and agent annotations cause no conflicts. It tests
@@ -150,7 +150,7 @@ def patch_of(draft: Draft, base: Known) -> list[dict[str, Any]]:
     return operations
 
 
-def _build_resolve_operations(alert: Alert, recorded: KnownAlert) -> list[dict[str, Any]]:
+def _build_resolve_operations(alert: Alert, recorded: StoredAlert) -> list[dict[str, Any]]:
     """Return the operations that set an alert's status, end time and any state reason (``api.evaluation``)."""
     path = f"/spec/alerts/{recorded.index}"
     operations: list[dict[str, Any]] = [{"op": "add", "path": f"{path}/status", "value": AlertStatus.RESOLVED.value}]
@@ -174,7 +174,7 @@ def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
         severity=draft.severity,
         target_ref=lane.target,
         description=_build_description(alerts, lane),
-        group_key=bounded(group_key, TEXT_LIMIT),
+        group_key=sanitize_text(group_key, TEXT_LIMIT),
         storm=lane.storm,
     )
     return INCIDENT.body(
@@ -193,7 +193,7 @@ def _build_description(alerts: list[Alert], lane: Lane) -> str:
     if lane.storm:
         return f"Alert storm in namespace {lane.namespace}: this Incident collects all alerts above the limit."
     descriptions = (alert.annotations.get(key) for alert in alerts for key in _DESCRIPTION_KEYS)
-    skew_note = next((text for text in map(said_of, alerts) if text), "")
-    no_data_note = next((_UNMEASURED.format(alert.name) for alert in alerts if not measured(alert)), "")
+    skew_note = next((text for text in map(describe_skew, alerts) if text), "")
+    no_data_note = next((_UNMEASURED.format(alert.name) for alert in alerts if not is_measured(alert)), "")
     texts = (next((text for text in descriptions if text), ""), no_data_note, skew_note)
-    return bounded("\n".join(text for text in texts if text), _DESCRIPTION_LIMIT)
+    return sanitize_text("\n".join(text for text in texts if text), _DESCRIPTION_LIMIT)

@@ -7,10 +7,10 @@ import re
 from collections.abc import Mapping
 
 from incident_commander.api.incident import Alert
-from incident_commander.intake.spelling import spelled, told
+from incident_commander.intake.spelling import find_label_value, parse_label_name
 
 
-class Left(enum.StrEnum):
+class IgnoreReason(enum.StrEnum):
     """The reason that an alert was ignored."""
 
     SIGNAL = "Signal"
@@ -29,11 +29,11 @@ _ALWAYS = re.compile(r"watchdog|heartbeat|always(on|firing)|inhibit")
 _NON_LETTERS = re.compile(r"[^a-z]+")
 
 
-def left(alert: Alert, cluster: Mapping[str, str]) -> Left | None:
+def find_ignore_reason(alert: Alert, cluster: Mapping[str, str]) -> IgnoreReason | None:
     """Return why the alert is ignored, or None. ``cluster`` holds this cluster's identifying labels, if any."""
     if is_signal(alert):
-        return Left.SIGNAL
-    return Left.OTHER_CLUSTER if is_of_other_cluster(alert.labels, cluster) else None
+        return IgnoreReason.SIGNAL
+    return IgnoreReason.OTHER_CLUSTER if is_of_other_cluster(alert.labels, cluster) else None
 
 
 def is_signal(alert: Alert) -> bool:
@@ -47,8 +47,8 @@ def is_signal(alert: Alert) -> bool:
 def is_of_other_cluster(labels: Mapping[str, str], cluster: Mapping[str, str]) -> bool:
     """Return True if a cluster label has a different value. An alert without those labels is accepted."""
     for name, value in cluster.items():
-        parsed = spelled(name)
-        actual = labels.get(name) or (told(labels, parsed.concept) if parsed is not None else "")
+        parsed = parse_label_name(name)
+        actual = labels.get(name) or (find_label_value(labels, parsed.concept) if parsed is not None else "")
         if actual and actual != value:
             return True
     return False

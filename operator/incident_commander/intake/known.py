@@ -13,7 +13,7 @@ from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
 from incident_commander.evidence import fields
-from incident_commander.intake.bounds import weight
+from incident_commander.intake.bounds import estimate_size
 from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
 from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 from incident_commander.intake.skew import SENT_START, start_of
@@ -34,7 +34,7 @@ _RECOVERED_OUTCOMES = frozenset({Outcome.REMEDIATED.value, Outcome.PREVENTED.val
 
 
 @dataclass(frozen=True, slots=True)
-class KnownAlert:
+class StoredAlert:
     """A recorded alert, with its index in ``spec.alerts`` and its start time as originally sent."""
 
     index: int
@@ -47,7 +47,7 @@ class KnownAlert:
 
 
 @dataclass(frozen=True, slots=True)
-class Known:
+class StoredIncident:
     """A summary of a stored Incident. ``phase`` is empty until the coordinator has seen it."""
 
     namespace: str
@@ -72,7 +72,7 @@ class Known:
     explained_until: datetime | None
     """The end time, if the cause is known or the Incident is a storm. Otherwise None."""
     created: str
-    alerts: Mapping[str, KnownAlert]
+    alerts: Mapping[str, StoredAlert]
     """By fingerprint."""
     places: int | None
     """Length of ``spec.alerts``; None when there is no such list."""
@@ -101,7 +101,7 @@ class Known:
         return f"{self.namespace}/{self.name}"
 
 
-def known_incident(obj: Object) -> Known:
+def known_incident(obj: Object) -> StoredIncident:
     """Summarise an Incident object. Malformed fields are treated as absent."""
     meta, spec = fields.mapping(obj, "metadata"), fields.mapping(obj, "spec")
     gone = bool(meta.get("deletionTimestamp")) or LABEL_RESTORED in fields.mapping(meta, "labels")
@@ -109,7 +109,7 @@ def known_incident(obj: Object) -> Known:
     phase = str(fields.mapping(obj, "status").get("phase") or "")
     listed = spec.get("alerts")
     alerts = listed if isinstance(listed, list) else None
-    return Known(
+    return StoredIncident(
         namespace=str(meta.get("namespace") or ""),
         name=str(meta.get("name") or ""),
         uid=str(meta.get("uid") or ""),
@@ -200,20 +200,20 @@ def _get_explained_end(obj: Object) -> datetime | None:
     return None if vague else fields.moment(status, "finishedAt")
 
 
-def home_of(knowns: Sequence[Known], lane: str) -> Known | None:
+def home_of(knowns: Sequence[StoredIncident], lane: str) -> StoredIncident | None:
     """Return the Incident that counts the lane's truncated alerts: the oldest open, else the oldest escalated."""
     candidates = [known for known in knowns if (known.open or known.handed_over) and known.lane == lane]
     return min(candidates, key=lambda known: (not known.open, known.created, known.name), default=None)
 
 
-def _parse_alerts(listed: Sequence[Any]) -> dict[str, KnownAlert]:
-    alerts: dict[str, KnownAlert] = {}
+def _parse_alerts(listed: Sequence[Any]) -> dict[str, StoredAlert]:
+    alerts: dict[str, StoredAlert] = {}
     for index, item in enumerate(listed):
         entry = fields.mapping(item)
         sent = fields.mapping(entry, "annotations").get(SENT_START)
         fingerprint, starts_at = entry.get("fingerprint"), fields.moment(entry, "startsAt")
         if isinstance(fingerprint, str) and starts_at is not None:
-            alerts[fingerprint] = KnownAlert(
+            alerts[fingerprint] = StoredAlert(
                 index,
                 start_of(sent if isinstance(sent, str) else None, starts_at),
                 entry.get("status") != "resolved",
@@ -227,7 +227,7 @@ def _parse_alerts(listed: Sequence[Any]) -> dict[str, KnownAlert]:
 def _estimate_bytes(item: Any) -> int:
     entry = fields.mapping(item)
     texts = ({str(k): str(v) for k, v in fields.mapping(entry, name).items()} for name in ("labels", "annotations"))
-    return weight(*texts) + len(str(entry.get("generatorURL") or ""))
+    return estimate_size(*texts) + len(str(entry.get("generatorURL") or ""))
 
 
 def _parse_count(value: Any) -> int:

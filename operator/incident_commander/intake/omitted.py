@@ -15,9 +15,9 @@ from incident_commander.intake.naming import short_hash
 ANNOTATION_OMITTED = f"{GROUP}/omitted-alerts"
 """On an Incident: what makes up ``spec.omittedAlerts``, as compact JSON. Written by the gateway only."""
 
-REMEMBERED_FIRINGS = 2048
+MAX_TRACKED_FIRINGS = 2048
 """The most firings deduplicated per Incident (16 KiB). Further ones are counted each time they are sent."""
-REMEMBERED_GROUPS = 16
+MAX_TRACKED_GROUPS = 16
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ class Omitted:
 
     def with_firing(self, key: bytes) -> Omitted:
         """Return a copy that counts one more firing."""
-        firings = self.firings | {key} if len(self.firings) < REMEMBERED_FIRINGS else self.firings
+        firings = self.firings | {key} if len(self.firings) < MAX_TRACKED_FIRINGS else self.firings
         return replace(self, total=self.total + 1, firings=firings)
 
     def with_truncated(self, group_key: str, count: int) -> Omitted:
@@ -44,7 +44,7 @@ class Omitted:
         if count <= before:
             return self
         truncated = dict(self.truncated)
-        if group in truncated or len(truncated) < REMEMBERED_GROUPS:
+        if group in truncated or len(truncated) < MAX_TRACKED_GROUPS:
             truncated[group] = count
         return replace(self, total=self.total + count - before, truncated=truncated)
 

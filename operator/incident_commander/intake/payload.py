@@ -20,11 +20,11 @@ from pydantic_core import from_json
 from incident_commander.api.evaluation import STATE_REASON
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import InvalidPayload
-from incident_commander.intake.bounds import LABELS_LIMIT, bounded, bounded_maps
+from incident_commander.intake.bounds import LABELS_LIMIT, bounded_maps, sanitize_text
 from incident_commander.intake.fingerprint import fingerprint
 from incident_commander.intake.senders import webhook_of
-from incident_commander.intake.skew import OWN_ANNOTATIONS, SENT_START, believable
-from incident_commander.intake.spelling import spelled
+from incident_commander.intake.skew import OWN_ANNOTATIONS, SENT_START, correct_timestamps
+from incident_commander.intake.spelling import parse_label_name
 from incident_commander.intake.target import TARGET_LABELS
 from incident_commander.intake.times import has_zone, read_time
 
@@ -110,12 +110,14 @@ def _parse_alert(raw: object, status: object, common: Mapping[str, str], now: da
         # Grafana includes the evaluated values. Empty values mean NoData even if it gives no state reason.
         raw_annotations.setdefault(STATE_REASON, "NoData")
     first = (
-        _PRIORITY_KEYS if len(raw_labels) <= LABELS_LIMIT else (*_PRIORITY_KEYS, *filter(spelled, sorted(raw_labels)))
+        _PRIORITY_KEYS
+        if len(raw_labels) <= LABELS_LIMIT
+        else (*_PRIORITY_KEYS, *filter(parse_label_name, sorted(raw_labels)))
     )
     labels, annotations = bounded_maps(raw_labels, raw_annotations, first=first, kept_free=len(_RESERVED_ANNOTATIONS))
     starts_at, ends_at = read_time(raw.get("startsAt")), read_time(raw.get("endsAt"))
     if starts_at is None or not has_zone(raw["startsAt"]):
-        annotations[SENT_START] = bounded(str(raw.get("startsAt") or "missing"), 64)
+        annotations[SENT_START] = sanitize_text(str(raw.get("startsAt") or "missing"), 64)
     state = _parse_status(raw.get("status"), ends_at, now) or _parse_status(status, ends_at, now) or AlertStatus.FIRING
     raw_fingerprint = raw.get("fingerprint")
     alert = Alert(
@@ -127,9 +129,9 @@ def _parse_alert(raw: object, status: object, common: Mapping[str, str], now: da
         annotations=annotations,
         starts_at=starts_at or now,
         ends_at=ends_at if state is AlertStatus.RESOLVED else None,
-        generator_url=bounded(str(raw.get("generatorURL") or "")),
+        generator_url=sanitize_text(str(raw.get("generatorURL") or "")),
     )
-    return believable(alert, now)
+    return correct_timestamps(alert, now)
 
 
 def _parse_status(status: object, ends_at: datetime | None, now: datetime) -> AlertStatus | None:

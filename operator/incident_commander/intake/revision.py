@@ -6,7 +6,7 @@ import json
 
 from incident_commander.api.names import GROUP
 from incident_commander.evidence import fields
-from incident_commander.evidence.revisions import program
+from incident_commander.evidence.revisions import normalise_template
 from incident_commander.intake.naming import short_hash
 from incident_commander.ports import Object
 
@@ -23,5 +23,5 @@ def revision_digest(workload: Object) -> str:
     template = fields.mapping(owner, "spec", "template")
     if not template:
         return ""
-    identity = [fields.text(workload, "metadata", "uid"), program(template, content=True)]
+    identity = [fields.text(workload, "metadata", "uid"), normalise_template(template, content=True)]
     return short_hash(json.dumps(identity, sort_keys=True))

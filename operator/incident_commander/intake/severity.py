@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Mapping
 
 from incident_commander.api.statement import Severity
-from incident_commander.intake.spelling import told
+from incident_commander.intake.spelling import find_label_value
 
 _ALIASES: Mapping[str, Severity] = {
     **dict.fromkeys(
@@ -25,7 +25,7 @@ _RANK = {Severity.INFO: 0, Severity.WARNING: 1, Severity.CRITICAL: 2}
 
 def severity_of(labels: Mapping[str, str]) -> Severity:
     """Return the severity in the labels, or Warning if it is missing or unknown."""
-    value = (labels.get("severity") or told(labels, "severity")).strip().lower()
+    value = (labels.get("severity") or find_label_value(labels, "severity")).strip().lower()
     if value in _ALIASES:
         return _ALIASES[value]
     # For values like "P1 - Critical", "SEV-2" and "Sev 3", try adjacent token pairs, then single tokens.

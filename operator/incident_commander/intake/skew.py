@@ -11,7 +11,7 @@ from datetime import UTC, datetime, timedelta
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import GROUP
-from incident_commander.intake.times import UNTOLD, has_zone, read_time
+from incident_commander.intake.times import UNKNOWN_START, has_zone, read_time
 
 TOLERANCE = timedelta(minutes=5)
 """The tolerated clock skew."""
@@ -21,7 +21,7 @@ SENT_END = f"{GROUP}/sent-ends-at"
 OWN_ANNOTATIONS = frozenset({SENT_START, SENT_END})
 
 
-def believable(alert: Alert, now: datetime) -> Alert:
+def correct_timestamps(alert: Alert, now: datetime) -> Alert:
     """Return the alert with any impossible timestamps corrected."""
     marks: dict[str, str] = {}
     starts_at, ends_at = alert.starts_at, alert.ends_at
@@ -46,7 +46,7 @@ def sent_start(alert: Alert) -> datetime:
 
 def start_of(sent: str | None, starts_at: datetime) -> datetime:
     """Return the original start time ``sent`` if there is one, otherwise ``starts_at``."""
-    return starts_at if sent is None else read_time(sent) or UNTOLD
+    return starts_at if sent is None else read_time(sent) or UNKNOWN_START
 
 
 def skewed_fields(alert: Alert) -> tuple[str, ...]:
@@ -55,7 +55,7 @@ def skewed_fields(alert: Alert) -> tuple[str, ...]:
     return tuple(field for mark, field in marks if mark in alert.annotations)
 
 
-def said_of(alert: Alert) -> str:
+def describe_skew(alert: Alert) -> str:
     """Describe the alert's timestamp correction for its Incident, or return an empty string."""
     raw_start, raw_end = alert.annotations.get(SENT_START), alert.annotations.get(SENT_END)
     if raw_start is not None and read_time(raw_start) is None:

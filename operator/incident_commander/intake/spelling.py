@@ -30,7 +30,7 @@ class Layer(enum.IntEnum):
     """``exported_pod``: the metric's own, where the scrape target has a label of that name."""
 
 
-class Spelled(NamedTuple):
+class ParsedLabel(NamedTuple):
     """A parsed label name. ``concept`` is its canonical meaning, such as ``pod`` or ``severity``."""
 
     layer: Layer
@@ -75,7 +75,7 @@ _MAX_NAME_LENGTH = 64
 
 
 @lru_cache(maxsize=8192)
-def spelled(name: str) -> Spelled | None:
+def parse_label_name(name: str) -> ParsedLabel | None:
     """Parse a label name, ignoring case and separators. Return None if it is not recognised."""
     if len(name) > _MAX_NAME_LENGTH:
         return None
@@ -89,14 +89,16 @@ def spelled(name: str) -> Spelled | None:
         concept = "service"
     if concept is None:
         return None
-    return Spelled(Layer.EXPORTED if normalized.startswith("exported") else _LAYERS.get(prefix, Layer.PLAIN), concept)
+    return ParsedLabel(
+        Layer.EXPORTED if normalized.startswith("exported") else _LAYERS.get(prefix, Layer.PLAIN), concept
+    )
 
 
-def told(labels: Mapping[str, str], concept: str) -> str:
+def find_label_value(labels: Mapping[str, str], concept: str) -> str:
     """Return the label value for a concept, preferring the highest layer and then the shortest name."""
     matches = [
         (-parsed.layer, len(name), name)
         for name in labels
-        if labels[name] and (parsed := spelled(name)) is not None and parsed.concept == concept
+        if labels[name] and (parsed := parse_label_name(name)) is not None and parsed.concept == concept
     ]
     return labels[min(matches)[-1]] if matches else ""

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from functools import lru_cache
 
 from incident_commander.api import kinds
-from incident_commander.api.evaluation import measured, of_data_source
+from incident_commander.api.evaluation import is_data_source_alert, is_measured
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.intake.spelling import Layer, spelled
+from incident_commander.intake.spelling import Layer, parse_label_name
 
 _WORKLOADS = {
     "deployment": kinds.DEPLOYMENT,
@@ -110,13 +110,13 @@ def candidates(labels: Mapping[str, str]) -> Candidates:
     return Candidates(namespace or None, unique, suggestions, guesses, address)
 
 
-def about(alert: Alert) -> Candidates:
+def find_alert_targets(alert: Alert) -> Candidates:
     """Return the alert's candidate targets, or none if it fires only because of missing data or a query error.
 
     An alert that resolves for lack of data keeps its targets, so that it reaches its Incident.
     """
     targets = candidates(alert.labels)
-    is_unevaluated = of_data_source(alert) or (alert.status is AlertStatus.FIRING and not measured(alert))
+    is_unevaluated = is_data_source_alert(alert) or (alert.status is AlertStatus.FIRING and not is_measured(alert))
     return Candidates(targets.namespace, ()) if is_unevaluated else targets
 
 
@@ -208,7 +208,7 @@ def _parse_label_names(names: tuple[str, ...]) -> Sequence[tuple[str, Layer, str
     Within a layer the shortest lower-case spelling comes last, so it wins.
     """
     ranked = sorted(names, key=lambda name: (-len(name), name))
-    return [(name, *parsed) for name in ranked if (parsed := spelled(name)) is not None]
+    return [(name, *parsed) for name in ranked if (parsed := parse_label_name(name)) is not None]
 
 
 def _is_name(text: str) -> bool:

@@ -10,7 +10,7 @@ import re
 from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
 
-UNTOLD = datetime(1970, 1, 1, tzinfo=UTC)
+UNKNOWN_START = datetime(1970, 1, 1, tzinfo=UTC)
 """A placeholder for a missing or unparsable start time, stable across repeated deliveries."""
 _MAX_LENGTH = 64
 _NUMBER = re.compile(r"[0-9]{9,19}(\.[0-9]+)?")
@@ -31,7 +31,7 @@ def read_time(value: object) -> datetime | None:
         moment = (moment if moment.tzinfo is not None else moment.replace(tzinfo=UTC)).astimezone(UTC)
     except OverflowError:
         return None
-    return moment.replace(microsecond=moment.microsecond // 1000 * 1000) if moment > UNTOLD else None
+    return moment.replace(microsecond=moment.microsecond // 1000 * 1000) if moment > UNKNOWN_START else None
 
 
 def has_zone(value: object) -> bool:
@@ -70,6 +70,6 @@ def _parse_unix_time(number: float) -> datetime | None:
             number /= 10**power
             break
     try:
-        return UNTOLD + timedelta(seconds=number)
+        return UNKNOWN_START + timedelta(seconds=number)
     except (OverflowError, ValueError):
         return None

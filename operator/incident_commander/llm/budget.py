@@ -96,7 +96,9 @@ DEFAULT = Limits(
 )
 
 
-def refusal(limits: Limits, spent: Account, wanted: Amount, at: datetime, *, critical: bool) -> Reached | None:
+def find_exceeded_cap(
+    limits: Limits, spent: Account, wanted: Amount, at: datetime, *, critical: bool
+) -> Reached | None:
     """Return the first cap that the request would exceed, or None."""
     percent = 100 if critical else 100 - limits.reserve
     reserve_note = "" if critical or not limits.reserve else f", of which {limits.reserve} % are for Critical Incidents"
@@ -112,7 +114,7 @@ def refusal(limits: Limits, spent: Account, wanted: Amount, at: datetime, *, cri
     return None
 
 
-def counted(spent: Account, change: Amount, at: datetime) -> dict[Period, Spent]:
+def add_usage(spent: Account, change: Amount, at: datetime) -> dict[Period, Spent]:
     """Return the account with ``change`` applied at the given time. Superseded periods are not updated."""
     account = dict(spent)
     for period in Period:
@@ -124,12 +126,12 @@ def counted(spent: Account, change: Amount, at: datetime) -> dict[Period, Spent]
     return account
 
 
-def told(spent: Account, period: Period, at: datetime) -> dict[Period, Spent]:
+def mark_cap_reported(spent: Account, period: Period, at: datetime) -> dict[Period, Spent]:
     """Return the account with the period's cap marked as reported."""
     return {**spent, period: _get_current_usage(spent.get(period), period.of(at)).model_copy(update={"told": True})}
 
 
-def lasting(spent: Account, at: datetime) -> dict[Period, Spent]:
+def drop_expired_periods(spent: Account, at: datetime) -> dict[Period, Spent]:
     """Return the account without expired periods."""
     return {period: usage for period, usage in spent.items() if usage.period >= period.of(at)}
 

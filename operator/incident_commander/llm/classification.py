@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterable, Sequence
 
 from incident_commander.api import kinds
-from incident_commander.api.explanation import MOST_CHOICES, Guess
+from incident_commander.api.explanation import MAX_CHOICES, Guess
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence.health import WorkloadHealth
-from incident_commander.llm.facts import UNTRUSTED, as_json, said
-from incident_commander.llm.inquiry import Around, Inquiry, Taken
+from incident_commander.llm.facts import UNTRUSTED, as_json, sanitise_text
+from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse
 from incident_commander.llm.task import Shape, Task
 
 WORKLOADS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CRON_JOB)
@@ -46,7 +46,7 @@ def likeliest(incident: Incident, workloads: Iterable[TargetRef]) -> list[Target
     """Return the candidates to send to the model, ranked by terms shared with the alerts."""
     alert_terms = _tokenise(" ".join(_format_alerts(incident)))
     overlap = {ref: len(alert_terms & _tokenise(ref.name)) for ref in workloads}
-    return sorted(overlap, key=lambda ref: (-overlap[ref], str(ref)))[:MOST_CHOICES]
+    return sorted(overlap, key=lambda ref: (-overlap[ref], str(ref)))[:MAX_CHOICES]
 
 
 def workload_of(choice: str) -> TargetRef:
@@ -55,12 +55,12 @@ def workload_of(choice: str) -> TargetRef:
     return TargetRef(api_version=_KINDS[kind].api_version, kind=kind, namespace=namespace, name=name)
 
 
-def confirmed(guess: Guess, health: WorkloadHealth) -> Taken:
+def confirmed(guess: Guess, health: WorkloadHealth) -> ValidatedResponse:
     """Accept the model's choice only if the health rules find that workload unhealthy."""
-    finding = said(f"{health.reason}: {health.message}")
+    finding = sanitise_text(f"{health.reason}: {health.message}")
     if health.healthy is not False:
-        return Taken(dropped=[f"the rules find nothing wrong with it ({finding}): {guess.target}"])
-    return Taken({"guess": guess.model_copy(update={"finding": finding})}, used=1)
+        return ValidatedResponse(dropped=[f"the rules find nothing wrong with it ({finding}): {guess.target}"])
+    return ValidatedResponse({"guess": guess.model_copy(update={"finding": finding})}, used=1)
 
 
 def _tokenise(text: str) -> set[str]:
@@ -72,16 +72,16 @@ def _format_alerts(incident: Incident) -> list[str]:
     for alert in incident.spec.alerts[:5]:
         attributes = {**alert.labels, **alert.annotations}
         texts.append("; ".join(f"{name}={text}" for name, text in attributes.items()))
-    return [said(text) for text in texts]
+    return [sanitise_text(text) for text in texts]
 
 
-def _is_applicable(incident: Incident, _: Around) -> bool:
+def _is_applicable(incident: Incident, _: InquiryContext) -> bool:
     """Return True if the Incident was escalated without a known target."""
     seen = incident.status.assessment.target if incident.status.assessment is not None else None
     return incident.status.phase is Phase.ESCALATED and incident.spec.target_ref is None and seen is None
 
 
-def _build_evidence(incident: Incident, around: Around) -> str:
+def _build_evidence(incident: Incident, around: InquiryContext) -> str:
     choices: Sequence[TargetRef] = around.workloads
     if not choices:
         return ""
@@ -89,12 +89,12 @@ def _build_evidence(incident: Incident, around: Around) -> str:
     return as_json({"alerts": _format_alerts(incident), "workloads": workloads})
 
 
-def _validate_response(answer: Pick, _: str, __: Incident, around: Around) -> Taken:
+def _validate_response(answer: Pick, _: str, __: Incident, around: InquiryContext) -> ValidatedResponse:
     if answer.workload == 0:
-        return Taken()
+        return ValidatedResponse()
     if not 1 <= answer.workload <= len(around.workloads):
-        return Taken(dropped=[f"is not on the list: {answer.workload}"])
-    return Taken({"guess": Guess(target=around.workloads[answer.workload - 1], finding="")}, used=1)
+        return ValidatedResponse(dropped=[f"is not on the list: {answer.workload}"])
+    return ValidatedResponse({"guess": Guess(target=around.workloads[answer.workload - 1], finding="")}, used=1)
 
 
 CLASSIFICATION = Inquiry(CLASSIFY, _is_applicable, _build_evidence, _validate_response)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from incident_commander.api.explanation import MOST_COMPARED, Likeness
+from incident_commander.api.explanation import MAX_COMPARED, Likeness
 from incident_commander.api.incident import Incident
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.llm.facts import as_json, said
-from incident_commander.llm.inquiry import Around, Inquiry, Taken, concerns_people
+from incident_commander.llm.facts import as_json, sanitise_text
+from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, is_reviewable
 from incident_commander.llm.task import Shape, Task
 
 _MAX_TEXT_LENGTH = 1000
@@ -23,16 +23,16 @@ class Likenesses(Shape):
 COMPARE = Task(name="compare", version=2, system="", answer=Likenesses, max_tokens=0, seconds=15, embeds=True)
 
 
-def _build_evidence(_: Incident, around: Around) -> str:
+def _build_evidence(_: Incident, around: InquiryContext) -> str:
     """Return the redacted texts as JSON, or an empty string with fewer than two candidates."""
     texts = [_REDACTOR.text(pattern.text)[:_MAX_TEXT_LENGTH] for pattern in around.patterns]
     return as_json(texts) if len(texts) > 2 else ""
 
 
-def _validate_response(answer: Likenesses, _: str, __: Incident, around: Around) -> Taken:
+def _validate_response(answer: Likenesses, _: str, __: Incident, around: InquiryContext) -> ValidatedResponse:
     scores, past = answer.likenesses, around.patterns[1:]
     if len(scores) != len(past):
-        return Taken(dropped=[f"{len(scores)} likenesses for {len(past)} texts"])
+        return ValidatedResponse(dropped=[f"{len(scores)} likenesses for {len(past)} texts"])
     pairs = [*zip(past, scores, strict=True)]
     likenesses = [
         Likeness(uid=pattern.uid, percent=max(0, min(100, round(100 * score))))
@@ -40,9 +40,11 @@ def _validate_response(answer: Likenesses, _: str, __: Incident, around: Around)
         if score is not None
     ]
     dropped = [
-        f"blocked by the guardrail: {said(pattern.name or pattern.uid)}" for pattern, score in pairs if score is None
+        f"blocked by the guardrail: {sanitise_text(pattern.name or pattern.uid)}"
+        for pattern, score in pairs
+        if score is None
     ]
-    return Taken({"likenesses": likenesses[:MOST_COMPARED]}, len(likenesses), dropped)
+    return ValidatedResponse({"likenesses": likenesses[:MAX_COMPARED]}, len(likenesses), dropped)
 
 
-COMPARISON = Inquiry(COMPARE, concerns_people, _build_evidence, _validate_response)
+COMPARISON = Inquiry(COMPARE, is_reviewable, _build_evidence, _validate_response)

@@ -3,11 +3,19 @@
 from __future__ import annotations
 
 from incident_commander.api.incident import Incident
-from incident_commander.llm.facts import PLAINLY, UNTRUSTED, Sentence, Sieve, evidence_of, target_of, written
-from incident_commander.llm.inquiry import Around, Inquiry, Taken, cause_unknown
+from incident_commander.llm.facts import (
+    PLAINLY,
+    UNTRUSTED,
+    ClaimFilter,
+    Sentence,
+    evidence_of,
+    format_evidence,
+    target_of,
+)
+from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, cause_unknown
 from incident_commander.llm.task import Shape, Task
 
-MOST_CLAIMS = 2
+MAX_CLAIMS = 2
 
 
 class Sentences(Shape):
@@ -34,14 +42,14 @@ it, four at most. Claim nothing that no fact shows. If the facts explain nothing
 )
 
 
-def _evidence(incident: Incident, _: Around) -> str:
-    return written(incident, evidence_of(incident))
+def _build_evidence(incident: Incident, _: InquiryContext) -> str:
+    return format_evidence(incident, evidence_of(incident))
 
 
-def _validate_response(answer: Sentences, _: str, incident: Incident, __: Around) -> Taken:
-    sieve = Sieve(evidence_of(incident), MOST_CLAIMS, about=target_of(incident))
+def _validate_response(answer: Sentences, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
+    sieve = ClaimFilter(evidence_of(incident), MAX_CLAIMS, about=target_of(incident))
     claims = [claim for sentence in answer.claims for claim in sieve.keep(sentence)]
-    return Taken({"claims": claims, "dropped": len(sieve.dropped)}, len(claims), sieve.dropped)
+    return ValidatedResponse({"claims": claims, "dropped": len(sieve.dropped)}, len(claims), sieve.dropped)
 
 
-EXPLANATION = Inquiry(EXPLAIN, cause_unknown, _evidence, _validate_response)
+EXPLANATION = Inquiry(EXPLAIN, cause_unknown, _build_evidence, _validate_response)

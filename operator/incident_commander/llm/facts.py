@@ -12,7 +12,7 @@ from incident_commander.evidence import citing
 from incident_commander.llm import orders, wording
 from incident_commander.llm.task import Shape
 
-MOST_CITED = 4
+MAX_CITED_FACTS = 4
 _MAX_FACTS = 40
 _MAX_TEXT_LENGTH = 500
 """Characters of a fact, and of a sentence."""
@@ -57,7 +57,7 @@ def course_of(incident: Incident) -> list[Citation]:
             kind=CitationKind.OBJECT,
             ref=f"Incident/{incident.key}"[:1024],
             path=f"status.timeline, serial {entry.serial or index}",
-            value=said(f"{entry.at:%H:%M:%S} {entry.actor}, {entry.reason}: {entry.message}"),
+            value=sanitise_text(f"{entry.at:%H:%M:%S} {entry.actor}, {entry.reason}: {entry.message}"),
         )
         for index, entry in enumerate(entries, 1)
     ]
@@ -71,22 +71,26 @@ def target_of(incident: Incident) -> str:
     return str(target) if target is not None else ""
 
 
-def written(incident: Incident, facts: Sequence[Citation]) -> str:
+def format_evidence(incident: Incident, facts: Sequence[Citation]) -> str:
     """Return redacted, size-limited JSON for a prompt, or an empty string without facts."""
     if not facts:
         return ""
     return as_json(
         {
-            "about": said(incident.spec.about),
+            "about": sanitise_text(incident.spec.about),
             "rules": [
-                said(f"{hypothesis.confidence}% {hypothesis.cause}: {hypothesis.summary}")
+                sanitise_text(f"{hypothesis.confidence}% {hypothesis.cause}: {hypothesis.summary}")
                 for hypothesis in incident.status.hypotheses
             ],
             "facts": [
-                {"number": number, "from": said(f"{fact.kind} {fact.ref} {fact.path}"), "says": said(fact.value)}
+                {
+                    "number": number,
+                    "from": sanitise_text(f"{fact.kind} {fact.ref} {fact.path}"),
+                    "says": sanitise_text(fact.value),
+                }
                 for number, fact in enumerate(facts, 1)
             ],
-            "not read": [said(gap) for gap in incident.status.gaps],
+            "not read": [sanitise_text(gap) for gap in incident.status.gaps],
         }
     )
 
@@ -96,18 +100,18 @@ def as_json(evidence: object) -> str:
     return json.dumps(evidence, ensure_ascii=False, indent=1)
 
 
-def said(text: str) -> str:
+def sanitise_text(text: str) -> str:
     """Redact and truncate text that is sent to or received from a model."""
-    return citing.spoken(text, _MAX_TEXT_LENGTH)
+    return citing.redact_and_truncate(text, _MAX_TEXT_LENGTH)
 
 
-class Sieve:
+class ClaimFilter:
     """A filter that accepts the first ``most`` valid, cited sentences and records why others were dropped.
 
     ``about`` is the target, which sentences may name without a citation.
     """
 
-    def __init__(self, facts: Sequence[Citation], most: int, cited: int = MOST_CITED, about: str = "") -> None:
+    def __init__(self, facts: Sequence[Citation], most: int, cited: int = MAX_CITED_FACTS, about: str = "") -> None:
         self._facts = facts
         self._about = about
         self._remaining = most
@@ -116,7 +120,7 @@ class Sieve:
 
     def keep(self, answer: Sentence, *, advises: bool = False) -> Iterator[Claim]:
         """Yield the sentence as a Claim if it is valid. ``advises`` permits recommendations."""
-        text, numbers = said(answer.sentence), list(dict.fromkeys(answer.facts))
+        text, numbers = sanitise_text(answer.sentence), list(dict.fromkeys(answer.facts))
         if why := self._find_rejection_reason(text, numbers) or ("" if advises else orders.objection(text)):
             self.drop(why, text)
             return
@@ -125,7 +129,7 @@ class Sieve:
 
     def drop(self, why: str, text: str) -> None:
         """Record a dropped sentence and the reason."""
-        self.dropped.append(f"{why}: {said(text)}")
+        self.dropped.append(f"{why}: {sanitise_text(text)}")
 
     def _find_rejection_reason(self, text: str, numbers: Sequence[int]) -> str:
         if not text:

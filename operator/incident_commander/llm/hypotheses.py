@@ -8,14 +8,23 @@ from typing import Annotated
 from pydantic import WithJsonSchema
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.explanation import MOST_SURE, Suggestion
+from incident_commander.api.explanation import MAX_SUGGESTION_CONFIDENCE, Suggestion
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Hypothesis
-from incident_commander.llm.facts import PLAINLY, UNTRUSTED, Sentence, Sieve, evidence_of, said, target_of, written
-from incident_commander.llm.inquiry import Around, Inquiry, Taken, cause_unknown
+from incident_commander.llm.facts import (
+    PLAINLY,
+    UNTRUSTED,
+    ClaimFilter,
+    Sentence,
+    evidence_of,
+    format_evidence,
+    sanitise_text,
+    target_of,
+)
+from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, cause_unknown
 from incident_commander.llm.task import Shape, Task
 
-MOST = 3
+MAX_SUGGESTIONS = 3
 
 
 class Supposed(Sentence):
@@ -51,19 +60,19 @@ answer with Unknown. If no cause of the list fits the facts, answer with none.
 )
 
 
-def standing(supposed: Suggestion, rules: Sequence[Hypothesis]) -> int:
+def get_suggestion_confidence(supposed: Suggestion, rules: Sequence[Hypothesis]) -> int:
     """Return a suggestion's confidence, raised only by rule-based hypotheses with the same cause."""
     return max(
         supposed.confidence, *(hypothesis.confidence for hypothesis in rules if hypothesis.cause is supposed.cause), 0
     )
 
 
-def _build_evidence(incident: Incident, _: Around) -> str:
-    return written(incident, evidence_of(incident))
+def _build_evidence(incident: Incident, _: InquiryContext) -> str:
+    return format_evidence(incident, evidence_of(incident))
 
 
-def _validate_response(answer: Supposition, model: str, incident: Incident, _: Around) -> Taken:
-    sieve = Sieve(evidence_of(incident), MOST, about=target_of(incident))
+def _validate_response(answer: Supposition, model: str, incident: Incident, _: InquiryContext) -> ValidatedResponse:
+    sieve = ClaimFilter(evidence_of(incident), MAX_SUGGESTIONS, about=target_of(incident))
     accepted: dict[Cause, Suggestion] = {}
     for hypothesis in answer.hypotheses:
         if why := _find_rejection_reason(hypothesis.cause, accepted):
@@ -71,20 +80,20 @@ def _validate_response(answer: Supposition, model: str, incident: Incident, _: A
             continue
         for suggestion in _build_suggestions(hypothesis, sieve, model):
             accepted[suggestion.cause] = suggestion
-    return Taken({"hypotheses": list(accepted.values())}, len(accepted), sieve.dropped)
+    return ValidatedResponse({"hypotheses": list(accepted.values())}, len(accepted), sieve.dropped)
 
 
 def _find_rejection_reason(cause: str, accepted: Mapping[Cause, Suggestion]) -> str:
     """Return why a suggested cause is rejected, or an empty string."""
     if cause not in [*Cause]:
-        return f"names {said(cause)[:100]}, which is not a known cause"
+        return f"names {sanitise_text(cause)[:100]}, which is not a known cause"
     if cause == Cause.UNKNOWN:
         return "names no cause"
     return "names a cause twice" if cause in accepted else ""
 
 
-def _build_suggestions(hypothesis: Supposed, sieve: Sieve, model: str) -> Iterator[Suggestion]:
-    confidence = min(max(hypothesis.confidence, 0), MOST_SURE)
+def _build_suggestions(hypothesis: Supposed, sieve: ClaimFilter, model: str) -> Iterator[Suggestion]:
+    confidence = min(max(hypothesis.confidence, 0), MAX_SUGGESTION_CONFIDENCE)
     for claim in sieve.keep(hypothesis):
         yield Suggestion(
             text=claim.text, evidence=claim.evidence, cause=Cause(hypothesis.cause), confidence=confidence, model=model

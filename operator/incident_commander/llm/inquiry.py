@@ -15,7 +15,7 @@ from incident_commander.llm.task import Answer, Task
 
 
 @dataclass(frozen=True, slots=True)
-class Around:
+class InquiryContext:
     """Context for a task beyond the Incident itself."""
 
     language: str = ""
@@ -32,7 +32,7 @@ class Around:
 
 
 @dataclass(frozen=True, slots=True)
-class Taken:
+class ValidatedResponse:
     """The accepted and rejected parts of a response."""
 
     fields: Mapping[str, Any] = field(default_factory=dict)
@@ -47,21 +47,21 @@ class Inquiry(Generic[Answer]):
     """A task and the functions that apply it to an Incident."""
 
     task: Task[Answer]
-    fits: Callable[[Incident, Around], bool]
+    fits: Callable[[Incident, InquiryContext], bool]
     """Returns True if the task applies."""
-    evidence: Callable[[Incident, Around], str]
+    evidence: Callable[[Incident, InquiryContext], str]
     """Returns the evidence as JSON, or an empty string to skip the request."""
-    take: Callable[[Answer, str, Incident, Around], Taken]
+    take: Callable[[Answer, str, Incident, InquiryContext], ValidatedResponse]
     """Validates the response. The ``str`` argument is the model name."""
 
 
-def concerns_people(incident: Incident, _: Around) -> bool:
+def is_reviewable(incident: Incident, _: InquiryContext) -> bool:
     """Return True if users will review the Incident: it was resolved, escalated or has a recommendation."""
     status = incident.status
     return status.phase in (Phase.RESOLVED, Phase.ESCALATED) or status.outcome is Outcome.RECOMMENDED
 
 
-def cause_unknown(incident: Incident, _: Around) -> bool:
+def cause_unknown(incident: Incident, _: InquiryContext) -> bool:
     """Return True if rule-based diagnosis found no cause."""
     diagnosed = find_condition(incident.status.conditions, ConditionType.DIAGNOSED)
     return diagnosed is not None and diagnosed.reason == Reason.CAUSE_UNKNOWN

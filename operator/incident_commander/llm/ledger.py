@@ -19,10 +19,10 @@ from incident_commander.llm.budget import (
     Period,
     Reached,
     Spent,
-    counted,
-    lasting,
-    refusal,
-    told,
+    add_usage,
+    drop_expired_periods,
+    find_exceeded_cap,
+    mark_cap_reported,
 )
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 
@@ -45,7 +45,7 @@ class CapReached(NotAnswered):
 
 
 @dataclass(frozen=True, slots=True)
-class SetAside:
+class Reservation:
     """A budget reservation for one request."""
 
     amount: Amount
@@ -77,13 +77,13 @@ class Ledger:
         """Return the current time from the clock that determines budget periods."""
         return self._clock.now()
 
-    async def set_aside(self, amount: Amount, *, critical: bool, namespace: str = "") -> SetAside:
+    async def set_aside(self, amount: Amount, *, critical: bool, namespace: str = "") -> Reservation:
         """Reserve budget for a request. Raises ``CapReached``, another ``NotAnswered``, or ``ClusterError``."""
         now = self._clock.now()
 
         def reserve(accounts: Accounts) -> Accounts:
             for owner, limits in self._get_limits(namespace).items():
-                if reached := refusal(limits, accounts.get(owner, {}), amount, now, critical=critical):
+                if reached := find_exceeded_cap(limits, accounts.get(owner, {}), amount, now, critical=critical):
                     raise CapReached(owner, reached)
             return self._add_usage(accounts, namespace, amount, now)
 
@@ -93,11 +93,13 @@ class Ledger:
             if not cap.reached.told and self._notify is not None:
                 await self._notify(cap)
                 owner, period = cap.namespace, cap.reached.period
-                await self._update(lambda accounts: {**accounts, owner: told(accounts.get(owner, {}), period, now)})
+                await self._update(
+                    lambda accounts: {**accounts, owner: mark_cap_reported(accounts.get(owner, {}), period, now)}
+                )
             raise
-        return SetAside(amount, namespace, now)
+        return Reservation(amount, namespace, now)
 
-    async def settle(self, aside: SetAside, used: Amount) -> None:
+    async def settle(self, aside: Reservation, used: Amount) -> None:
         """Replace a reservation with the actual usage. Raises ``ClusterError``."""
         if used != aside.amount:
             change = used - aside.amount
@@ -111,7 +113,7 @@ class Ledger:
         updated = dict(accounts)
         for owner, limits in self._get_limits(namespace).items():
             caps = {period: cap.dollars for period, cap in limits.caps.items() if cap.dollars.is_finite()}
-            account = counted(accounts.get(owner, {}), change, at)
+            account = add_usage(accounts.get(owner, {}), change, at)
             updated[owner] = {
                 period: usage.model_copy(update={"cap": caps.get(period)}) for period, usage in account.items()
             }
@@ -157,7 +159,7 @@ def _serialise_accounts(accounts: Accounts, now: datetime) -> dict[str, str]:
     return {
         f"{owner}.{period}" if owner else period.value: spent.model_dump_json()
         for owner, account in accounts.items()
-        for period, spent in (lasting(account, now) if owner else account).items()
+        for period, spent in (drop_expired_periods(account, now) if owner else account).items()
     }
 
 
@@ -182,4 +184,4 @@ async def read_cluster_spending(cluster: Cluster, namespace: str, now: datetime)
         stored = await cluster.get(CONFIG_MAP, namespace, NAME)
     except NotFound:
         return {}
-    return lasting(_parse_accounts(stored).get(_CLUSTER, {}), now)
+    return drop_expired_periods(_parse_accounts(stored).get(_CLUSTER, {}), now)

@@ -13,16 +13,16 @@ from pydantic import ValidationError
 from incident_commander.api.explanation import Unanswered
 from incident_commander.errors import NotAnswered
 from incident_commander.llm.budget import Amount
-from incident_commander.llm.facts import said
+from incident_commander.llm.facts import sanitise_text
 from incident_commander.llm.health import Health
 from incident_commander.llm.ledger import Ledger
-from incident_commander.llm.record import written
+from incident_commander.llm.record import format_dollars
 from incident_commander.llm.screening import Screening
 from incident_commander.llm.task import Answer, Task
-from incident_commander.ports import Guardrail, LanguageModel, Reply, Telemetry, Uncounted
+from incident_commander.ports import Guardrail, LanguageModel, NullTelemetry, Reply, Telemetry
 from incident_commander.ports.language_model import ReasoningModel
 
-MOST_ASKED = 4
+MAX_MODELS_TRIED = 4
 """Maximum models tried per request, because a reconcile that runs too long fails the liveness probe."""
 _FALLBACK_DEADLINE = timedelta(seconds=150)
 """No further model is tried after this time. Each can take two minutes."""
@@ -55,7 +55,7 @@ class Answered(Generic[Answer]):
     """Earlier failed attempts."""
 
 
-class NobodyAnswered(NotAnswered):
+class AllModelsFailed(NotAnswered):
     """No model returned a usable response. ``calls`` lists the attempts; ``final`` means that retrying is futile."""
 
     def __init__(self, calls: Sequence[Unanswered], *, final: bool) -> None:
@@ -79,16 +79,16 @@ class Models:
         self._routes = routes
         self._ledger = ledger
         self._guardrail = guardrail
-        self._telemetry = telemetry or Uncounted()
+        self._telemetry = telemetry or NullTelemetry()
         self._health = Health()
 
     async def ask(
         self, task: Task[Answer], evidence: str, *, critical: bool, namespace: str | None = None
     ) -> Answered[Answer]:
-        """Try the task's models in turn until one succeeds. Raises ``NobodyAnswered`` or ``ClusterError``."""
+        """Try the task's models in turn until one succeeds. Raises ``AllModelsFailed`` or ``ClusterError``."""
         failures, began, screening = list[Unanswered](), self._ledger.now(), Screening(self._guardrail, task, evidence)
         incomplete = 0
-        for name in self._health.ordered(self._route(task), began, task.seconds)[:MOST_ASKED]:
+        for name in self._health.ordered(self._route(task), began, task.seconds)[:MAX_MODELS_TRIED]:
             if self._ledger.now() - began > _FALLBACK_DEADLINE:
                 break
             attempt = await self._try_model(self._models[name], screening, critical=critical, namespace=namespace or "")
@@ -106,7 +106,7 @@ class Models:
             failures.append(self._build_failure(task.prompt, name, attempt))
             if attempt.held_back:
                 break
-        raise NobodyAnswered(failures, final=screening.final or 0 < incomplete == len(failures))
+        raise AllModelsFailed(failures, final=screening.final or 0 < incomplete == len(failures))
 
     def knows(self, task: Task[Any]) -> bool:
         """Return True if a model is configured for the task."""
@@ -167,8 +167,8 @@ class Models:
             prompt=prompt,
             model=_NO_MODEL if attempt.held_back else name,
             result=attempt.result.value,
-            why=said(attempt.problem),
-            cost=written(attempt.used.dollars),
+            why=sanitise_text(attempt.problem),
+            cost=format_dollars(attempt.used.dollars),
             at=self._ledger.now(),
         )
 

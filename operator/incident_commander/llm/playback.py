@@ -11,8 +11,8 @@ from incident_commander.api.incident import Incident
 from incident_commander.llm.classification import workload_of
 from incident_commander.llm.comparison import COMPARISON
 from incident_commander.llm.inquiries import INQUIRIES
-from incident_commander.llm.inquiry import Around, Taken
-from incident_commander.llm.record import Exchange, digest, recorded
+from incident_commander.llm.inquiry import InquiryContext, ValidatedResponse
+from incident_commander.llm.record import Exchange, digest, record_exchange
 from incident_commander.ports import Reply
 
 _INQUIRIES = {inquiry.task.name: inquiry for inquiry in INQUIRIES}
@@ -39,16 +39,21 @@ def _replay_answer(incident: Incident, answer: Answer, stored: Explanation | Non
     if inquiry is None:
         return incident.status.explanation
     language, *workloads = answer.context or [""]
-    context = Around(language, [workload_of(choice) for choice in workloads])
+    context = InquiryContext(language, [workload_of(choice) for choice in workloads])
     try:
         validated = inquiry.take(inquiry.task.read(answer.said), answer.model, incident, context)
     except ValidationError:
-        validated = Taken(dropped=["does not match the current schema"])
+        validated = ValidatedResponse(dropped=["does not match the current schema"])
     evidence = digest(inquiry.evidence(incident, context))
     if inquiry is COMPARISON and stored is not None:  # the stored patterns may have changed
-        validated, evidence = Taken({"likenesses": stored.likenesses}, answer.used, answer.dropped), answer.evidence
+        validated, evidence = (
+            ValidatedResponse({"likenesses": stored.likenesses}, answer.used, answer.dropped),
+            answer.evidence,
+        )
     if "guess" in validated.fields:  # only the record has the workload's health at that time
-        validated = Taken({"guess": stored.guess if stored is not None else None}, answer.used, answer.dropped)
+        validated = ValidatedResponse(
+            {"guess": stored.guess if stored is not None else None}, answer.used, answer.dropped
+        )
     reply = Reply(
         answer.said,
         answer.model,
@@ -58,4 +63,4 @@ def _replay_answer(incident: Incident, answer: Answer, stored: Explanation | Non
         answer.milliseconds / 1000,
     )
     exchange = Exchange(inquiry, evidence, reply, Decimal(answer.cost), answer.at, name=answer.name)
-    return recorded(incident, exchange, validated, context)
+    return record_exchange(incident, exchange, validated, context)

@@ -9,11 +9,11 @@ from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
-from incident_commander.api.explanation import MOST_UNANSWERED, Answer, Explanation, Unanswered
+from incident_commander.api.explanation import MAX_UNANSWERED, Answer, Explanation, Unanswered
 from incident_commander.api.incident import Incident
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.llm.inquiry import Around, Inquiry, Taken
+from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse
 from incident_commander.ports import Reply
 
 _MAX_RESPONSE_LENGTH = 8192
@@ -37,7 +37,7 @@ class Exchange:
     """The model's name in the settings."""
 
 
-def open_to(incident: Incident, inquiry: Inquiry[Any]) -> bool:
+def is_inquiry_pending(incident: Incident, inquiry: Inquiry[Any]) -> bool:
     """Return True if the inquiry has no response since the Incident last finished."""
     explanation = _get_current_explanation(incident)
     if explanation is None:
@@ -48,7 +48,9 @@ def open_to(incident: Incident, inquiry: Inquiry[Any]) -> bool:
     return inquiry.task.name not in {prompt.partition("/")[0] for prompt in prompts}
 
 
-def recorded(incident: Incident, exchange: Exchange, taken: Taken, around: Around) -> Explanation:
+def record_exchange(
+    incident: Incident, exchange: Exchange, taken: ValidatedResponse, around: InquiryContext
+) -> Explanation:
     """Return the Incident's Explanation with this exchange added."""
     reply, earlier = exchange.reply, _get_current_explanation(incident)
     answer = Answer(
@@ -57,7 +59,7 @@ def recorded(incident: Incident, exchange: Exchange, taken: Taken, around: Aroun
         name=exchange.name,
         input_tokens=reply.input_tokens,
         output_tokens=reply.output_tokens,
-        cost=written(exchange.dollars),
+        cost=format_dollars(exchange.dollars),
         milliseconds=round(reply.seconds * 1000),
         at=exchange.at,
         evidence=exchange.evidence,
@@ -77,7 +79,7 @@ def recorded(incident: Incident, exchange: Exchange, taken: Taken, around: Aroun
     return Explanation(**first, **totals, answers=[answer], **taken.fields)
 
 
-def in_vain(incident: Incident, calls: Sequence[Unanswered]) -> Explanation:
+def record_failures(incident: Incident, calls: Sequence[Unanswered]) -> Explanation:
     """Return the Incident's Explanation with these failed attempts added."""
     earlier = _get_current_explanation(incident)
     totals = {"cost": _sum_cost(incident, calls), "unanswered": _merge_failures(earlier, calls)}
@@ -101,17 +103,17 @@ def _merge_failures(earlier: Explanation | None, calls: Sequence[Unanswered]) ->
     for call in calls:
         key = call.prompt, call.model, call.result
         if (before := failures.pop(key, None)) is not None:
-            cost = written(Decimal(before.cost) + Decimal(call.cost))
+            cost = format_dollars(Decimal(before.cost) + Decimal(call.cost))
             call = call.model_copy(update={"times": before.times + call.times, "cost": cost})
         failures[key] = call
-    return [*failures.values()][-MOST_UNANSWERED:]
+    return [*failures.values()][-MAX_UNANSWERED:]
 
 
 def _sum_cost(incident: Incident, calls: Sequence[Unanswered], dollars: Decimal = Decimal(0)) -> str:
     """Return the Incident's total model cost, including these calls."""
     before = incident.status.explanation
     known = Decimal(before.cost) if before is not None else Decimal(0)
-    return written(known + dollars + sum((Decimal(call.cost) for call in calls), Decimal(0)))
+    return format_dollars(known + dollars + sum((Decimal(call.cost) for call in calls), Decimal(0)))
 
 
 def digest(evidence: str) -> str:
@@ -125,6 +127,6 @@ def _get_current_explanation(incident: Incident) -> Explanation | None:
     return explanation if explanation is not None and (end is None or explanation.at >= end) else None
 
 
-def written(dollars: Decimal) -> str:
+def format_dollars(dollars: Decimal) -> str:
     """Format a dollar amount for the status."""
     return f"{dollars:.6f}"

@@ -6,11 +6,19 @@ from collections.abc import Iterator
 
 from incident_commander.api.explanation import Part, Passage
 from incident_commander.api.incident import Incident
-from incident_commander.llm.facts import PLAINLY, UNTRUSTED, Sentence, Sieve, course_of, target_of, written
-from incident_commander.llm.inquiry import Around, Inquiry, Taken, concerns_people
+from incident_commander.llm.facts import (
+    PLAINLY,
+    UNTRUSTED,
+    ClaimFilter,
+    Sentence,
+    course_of,
+    format_evidence,
+    target_of,
+)
+from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, is_reviewable
 from incident_commander.llm.task import Shape, Task
 
-MOST = 8
+MAX_SENTENCES = 8
 
 
 class Drafted(Sentence):
@@ -45,20 +53,20 @@ fact shows.
 )
 
 
-def _build_evidence(incident: Incident, _: Around) -> str:
-    return written(incident, course_of(incident))
+def _build_evidence(incident: Incident, _: InquiryContext) -> str:
+    return format_evidence(incident, course_of(incident))
 
 
-def _validate_response(answer: Draft, _: str, incident: Incident, __: Around) -> Taken:
-    sieve = Sieve(course_of(incident), MOST, cited=2, about=target_of(incident))
+def _validate_response(answer: Draft, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
+    sieve = ClaimFilter(course_of(incident), MAX_SENTENCES, cited=2, about=target_of(incident))
     passages = [passage for sentence in answer.sentences for passage in _build_passages(sentence, sieve)]
     passages.sort(key=lambda passage: list(Part).index(passage.part))
-    return Taken({"summary": passages}, len(passages), sieve.dropped)
+    return ValidatedResponse({"summary": passages}, len(passages), sieve.dropped)
 
 
-def _build_passages(sentence: Drafted, sieve: Sieve) -> Iterator[Passage]:
+def _build_passages(sentence: Drafted, sieve: ClaimFilter) -> Iterator[Passage]:
     for claim in sieve.keep(sentence, advises=sentence.part is Part.PREVENTION):
         yield Passage(text=claim.text, evidence=claim.evidence, part=sentence.part)
 
 
-SUMMARY = Inquiry(SUMMARIZE, concerns_people, _build_evidence, _validate_response)
+SUMMARY = Inquiry(SUMMARIZE, is_reviewable, _build_evidence, _validate_response)

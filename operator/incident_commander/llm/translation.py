@@ -11,7 +11,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence import citing
 from incident_commander.llm.facts import UNTRUSTED, as_json
-from incident_commander.llm.inquiry import Around, Inquiry, Taken, concerns_people
+from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, is_reviewable
 from incident_commander.llm.task import Shape, Task
 from incident_commander.llm.wording import order
 
@@ -74,7 +74,9 @@ def gapped(incident: Incident) -> Gapped:
         before, _, after = piece[0].partition(core)
         return f"{before}{{{len(gaps)}}}{after}"
 
-    sentences = [_PIECE.sub(mask, citing.spoken(text, _MAX_TEXT_LENGTH)) for text in (message, *causes) if text]
+    sentences = [
+        _PIECE.sub(mask, citing.redact_and_truncate(text, _MAX_TEXT_LENGTH)) for text in (message, *causes) if text
+    ]
     return Gapped(sentences, gaps)
 
 
@@ -83,12 +85,12 @@ def _names(incident: Incident) -> set[str]:
     return {name for ref in objects if ref is not None for name in (ref.kind, ref.name, ref.namespace) if name}
 
 
-def _is_applicable(incident: Incident, around: Around) -> bool:
+def _is_applicable(incident: Incident, around: InquiryContext) -> bool:
     foreign = around.language.partition("-")[0] not in ("", "en")
-    return foreign and concerns_people(incident, around)
+    return foreign and is_reviewable(incident, around)
 
 
-def _build_evidence(incident: Incident, around: Around) -> str:
+def _build_evidence(incident: Incident, around: InquiryContext) -> str:
     masked = gapped(incident)
     if not masked.sentences:
         return ""
@@ -96,15 +98,15 @@ def _build_evidence(incident: Incident, around: Around) -> str:
     return as_json({"language": around.language, "sentences": masked.sentences, "gaps": gaps})
 
 
-def _validate_response(answer: Translated, _: str, incident: Incident, around: Around) -> Taken:
+def _validate_response(answer: Translated, _: str, incident: Incident, around: InquiryContext) -> ValidatedResponse:
     """Accept a translation only if every sentence is valid, because a partial one can mislead."""
     original = gapped(incident)
     flaws = [*_find_errors(original, answer.sentences)]
     if flaws:
-        return Taken(dropped=flaws[:8])
-    sentences = [original.filled(citing.spoken(text, _MAX_TEXT_LENGTH)) for text in answer.sentences]
+        return ValidatedResponse(dropped=flaws[:8])
+    sentences = [original.filled(citing.redact_and_truncate(text, _MAX_TEXT_LENGTH)) for text in answer.sentences]
     translation = Translation(language=around.language, sentences=[text[:1024] for text in sentences])
-    return Taken({"translation": translation}, len(sentences))
+    return ValidatedResponse({"translation": translation}, len(sentences))
 
 
 def _find_errors(original: Gapped, translated: Sequence[str]) -> Iterator[str]:
@@ -115,7 +117,7 @@ def _find_errors(original: Gapped, translated: Sequence[str]) -> Iterator[str]:
         yield "is the original"
         return
     for before, after in zip(original.sentences, translated, strict=True):
-        text = citing.spoken(after, _MAX_TEXT_LENGTH)
+        text = citing.redact_and_truncate(after, _MAX_TEXT_LENGTH)
         if sorted(_GAP.findall(before)) != sorted(_GAP.findall(text)):
             yield f"changes names, commands or numbers: {text}"
         elif not text or _FOREIGN.search(_GAP.sub("", text)):

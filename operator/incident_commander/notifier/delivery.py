@@ -12,16 +12,23 @@ from typing import TypeVar
 import structlog
 
 from incident_commander.api.incident import Incident
-from incident_commander.api.notification_policy import FOR_PEOPLE
+from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
 from incident_commander.api.paging import PageState
 from incident_commander.errors import NotDelivered
-from incident_commander.notifier.crowd import Crowd
+from incident_commander.notifier.backoff import MAX_MESSAGE_AGE, DeliveryBackoff
+from incident_commander.notifier.batching import DigestBatcher
 from incident_commander.notifier.digest_pages import DigestPages
 from incident_commander.notifier.last_change import last_changes
 from incident_commander.notifier.ledger import Ledger, Mark
 from incident_commander.notifier.messages import digest_of, digest_recovery, notice_of
-from incident_commander.notifier.patience import PATIENCE, Patience
-from incident_commander.notifier.schedule import Call, Rules, calls, digest_to_leave, record_delivery, wants_follow_up
+from incident_commander.notifier.schedule import (
+    Rules,
+    ScheduledNotification,
+    digest_to_leave,
+    list_pending_notifications,
+    record_delivery,
+    wants_follow_up,
+)
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Destination, Notice, Telemetry
 
 _MAX_THREAD_LENGTH = 256
@@ -40,7 +47,7 @@ class _Message:
 
     notice: Notice
     key: str
-    about: tuple[tuple[Incident, Call], ...]
+    about: tuple[tuple[Incident, ScheduledNotification], ...]
 
     @property
     def since(self) -> datetime:
@@ -80,10 +87,10 @@ class Delivery:
         self._links = links
         self._history = history
         self._ledger = Ledger(name, cluster, clock)
-        self._batcher = Crowd()
+        self._batcher = DigestBatcher()
         self._digest_pages = DigestPages(name, cluster)
         self._digest_lock = asyncio.Lock()
-        self._backoff = Patience()
+        self._backoff = DeliveryBackoff()
 
     @property
     def problem(self) -> str:
@@ -107,7 +114,7 @@ class Delivery:
         except NotDelivered as error:
             self._backoff.failed(str(error), error.retry_after, self._clock.now())
             return self._backoff.rest(self._clock.now()).total_seconds()
-        while pending := calls(rules, incident, self._name, now := self._clock.now()):
+        while pending := list_pending_notifications(rules, incident, self._name, now := self._clock.now()):
             call = next((call for call in pending if call.at <= now), None)
             if call is None:
                 return (min(call.at for call in pending) - now).total_seconds()
@@ -153,9 +160,9 @@ class Delivery:
             self._backoff.worked()
             self._telemetry.notified("Sent")
 
-    async def _build_message(self, incident: Incident, call: Call) -> _Message:
+    async def _build_message(self, incident: Incident, call: ScheduledNotification) -> _Message:
         key = f"{incident.metadata.uid}/{call.serial}{call.key_suffix}"
-        history = self._history if call.event in FOR_PEOPLE else None
+        history = self._history if call.event in ACTIONABLE_EVENTS else None
         changed = await last_changes(history, incident) if history is not None else ()
         notice = notice_of(incident, call.serial, call.event, self._clock.now(), self._links, changed)
         return _Message(notice, key, ((incident, call),))
@@ -175,10 +182,14 @@ class Delivery:
 
     async def _build_digest(self, rules: Rules, now: datetime, batch: Sequence[tuple[str, str]]) -> _Message | None:
         """Build the message for a batch, or return None if no notification is still due."""
-        members: list[tuple[Incident, Call]] = []
+        members: list[tuple[Incident, ScheduledNotification]] = []
         for keys in _split_batches(batch):
             for incident in await asyncio.gather(*(self._ledger.read(*key) for key in keys)):
-                due = [c for c in calls(rules, incident, self._name, now) if c.at <= now] if incident else []
+                due = (
+                    [c for c in list_pending_notifications(rules, incident, self._name, now) if c.at <= now]
+                    if incident
+                    else []
+                )
                 members += [(incident, due[-1])] if incident and due and self._can_digest(incident) else []
         if len(members) < 2:
             return await self._build_message(*members[0]) if members else None
@@ -223,7 +234,7 @@ class Delivery:
 
     async def _handle_failure(self, message: _Message, error: NotDelivered, log_fields: dict[str, str]) -> bool:
         now = self._clock.now()
-        given_up = error.final or (now - message.since > PATIENCE and not message.resolves_page)
+        given_up = error.final or (now - message.since > MAX_MESSAGE_AGE and not message.resolves_page)
         if error.final:
             self._backoff.problem = str(error)
         if not (error.final or self._backoff.failed(str(error), error.retry_after, now) or given_up):

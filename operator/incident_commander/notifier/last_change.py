@@ -9,18 +9,18 @@ from datetime import datetime
 
 from incident_commander.api.incident import Incident
 from incident_commander.errors import ClusterError
-from incident_commander.evidence.edited import Edited
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.history.audience import select_related_edits
 from incident_commander.history.reports.surroundings import changed_before
 from incident_commander.history.words.differences import Change
-from incident_commander.history.words.plans import in_words
+from incident_commander.history.words.plans import describe_changes
 from incident_commander.history.words.story import began_at
 from incident_commander.history.words.text import span
 from incident_commander.ports import ChangeHistory
 
-_SECONDS = 1.0
+_TIMEOUT_SECONDS = 1.0
 """The longest that reading the change journal may delay a notification."""
-_TOLD = ("Changed", "Restarted")
+_REPORTED_EDITS = ("Changed", "Restarted")
 _ANONYMOUS_MANAGERS = ("", "unknown")
 """Field manager names of clients that do not identify themselves."""
 _METADATA_FIELDS = frozenset({"annotations", "labels"})
@@ -32,19 +32,19 @@ async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str,
     if began is None or incident.spec.target_ref is None:
         return ()
     try:
-        async with asyncio.timeout(_SECONDS):
+        async with asyncio.timeout(_TIMEOUT_SECONDS):
             edits = await changed_before(history, incident)
     except (ClusterError, TimeoutError):
         return ()
-    return tuple(told(select_related_edits(edits, incident), str(incident.spec.target_ref), began))
+    return tuple(describe_last_edits(select_related_edits(edits, incident), str(incident.spec.target_ref), began))
 
 
-def told(found: Sequence[Edited], ref: str, began: datetime) -> Iterator[str]:
+def describe_last_edits(found: Sequence[ObjectChange], ref: str, began: datetime) -> Iterator[str]:
     """Describe at most one edit of the target and one of another object.
 
     For example: ``image 1.4 → 1.5, by kubectl edit 2 min before the first alert``.
     """
-    edits = [edit for edit in found if edit.what in _TOLD]
+    edits = [edit for edit in found if edit.what in _REPORTED_EDITS]
     for is_target in (True, False):
         if (edit := next((edit for edit in edits if (edit.ref == ref) is is_target), None)) is not None:
             yield (
@@ -52,13 +52,19 @@ def told(found: Sequence[Edited], ref: str, began: datetime) -> Iterator[str]:
             )
 
 
-def _describe_edit(edit: Edited, began: datetime) -> str:
+def _describe_edit(edit: ObjectChange, began: datetime) -> str:
     by = f"{edit.by} " if edit.version.by not in _ANONYMOUS_MANAGERS else ""
     before = began - edit.version.at
     when = f"{span(before)} before the first alert" if before.total_seconds() >= 0 else "after the first alert"
     fields = [field.mask_values() for field in edit.differences if not _METADATA_FIELDS & {*field.path.split(".")}]
     changes = [Change(field.path, _to_json(field.before), _to_json(field.after)) for field in fields]
-    summary = "restarted" if edit.what == "Restarted" else in_words(changes) if changes else "its labels or annotations"
+    summary = (
+        "restarted"
+        if edit.what == "Restarted"
+        else describe_changes(changes)
+        if changes
+        else "its labels or annotations"
+    )
     return f"{summary}, {by}{when}"
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident, Told
+from incident_commander.api.incident import DestinationStatus, Incident
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import ClusterError, Conflict, NotFound
@@ -22,7 +22,7 @@ class Mark:
     """A delivery cursor: the last timeline entry handled, and the destination's thread and page state."""
 
     serial: int
-    told: Told
+    told: DestinationStatus
 
 
 class Ledger:
@@ -46,7 +46,7 @@ class Ledger:
     def mark(self, incident: Incident) -> Mark:
         """Return the cursor stored in the Incident."""
         status = incident.status
-        return Mark(status.delivered.get(self._destination, 0), status.told.get(self._destination, Told()))
+        return Mark(status.delivered.get(self._destination, 0), status.told.get(self._destination, DestinationStatus()))
 
     def remember(self, incident: Incident, mark: Mark) -> None:
         """Buffer a cursor for the next ``store``."""

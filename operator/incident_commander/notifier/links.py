@@ -8,7 +8,7 @@ from urllib.parse import quote
 
 from incident_commander.api.incident import Incident
 
-PLACES = ("namespace", "name", "kind", "target", "alert", "runbook")
+PLACEHOLDERS = ("namespace", "name", "kind", "target", "alert", "runbook")
 """The placeholders allowed in a URL template."""
 _PLACEHOLDER = re.compile(r"\{(\w+)\}")
 
@@ -32,6 +32,6 @@ def links_of(incident: Incident, addresses: Mapping[str, str]) -> tuple[tuple[st
     )
 
 
-def wrong_places(address: str) -> list[str]:
+def find_unknown_placeholders(address: str) -> list[str]:
     """Return the unknown placeholders in a URL template."""
-    return [name for name in _PLACEHOLDER.findall(address) if name not in PLACES]
+    return [name for name in _PLACEHOLDER.findall(address) if name not in PLACEHOLDERS]

@@ -25,10 +25,10 @@ from incident_commander.evidence.fields import parse_moment
 from incident_commander.guards.past_attempts import wrote
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.history.words.citations import where
-from incident_commander.history.words.commands import in_a_sentence
+from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.differences import changes
-from incident_commander.history.words.plans import in_words, step_in_words, votes_in_words
+from incident_commander.history.words.plans import describe_changes, describe_step, describe_votes
 from incident_commander.history.words.text import duration
 from incident_commander.notifier.links import links_of
 from incident_commander.notifier.pages import RECOVERED, REMINDER, SILENCED, USER_DECISIONS, page_effect
@@ -100,7 +100,7 @@ def notice_of(
         evidence=tuple(_select_evidence(incident, f"{message} {plan_text}")) if needs_evidence else (),
         changes=tuple(_list_other_changes(plan, plan_text)) if plan is not None and open_plan else (),
         changed=changed,
-        votes=votes_in_words(status.consensus) if shows_votes and status.consensus.members else "",
+        votes=describe_votes(status.consensus) if shows_votes and status.consensus.members else "",
         impact=_describe_impact(status.impact) or (_describe_readiness(incident) if needs_evidence else "")
         if is_current
         else "",
@@ -257,13 +257,13 @@ def _describe_tripped_breaker(incident: Incident) -> str:
 
 def _format_manual_fix(plan: Plan | None) -> str:
     """Return the plan's kubectl commands in parentheses, or an empty string if they are too long."""
-    commands = in_a_sentence(plan) if plan is not None else ""
+    commands = format_commands(plan) if plan is not None else ""
     return f" ({commands})" if 0 < len(commands) <= _MAX_TEXT_LENGTH else ""
 
 
 def _describe_plan(incident: Incident, plan: Plan) -> str:
     """Describe the plan's steps and execution status. Return an empty string if it only escalates."""
-    steps = "; ".join(step_in_words(step) for step in plan.steps if step.action is not ActionName.ESCALATE)
+    steps = "; ".join(describe_step(step) for step in plan.steps if step.action is not ActionName.ESCALATE)
     attempts = [attempt for attempt in incident.status.execution.attempts if attempt.plan_digest == plan.digest]
     prefix = _ATTEMPT_PREFIXES.get(attempts[-1].outcome, "") if attempts else ""
     return f"{prefix}{steps}" if steps else ""
@@ -273,7 +273,7 @@ def _list_other_changes(plan: Plan, plan_text: str) -> Iterator[str]:
     """Yield the changed fields that the plan's description does not already mention."""
     diff = [change for step in plan.steps for change in changes(step.operations, step.pre_image)]
     descriptions = [
-        in_words([change]) for change in diff if ANNOTATION_RESTARTED_AT not in f"{change.path}{change.after}"
+        describe_changes([change]) for change in diff if ANNOTATION_RESTARTED_AT not in f"{change.path}{change.after}"
     ]
     yield from [text for text in descriptions if text not in plan_text][:_MAX_CHANGE_LINES]
 
@@ -314,7 +314,7 @@ def _select_evidence(incident: Incident, message: str) -> Iterator[str]:
         key=lambda item: _PREFERRED_EVIDENCE.index(item.kind),
     )
     for citation in (preferred or [*new.values()])[:_MAX_EVIDENCE_LINES]:
-        yield f"{_truncate_middle(' '.join(citation.value.split()))} ({where(citation)})"
+        yield f"{_truncate_middle(' '.join(citation.value.split()))} ({describe_source(citation)})"
 
 
 def _is_informative(value: str) -> bool:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
-from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry, Told
-from incident_commander.api.notification_policy import FOR_PEOPLE
+from incident_commander.api.incident import DestinationStatus, Incident, Outcome, Phase, TimelineEntry
+from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
@@ -48,7 +48,7 @@ def desired_page(incident: Incident) -> DesiredPage | None:
     return DesiredPage(PageState.TRIGGERED, entry.at, event, entry) if event is not None else None
 
 
-def delivered_page(told: Told, desired: DesiredPage) -> PageState:
+def delivered_page(told: DestinationStatus, desired: DesiredPage) -> PageState:
     """Return a destination's page state, inferring it for records that only have the time of the last message."""
     if told.page is not None:
         return told.page
@@ -63,7 +63,7 @@ def page_effect(event: str, entry: TimelineEntry) -> PageState | None:
         if entry.phase is Phase.ESCALATED or entry.outcome is Outcome.RECOMMENDED:
             return PageState.TRIGGERED
         return PageState.ACKNOWLEDGED if entry.outcome in USER_DECISIONS else PageState.RESOLVED
-    if event in (*FOR_PEOPLE, Event.OPENED, REMINDER):
+    if event in (*ACTIONABLE_EVENTS, Event.OPENED, REMINDER):
         return PageState.TRIGGERED
     if event in (Event.CLAIMED, SILENCED):
         return PageState.ACKNOWLEDGED

@@ -19,13 +19,13 @@ from incident_commander.api.notification_policy import (
     NotificationPolicyStatus,
     Notify,
     duration_of,
-    named,
+    list_destinations,
 )
 from incident_commander.api.reasons import NotificationReason
 from incident_commander.api.statement import Severity
 from incident_commander.errors import Forbidden, NotFound
 from incident_commander.evidence import fields
-from incident_commander.notifier.quiet_hours import heard_at, zone_of
+from incident_commander.notifier.quiet_hours import next_delivery_time, zone_of
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 
@@ -60,7 +60,7 @@ class Policies:
                 _log.warning("Cannot list NotificationPolicies; using the default routing", problem=str(error))
                 self.rules = Rules((), self._default_policy)
             return READ_SECONDS
-        policies, errors = understood(bodies)
+        policies, errors = parse_policies(bodies)
         self.rules = Rules(tuple(policies), self._default_policy)
         problems, now = self._problems(), self._clock.now()
         by_name = {policy.metadata.name: policy for policy in policies}
@@ -68,7 +68,7 @@ class Policies:
             name = fields.name(body)
             if (policy := by_name.get(name)) is not None:
                 await self._store(body, review(policy, problems, now))
-            elif await self._store(body, not_understood(body, errors[name], now)):
+            elif await self._store(body, build_invalid_conditions(body, errors[name], now)):
                 _log.error("Ignoring an invalid NotificationPolicy", policy=name)
         return READ_SECONDS
 
@@ -91,7 +91,7 @@ class Policies:
         return True
 
 
-def otherwise(destinations: Collection[str], ends_untold: Collection[str] = ()) -> NotificationPolicy:
+def build_default_policy(destinations: Collection[str], ends_untold: Collection[str] = ()) -> NotificationPolicy:
     """Build the default policy, which sends events that need action to every destination.
 
     Destinations in ``ends_untold`` get no follow-up when the Incident ends.
@@ -100,7 +100,7 @@ def otherwise(destinations: Collection[str], ends_untold: Collection[str] = ()) 
     return NotificationPolicy(metadata=ObjectMeta(), spec=NotificationPolicySpec(notify=notify))
 
 
-def understood(bodies: Sequence[Object]) -> tuple[list[NotificationPolicy], dict[str, str]]:
+def parse_policies(bodies: Sequence[Object]) -> tuple[list[NotificationPolicy], dict[str, str]]:
     """Return the valid policies, and the validation error of each invalid one by name."""
     policies, errors = [], {}
     for body in bodies:
@@ -114,10 +114,10 @@ def understood(bodies: Sequence[Object]) -> tuple[list[NotificationPolicy], dict
 
 def review(policy: NotificationPolicy, problems: Mapping[str, str], now: datetime) -> list[Condition]:
     """Compute a policy's ``Accepted`` and ``Delivering`` conditions."""
-    errors = list(mistakes(policy, problems.keys(), now))
+    errors = list(find_policy_errors(policy, problems.keys(), now))
     accepted = NotificationReason.INVALID_VALUE if errors else NotificationReason.ACCEPTED
-    accepted_message = "; ".join(errors) or f"notifies {', '.join(named(policy))}"
-    failing = [name for name in named(policy) if problems.get(name)]
+    accepted_message = "; ".join(errors) or f"notifies {', '.join(list_destinations(policy))}"
+    failing = [name for name in list_destinations(policy) if problems.get(name)]
     delivery_message = (
         f"delivery to {', '.join(failing)} is failing; see the Incidents' Events" if failing else "no delivery errors"
     )
@@ -131,7 +131,7 @@ def review(policy: NotificationPolicy, problems: Mapping[str, str], now: datetim
     return list(conditions)
 
 
-def not_understood(body: Object, problem: str, now: datetime) -> list[Condition]:
+def build_invalid_conditions(body: Object, problem: str, now: datetime) -> list[Condition]:
     """Return the conditions of a policy that cannot be parsed, such as one written by a newer version."""
     conditions = []
     for stored in fields.items(body, "status", "conditions"):
@@ -144,22 +144,22 @@ def not_understood(body: Object, problem: str, now: datetime) -> list[Condition]
     )
 
 
-def unknown_in(policy: NotificationPolicy, destinations: Collection[str]) -> list[str]:
+def find_unknown_destinations(policy: NotificationPolicy, destinations: Collection[str]) -> list[str]:
     """Return the destinations that the policy references but that are not configured."""
-    return [name for name in named(policy) if name not in destinations]
+    return [name for name in list_destinations(policy) if name not in destinations]
 
 
-def mistakes(policy: NotificationPolicy, destinations: Collection[str], now: datetime) -> Iterator[str]:
+def find_policy_errors(policy: NotificationPolicy, destinations: Collection[str], now: datetime) -> Iterator[str]:
     """Yield the policy's errors that CRD validation cannot detect."""
     spec = policy.spec
-    if unknown := unknown_in(policy, destinations):
+    if unknown := find_unknown_destinations(policy, destinations):
         alternatives = f" or use one of: {', '.join(sorted(destinations))}" if destinations else " which is empty"
         advice = f"add it to the chart's notifications.destinations,{alternatives}"
         yield f"unknown destination {', '.join(unknown)}: {advice}"
     for window in spec.quiet_hours:
         if zone_of(window) is None:
             yield f"spec.quietHours: timezone {window.timezone!r} is unknown; use an IANA name such as Europe/Vienna"
-    if muted := [severity for severity in Severity if heard_at(spec.quiet_hours, severity, now) is None]:
+    if muted := [severity for severity in Severity if next_delivery_time(spec.quiet_hours, severity, now) is None]:
         yield f"spec.quietHours cover the whole week, so severity {', '.join(muted)} is never notified"
     if any(not duration_of(step.after) for step in spec.escalation):
         yield "spec.escalation: after is 0; name that destination in spec.notify"

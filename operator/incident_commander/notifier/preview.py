@@ -8,24 +8,31 @@ from datetime import datetime
 from incident_commander.api.incident import (
     Alert,
     AlertStatus,
+    DestinationStatus,
     Incident,
     IncidentSpec,
     IncidentStatus,
     TimelineEntry,
-    Told,
 )
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.notification_policy import NotificationEvent
 from incident_commander.api.statement import Severity
-from incident_commander.notifier.schedule import EXAMPLES, Call, Rules, calls, meanings, record_delivery
+from incident_commander.notifier.schedule import (
+    EXAMPLES,
+    Rules,
+    ScheduledNotification,
+    list_entry_events,
+    list_pending_notifications,
+    record_delivery,
+)
 
 
 def preview(
     rules: Rules, incident: Incident, destination: str, since: datetime, until: datetime
-) -> Iterator[tuple[datetime, Call]]:
+) -> Iterator[tuple[datetime, ScheduledNotification]]:
     """Yield a destination's notifications in the time range, assuming that all are delivered and nothing changes."""
     now = since
-    while now <= until and (pending := calls(rules, incident, destination, now)):
+    while now <= until and (pending := list_pending_notifications(rules, incident, destination, now)):
         call = next((call for call in pending if call.at <= now), None)
         if call is None:
             now = min(call.at for call in pending)
@@ -34,10 +41,10 @@ def preview(
         incident = _simulate_delivery(incident, destination, call, now)
 
 
-def just_now(incident: Incident, destinations: Collection[str], now: datetime) -> Incident | None:
+def replay_last_event(incident: Incident, destinations: Collection[str], now: datetime) -> Incident | None:
     """Return the Incident as if its latest notifiable event had just happened, or None if it has none."""
     status = incident.status
-    last = next((entry for entry in reversed(status.timeline) if entry.serial and meanings(entry)), None)
+    last = next((entry for entry in reversed(status.timeline) if entry.serial and list_entry_events(entry)), None)
     if last is None:
         return None
     marks = {"timeline": [last.model_copy(update={"at": now})], "delivered": dict.fromkeys(destinations, 0)}
@@ -58,9 +65,9 @@ def example(event: NotificationEvent, severity: Severity, namespace: str, now: d
     )
 
 
-def _simulate_delivery(incident: Incident, destination: str, call: Call, now: datetime) -> Incident:
+def _simulate_delivery(incident: Incident, destination: str, call: ScheduledNotification, now: datetime) -> Incident:
     status = incident.status
-    state = status.told.get(destination, Told())
+    state = status.told.get(destination, DestinationStatus())
     update = {
         "delivered": status.delivered | {destination: max(status.delivered[destination], call.serial)},
         "told": status.told | {destination: record_delivery(incident, state, call, now)},

@@ -13,7 +13,7 @@ _DAYS = tuple(Day)
 _WEEK = timedelta(days=8)
 
 
-def heard_at(windows: Sequence[QuietHours], severity: Severity, moment: datetime) -> datetime | None:
+def next_delivery_time(windows: Sequence[QuietHours], severity: Severity, moment: datetime) -> datetime | None:
     """Return the first time from ``moment`` that is outside quiet hours, or None if there is none within a week.
 
     A window with an unknown time zone is ignored.

@@ -11,15 +11,15 @@ from typing import Any
 import structlog
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident, Recorded
+from incident_commander.api.incident import AuditSinkStatus, Incident
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_RESTORED
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import ClusterError, NotDelivered, NotFound
 from incident_commander.evidence import fields
-from incident_commander.history.audit.pending import WAITING, following, lacking, mark_of
+from incident_commander.history.audit.pending import WAITING, has_pending_events, mark_of, next_audit_step
 from incident_commander.history.events import event
-from incident_commander.notifier.patience import Patience
+from incident_commander.notifier.backoff import DeliveryBackoff
 from incident_commander.ports import Clock, Cluster, EventSink, Object, PatchType, Telemetry
 
 _MAX_UNSTORED_ENTRIES = 32
@@ -56,17 +56,17 @@ class Recorder:
         self._clock = clock
         self._telemetry = telemetry
         self._source = source
-        self._cursors: OrderedDict[str, Recorded] = OrderedDict()
+        self._cursors: OrderedDict[str, AuditSinkStatus] = OrderedDict()
         """Cursors not yet persisted, by Incident UID."""
         self._waiting: dict[tuple[str, str], datetime] = {}
         """Since when each Incident has had undelivered events."""
-        self._backoff = Patience()
+        self._backoff = DeliveryBackoff()
         self._failure_reported = False
 
     def interest(self, body: Mapping[str, Any]) -> object:
         """Return a token that changes with a raw Incident's pending events, or None if it has none."""
         key, mark = (fields.namespace(body), fields.name(body)), self._get_cursor(dict(body))
-        if not lacking(dict(body), mark):
+        if not has_pending_events(dict(body), mark):
             self._waiting.pop(key, None)
             return None
         self._waiting.setdefault(key, self._clock.now())
@@ -101,7 +101,7 @@ class Recorder:
 
     async def _send_pending(self, incident: Object) -> float | None:
         uid, mark = fields.text(incident, "metadata", "uid"), self._get_cursor(incident)
-        while (step := following(incident, mark, self._source, self._clock.now())) is not None:
+        while (step := next_audit_step(incident, mark, self._source, self._clock.now())) is not None:
             if isinstance(step, timedelta):
                 return step.total_seconds()
             try:
@@ -140,7 +140,7 @@ class Recorder:
                 kinds.EVENT, fields.namespace(incident), body, field_manager=FIELD_MANAGER_COORDINATOR
             )
 
-    def _get_cursor(self, incident: Object) -> Recorded:
+    def _get_cursor(self, incident: Object) -> AuditSinkStatus:
         """Return the later of the cached and the persisted cursor."""
         stored = mark_of(incident, self._name)
         cached = self._cursors.get(fields.text(incident, "metadata", "uid"), stored)

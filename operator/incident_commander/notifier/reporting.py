@@ -11,13 +11,13 @@ import structlog
 from pydantic import ValidationError
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident, Phase, Told
+from incident_commander.api.incident import DestinationStatus, Incident, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.errors import NotDelivered, NotFound
+from incident_commander.notifier.backoff import DeliveryBackoff
 from incident_commander.notifier.messages import notice_of
-from incident_commander.notifier.patience import Patience
-from incident_commander.notifier.schedule import REMINDER, Rules, calls
+from incident_commander.notifier.schedule import REMINDER, Rules, list_pending_notifications
 from incident_commander.ports import Clock, Cluster, File, PatchType, TakesFiles
 
 REPORT = "Report"
@@ -50,7 +50,7 @@ class Reporting:
         self._clock = clock
         self._rules = rules
         self._write = write
-        self._backoff = Patience()
+        self._backoff = DeliveryBackoff()
         self._refusal = ""
         self._pending_report: tuple[str, File] | None = None
         """The UID and rendered report of the pending attachment, cached across retries."""
@@ -66,10 +66,12 @@ class Reporting:
             incident = Incident.model_validate(await self._cluster.get(kinds.INCIDENT, namespace, name))
         except (NotFound, ValidationError):
             return None
-        if not wanted(rules, incident, self._name, now):
+        if not is_report_due(rules, incident, self._name, now):
             return None
         # Send the closing notification before the report.
-        if pending := [call.at for call in calls(rules, incident, self._name, now) if call.event != REMINDER]:
+        if pending := [
+            call.at for call in list_pending_notifications(rules, incident, self._name, now) if call.event != REMINDER
+        ]:
             return max((min(pending) - now).total_seconds(), _NOT_READY_SECONDS)
         thread = incident.status.told[self._name].thread
         entry = next(entry for entry in reversed(incident.status.timeline) if entry.phase is not None)
@@ -109,10 +111,10 @@ class Reporting:
         )
 
 
-def wanted(rules: Rules, incident: Incident, destination: str, now: datetime) -> bool:
+def is_report_due(rules: Rules, incident: Incident, destination: str, now: datetime) -> bool:
     """Return True if a report is due: the destination has a thread for the Incident and no policy disables it."""
     status = incident.status
-    state, ended = status.told.get(destination, Told()), status.finished_at
+    state, ended = status.told.get(destination, DestinationStatus()), status.finished_at
     if not state.thread or state.reported is not None or not status.phase.terminal or status.impact is None:
         return False
     if ended is None or now - ended > _MAX_REPORT_AGE:

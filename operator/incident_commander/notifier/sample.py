@@ -45,7 +45,7 @@ def sample(event: Event, severity: Severity, now: datetime) -> Notice:
     )
 
 
-def answer(user: str | None, person: str) -> str:
+def build_test_reply(user: str | None, person: str) -> str:
     """Return the reply to a button press on a test notification."""
     identity = (
         f"Your Kubernetes user is {user}"

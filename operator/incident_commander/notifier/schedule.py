@@ -10,7 +10,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase, TimelineEntry, Told
+from incident_commander.api.incident import AlertStatus, DestinationStatus, Incident, Outcome, Phase, TimelineEntry
 from incident_commander.api.notification_policy import (
     Digest,
     NotificationMatch,
@@ -18,7 +18,7 @@ from incident_commander.api.notification_policy import (
     Notify,
     Unless,
     duration_of,
-    named,
+    list_destinations,
 )
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
@@ -26,13 +26,13 @@ from incident_commander.api.reasons import Reason
 from incident_commander.history.timeline import last_serial, since
 from incident_commander.intake.severity import highest
 from incident_commander.notifier import pages
-from incident_commander.notifier.quiet_hours import heard_at
+from incident_commander.notifier.quiet_hours import next_delivery_time
 
 REMINDER = pages.REMINDER
-REMINDED_FOR = timedelta(days=1)
+MAX_REMINDER_PERIOD = timedelta(days=1)
 _MIN_REMINDER_INTERVAL = timedelta(minutes=1)
 """Enforced here as well, for policies that bypassed CRD validation."""
-ACCOUNTED = timedelta(seconds=1)
+IMPACT_WAIT = timedelta(seconds=1)
 """How long a closing notification waits for the impact estimate, which is computed just afterwards."""
 EXAMPLES: Mapping[Event, tuple[Phase | None, Outcome | None, Reason]] = {
     Event.OPENED: (Phase.DIAGNOSING, None, Reason.RECEIVED),
@@ -49,7 +49,7 @@ _LONG_AGO = datetime.min.replace(tzinfo=UTC) + timedelta(days=366)
 
 
 @dataclass(frozen=True, slots=True)
-class Call:
+class ScheduledNotification:
     """A notification scheduled for a destination."""
 
     at: datetime
@@ -90,11 +90,13 @@ class Rules:
         )
 
 
-def calls(rules: Rules, incident: Incident, destination: str, now: datetime) -> list[Call]:
+def list_pending_notifications(
+    rules: Rules, incident: Incident, destination: str, now: datetime
+) -> list[ScheduledNotification]:
     """Return a destination's pending notifications in timeline order. Those with ``at <= now`` are due."""
     if destination not in incident.status.delivered:
         return []
-    by_serial: dict[int, Call] = {}
+    by_serial: dict[int, ScheduledNotification] = {}
     desired = pages.desired_page(incident)
     routed = [call for policy in rules.of(incident) for call in _route_policy(policy, incident, destination, now)]
     for call in (*_suppress_pages(routed, desired), *_update_page(rules, incident, destination, desired, now)):
@@ -106,7 +108,9 @@ def calls(rules: Rules, incident: Incident, destination: str, now: datetime) -> 
     return [call for n, call in enumerate(ordered) if not call.waited or not any(c.waited for c in ordered[n + 1 :])]
 
 
-def record_delivery(incident: Incident, told: Told, call: Call, now: datetime) -> Told:
+def record_delivery(
+    incident: Incident, told: DestinationStatus, call: ScheduledNotification, now: datetime
+) -> DestinationStatus:
     """Return a destination's record after it has received the call."""
     page = told.page or (PageState.NOT_PAGED if told.at is None else PageState.TRIGGERED)
     severity = told.severity
@@ -116,7 +120,9 @@ def record_delivery(incident: Incident, told: Told, call: Call, now: datetime) -
         page = PageState.RETRIGGERED if overrides else PageState.TRIGGERED
     elif call.effect is PageState.RESOLVED or (call.effect is not None and page.is_open):
         page = call.effect
-    return told.model_copy(update={"at": told_at(call, now), "missed": None, "page": page, "severity": severity})
+    return told.model_copy(
+        update={"at": get_delivery_time(call, now), "missed": None, "page": page, "severity": severity}
+    )
 
 
 def wants_follow_up(rules: Rules, incident: Incident, destination: str) -> bool:
@@ -129,10 +135,10 @@ def digest_to_leave(incident: Incident, destination: str) -> str | None:
     """Return the ID of the digest whose page this Incident no longer needs to keep open."""
     desired = pages.desired_page(incident)
     resolved = desired is not None and desired.state is PageState.RESOLVED
-    return incident.status.told.get(destination, Told()).digest if resolved else None
+    return incident.status.told.get(destination, DestinationStatus()).digest if resolved else None
 
 
-def told_at(call: Call, now: datetime) -> datetime:
+def get_delivery_time(call: ScheduledNotification, now: datetime) -> datetime:
     """Return the delivery time to store: rounded up to a millisecond, and never before the call was due.
 
     This prevents a resend loop if the clock steps backwards.
@@ -141,11 +147,11 @@ def told_at(call: Call, now: datetime) -> datetime:
     return at + timedelta(microseconds=-at.microsecond % 1000)
 
 
-def settled(rules: Rules, incident: Incident, destinations: Collection[str], now: datetime) -> dict[str, int]:
+def find_idle_cursors(rules: Rules, incident: Incident, destinations: Collection[str], now: datetime) -> dict[str, int]:
     """Return the last timeline serial for each destination whose cursor lags although nothing is pending."""
     last = last_serial(incident.status.timeline)
     behind = [name for name in destinations if incident.status.delivered.get(name, last) < last]
-    return {name: last for name in behind if not calls(rules, incident, name, now)}
+    return {name: last for name in behind if not list_pending_notifications(rules, incident, name, now)}
 
 
 def interest(destination: str, rules: Callable[[], Rules | None]) -> Callable[[Mapping[str, Any]], object]:
@@ -180,7 +186,10 @@ def interest(destination: str, rules: Callable[[], Rules | None]) -> Callable[[M
             incident = Incident.model_validate(body)
         except ValidationError:
             return None
-        pending = [[c.serial, c.event, str(c.since)] for c in calls(current_rules, incident, destination, _LONG_AGO)]
+        pending = [
+            [c.serial, c.event, str(c.since)]
+            for c in list_pending_notifications(current_rules, incident, destination, _LONG_AGO)
+        ]
         return pending or digest_to_leave(incident, destination)
 
     return waiting
@@ -197,9 +206,11 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
     )
 
 
-def _route_policy(policy: NotificationPolicy, incident: Incident, destination: str, now: datetime) -> Iterator[Call]:
+def _route_policy(
+    policy: NotificationPolicy, incident: Incident, destination: str, now: datetime
+) -> Iterator[ScheduledNotification]:
     spec, severity = policy.spec, incident.spec.severity
-    state = incident.status.told.get(destination, Told())
+    state = incident.status.told.get(destination, DestinationStatus())
     routes = [notify for notify in spec.notify if notify.destination == destination]
     scheduled = [
         *(
@@ -208,32 +219,36 @@ def _route_policy(policy: NotificationPolicy, incident: Incident, destination: s
             for entry, event in _iter_new_events(notify, policy, incident, state)
         ),
         *((entry.at, entry, event) for entry, event in _iter_failovers(policy, incident, destination, state)),
-        *_again(policy, incident, destination, state),
+        *_schedule_reminders(policy, incident, destination, state),
     ]
     rerouted = [*_reroute(policy, incident, destination, state)]
     for index, (occurred_at, entry, event) in enumerate([*scheduled, *rerouted]):
         at = _await_impact(incident, event, occurred_at)
-        first = heard_at(spec.quiet_hours, severity, at)
-        due = heard_at(spec.quiet_hours, severity, max(at, now))
+        first = next_delivery_time(spec.quiet_hours, severity, at)
+        due = next_delivery_time(spec.quiet_hours, severity, max(at, now))
         if first is None or due is None:
             continue
         suffix = f"/{first:%Y%m%dT%H%M%SZ}" if event == REMINDER else ""
         if index >= len(scheduled):
             suffix = _key_suffix(severity, first)
         effect = pages.page_effect(event, entry)
-        yield Call(due, first, entry.serial or 0, event, policy.metadata.name, spec.digest, first != at, effect, suffix)
+        yield ScheduledNotification(
+            due, first, entry.serial or 0, event, policy.metadata.name, spec.digest, first != at, effect, suffix
+        )
 
 
 def _await_impact(incident: Incident, event: str, at: datetime) -> datetime:
     unaccounted = incident.status.phase.terminal and incident.status.impact is None
-    return at + ACCOUNTED if unaccounted and event == Event.ENDED else at
+    return at + IMPACT_WAIT if unaccounted and event == Event.ENDED else at
 
 
 def _key_suffix(state: str, since: datetime) -> str:
     return f"/{state}/{since:%Y%m%dT%H%M%SZ}"
 
 
-def _suppress_pages(routed: Sequence[Call], desired: pages.DesiredPage | None) -> Iterator[Call]:
+def _suppress_pages(
+    routed: Sequence[ScheduledNotification], desired: pages.DesiredPage | None
+) -> Iterator[ScheduledNotification]:
     """Drop pages during a silence, and replace pages that a recovery has overtaken with the recovery."""
     for call in routed:
         if desired is None or call.effect is not PageState.TRIGGERED:
@@ -247,23 +262,27 @@ def _suppress_pages(routed: Sequence[Call], desired: pages.DesiredPage | None) -
 
 def _update_page(
     rules: Rules, incident: Incident, destination: str, desired: pages.DesiredPage | None, now: datetime
-) -> Iterator[Call]:
+) -> Iterator[ScheduledNotification]:
     """Acknowledge or resolve an open page, whichever route triggered it. Quiet hours do not delay this."""
     if desired is None or desired.state is PageState.TRIGGERED or not wants_follow_up(rules, incident, destination):
         return
-    state = incident.status.told.get(destination, Told())
+    state = incident.status.told.get(destination, DestinationStatus())
     page = pages.delivered_page(state, desired)
     overridden = page is PageState.RETRIGGERED and state.at is not None and state.at >= desired.since
     if not page.is_open or page is desired.state or (overridden and desired.state is PageState.ACKNOWLEDGED):
         return
     at, event = _await_impact(incident, desired.event, desired.since), desired.event
     suffix = _key_suffix(event, at) if event in (pages.RECOVERED, pages.SILENCED) else ""
-    digest = next((p.spec.digest for p in rules.of(incident) if p.spec.digest and destination in named(p)), None)
-    yield Call(max(at, now), at, desired.entry.serial or 0, event, "", digest, effect=desired.state, key_suffix=suffix)
+    digest = next(
+        (p.spec.digest for p in rules.of(incident) if p.spec.digest and destination in list_destinations(p)), None
+    )
+    yield ScheduledNotification(
+        max(at, now), at, desired.entry.serial or 0, event, "", digest, effect=desired.state, key_suffix=suffix
+    )
 
 
 def _reroute(
-    policy: NotificationPolicy, incident: Incident, destination: str, state: Told
+    policy: NotificationPolicy, incident: Incident, destination: str, state: DestinationStatus
 ) -> Iterator[tuple[datetime, TimelineEntry, str]]:
     """Trigger a page that is missing or outdated because the severity rose or paging resumed."""
     entry, desired = pages.last_phase_entry(incident), pages.desired_page(incident)
@@ -274,7 +293,7 @@ def _reroute(
     if spec.match.outcomes and entry.outcome is not None and entry.outcome not in spec.match.outcomes:
         return
     subscribed = any(n.destination == destination and {event, Event.OPENED} & {*n.events} for n in spec.notify)
-    if not subscribed and not (state.severity is not None and destination in named(policy)):
+    if not subscribed and not (state.severity is not None and destination in list_destinations(policy)):
         return
     raised, resumed = pages.severity_raised_at(incident), pages.resumed_at(incident)
     triggered = pages.delivered_page(state, desired) in (PageState.TRIGGERED, PageState.RETRIGGERED, PageState.DIGESTED)
@@ -291,14 +310,14 @@ def _routed_at(policy: NotificationPolicy, incident: Incident, entry: TimelineEn
     return max(at for at in (entry.at, raised, problem.resumed_at) if at is not None)
 
 
-def _again(
-    policy: NotificationPolicy, incident: Incident, destination: str, state: Told
+def _schedule_reminders(
+    policy: NotificationPolicy, incident: Incident, destination: str, state: DestinationStatus
 ) -> Iterator[tuple[datetime, TimelineEntry, str]]:
     """Yield the escalation steps and reminders for an Incident that awaits a response."""
     entry, spec = _get_unresolved_entry(incident), policy.spec
     if entry is None:
         return
-    first = heard_at(spec.quiet_hours, incident.spec.severity, _routed_at(policy, incident, entry))
+    first = next_delivery_time(spec.quiet_hours, incident.spec.severity, _routed_at(policy, incident, entry))
     if first is None:
         return
     was_notified = state.at is not None and state.at >= entry.at
@@ -317,18 +336,18 @@ def _again(
             and not _has_response(incident, entry)
         ):
             due = (state.at or first) + max(duration_of(notify.remind_every), _MIN_REMINDER_INTERVAL)
-            if due - first <= REMINDED_FOR:
+            if due - first <= MAX_REMINDER_PERIOD:
                 yield max(due, not_before), entry, REMINDER
 
 
 def _iter_new_events(
-    notify: Notify, policy: NotificationPolicy, incident: Incident, state: Told
+    notify: Notify, policy: NotificationPolicy, incident: Incident, state: DestinationStatus
 ) -> Iterator[tuple[TimelineEntry, str]]:
     """Yield the undelivered timeline entries that the route subscribes to."""
     outcomes = policy.spec.match.outcomes
     was_notified = state.at is not None
     for entry in since(incident.status.timeline, incident.status.delivered[notify.destination]):
-        events = meanings(entry)
+        events = list_entry_events(entry)
         if outcomes and entry.outcome is not None and entry.outcome not in outcomes:
             continue
         event = next((event for event in events if event in notify.events), None)
@@ -341,7 +360,7 @@ def _iter_new_events(
 
 
 def _iter_failovers(
-    policy: NotificationPolicy, incident: Incident, destination: str, state: Told
+    policy: NotificationPolicy, incident: Incident, destination: str, state: DestinationStatus
 ) -> Iterator[tuple[TimelineEntry, str]]:
     """Yield notifications that failed at another destination, if this one is the first working fallback."""
     status, spec = incident.status, policy.spec
@@ -353,9 +372,9 @@ def _iter_failovers(
         entry = next((e for e in status.timeline if e.serial == serial), None) if serial is not None else None
         if entry is None or (state.at is not None and state.at >= entry.at):
             continue
-        events = meanings(entry)
+        events = list_entry_events(entry)
         event = next((event for event in events if event in notify.events), None)
-        working = [name for name in named(policy) if name not in missing and name in status.delivered]
+        working = [name for name in list_destinations(policy) if name not in missing and name in status.delivered]
         if event is None or any(n.destination in working and event in n.events for n in spec.notify):
             continue
         if working[:1] == [destination] and not (handled and pages.page_effect(event, entry) is PageState.TRIGGERED):
@@ -394,7 +413,7 @@ def _has_response(incident: Incident, entry: TimelineEntry) -> bool:
     return decided and (entry.phase is Phase.AWAITING_APPROVAL or pages.predates_page_tracking(incident))
 
 
-def meanings(entry: TimelineEntry) -> tuple[Event, ...]:
+def list_entry_events(entry: TimelineEntry) -> tuple[Event, ...]:
     """Return the notification events of a timeline entry, most specific first."""
     return _classify_entry(entry.phase, entry.outcome, entry.reason)
 

@@ -14,7 +14,7 @@ from datetime import datetime, timedelta
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Situation
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.rollback_rollout import pick
+from incident_commander.actions.rollback_rollout import select_revisions
 from incident_commander.api import kinds
 from incident_commander.api.blast_radius import MAX_DEPENDANTS, MAX_NAMES, AffectedWorkload, BlastRadius, Dependency
 from incident_commander.api.causes import Cause
@@ -203,7 +203,7 @@ def _find_replaced_pods(step: Step, situation: Situation) -> list[Object]:
         number = step.parameters.get("toRevision", "")
         # A rollback that is no longer possible is refused elsewhere; until then, assume that no pod is retained.
         with suppress(Refusal):
-            _, restored = pick(situation, int(number) if number.isdigit() else None)
+            _, restored = select_revisions(situation, int(number) if number.isdigit() else None)
             retained = {fields.name(pod) for pod in pods_of_revision(restored, running)}
     return [pod for pod in running if fields.name(pod) not in retained]
 

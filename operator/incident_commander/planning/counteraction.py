@@ -8,7 +8,7 @@ from decimal import Decimal
 
 from incident_commander.actions.action import Situation
 from incident_commander.actions.authorship import last_writer
-from incident_commander.actions.edits import RECENT, has_previous_version
+from incident_commander.actions.edits import MAX_EDIT_AGE, has_previous_version
 from incident_commander.actions.fields import decode, read
 from incident_commander.actions.uncordon_node import cordoned_by_us
 from incident_commander.api import kinds
@@ -16,13 +16,13 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.evidence import fields
-from incident_commander.evidence.authors import BORN
+from incident_commander.evidence.authors import CREATION_WINDOW
 from incident_commander.evidence.mounts import pod_spec, read_by
 from incident_commander.evidence.owners import pods_of
 from incident_commander.evidence.pods import all_containers
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.revisions import pods_of_revision, releases, revisions
-from incident_commander.evidence.trim import applied
+from incident_commander.evidence.trim import read_last_applied
 from incident_commander.planning.config_values import ValueChange, diff_container_settings, read_container_settings
 from incident_commander.planning.invalid_edits import was_oom_killed
 from incident_commander.ports import Object
@@ -67,7 +67,7 @@ def _reverses_last_change(situation: Situation, path: str, value: object, now: d
     if writer is None or created is None:
         return False
     written = fields.parse_moment(writer.time) or now
-    return written - created > BORN and now - written <= RECENT
+    return written - created > CREATION_WINDOW and now - written <= MAX_EDIT_AGE
 
 
 def _list_earlier_states(situation: Situation, path: str) -> Iterator[Object]:
@@ -79,7 +79,7 @@ def _list_earlier_states(situation: Situation, path: str) -> Iterator[Object]:
     for version in situation.versions or ():
         if version.content is not None and version.by != FIELD_MANAGER_EXECUTOR:
             yield version.content
-    yield applied(situation.target)
+    yield read_last_applied(situation.target)
 
 
 def _parse_amount(value: object) -> Decimal | None:

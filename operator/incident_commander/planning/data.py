@@ -11,7 +11,7 @@ from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.trim import notes
+from incident_commander.evidence.trim import iter_annotations
 from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
 from incident_commander.planning.policy import bounds_of
 
@@ -46,7 +46,7 @@ def explain_data_loss(plan: Plan, policy: RemediationPolicy | None) -> str | Non
 def require_no_data_loss(impact: StepImpact, policy: RemediationPolicy | None) -> None:
     """Raise ``Refusal`` (``RestartUnwanted``, ``LocalData``) if a step replaces pods that must keep running."""
     for obj in impact.interrupted:
-        for _, key, note in notes(obj):
+        for _, key, note in iter_annotations(obj):
             if _RESTART_WARNING.search(note):
                 raise Refusal("RestartUnwanted", f"annotation {key} of {reference(obj)} warns against a restart")
     if impact.local_data and not bounds_of(policy).delete_empty_dir_data:

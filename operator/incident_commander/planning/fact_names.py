@@ -7,7 +7,7 @@ from difflib import get_close_matches
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.runbook import Runbook
-from incident_commander.evidence.gaps import listed
+from incident_commander.evidence.gaps import format_names
 from incident_commander.planning.template import references
 
 FactNames = Mapping[Cause, frozenset[str]]
@@ -25,7 +25,8 @@ def unknown_facts(runbook: Runbook, known: FactNames) -> list[str]:
     for path, name in _list_fact_references(runbook):
         if name not in available:
             message = (
-                f"Runbook {runbook.metadata.name}: {path}: ${{facts.{name}}} is not available for {listed(causes, 3)}"
+                f"Runbook {runbook.metadata.name}: {path}: ${{facts.{name}}} is not available for "
+                f"{format_names(causes, 3)}"
             )
             errors.append(f"{message}; {_suggest_fact(name, available, known)}")
     return errors
@@ -46,5 +47,5 @@ def _suggest_fact(name: str, available: frozenset[str], known: FactNames) -> str
         return f"nearest: {', '.join(close_matches)}"
     others = [cause for cause, names in known.items() if name in names]
     if others:
-        return f"it is a fact of {listed(others, 3)}"
+        return f"it is a fact of {format_names(others, 3)}"
     return f"known: {', '.join(sorted(available))}"

@@ -123,4 +123,4 @@ def _routes_nowhere(step: Step, situation: Situation) -> bool:
     if not selector or "port" in changed or ("selector" in changed and selected):
         return False
     ports = [read(service, operation.path) for operation in step.operations if operation.path.endswith("/targetPort")]
-    return not any(pods.offers(pod, port) for pod in selected for port in ports)
+    return not any(pods.exposes_port(pod, port) for pod in selected for port in ports)

@@ -30,7 +30,7 @@ from incident_commander.planning.onset import find_onset_conflict
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.preconditions import require
 from incident_commander.planning.provenance import BY_FACT, eviction_name
-from incident_commander.planning.stakes import require_sure
+from incident_commander.planning.stakes import require_confidence
 from incident_commander.ports import Object
 
 MAX_PLANS = 4
@@ -95,7 +95,7 @@ def targets(
     return list(by_key.values())
 
 
-def moved(
+def list_drained_pods(
     incident: Incident,
     hypotheses: Sequence[Hypothesis],
     runbooks: Sequence[Runbook],
@@ -258,7 +258,7 @@ def derive(
         summary=_summarize(steps),
     )
     require_data_kept(plan, hypothesis, situations, policy)
-    require_sure(plan, hypothesis, situations, policy)
+    require_confidence(plan, hypothesis, situations, policy)
     plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
     reasons = [
         explain_data_loss(plan, policy),
@@ -279,7 +279,7 @@ def _build_step(
     now: datetime,
 ) -> Step:
     escalate = runbook_step.action is ActionName.ESCALATE
-    expand = template.expand_for_people if escalate else template.expand
+    expand = template.expand_for_display if escalate else template.expand
     parameters = {name: expand(text, values) for name, text in runbook_step.parameters.items()}
     ref = _resolve_target(incident, hypothesis, runbook_step)
     if escalate:
@@ -315,9 +315,9 @@ def _mention_reverted_fix(hypothesis: Hypothesis, runbook: Runbook, declined: Se
 
 def _recommend_manual_rollback(hypothesis: Hypothesis) -> Hypothesis:
     """Recommend a manual rollback: a user may take down the last ready pod, but the operator may not."""
-    if "remedy" in hypothesis.facts or hypothesis.object is None or not template.goes_back(hypothesis):
+    if "remedy" in hypothesis.facts or hypothesis.object is None or not template.can_recommend_rollback(hypothesis):
         return hypothesis
-    remedy = template.expand_for_people(template.GO_BACK, template.values_of(Incident(), hypothesis))
+    remedy = template.expand_for_display(template.ROLLBACK_ADVICE, template.values_of(Incident(), hypothesis))
     return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
 
 

@@ -89,7 +89,7 @@ def strictest_consensus(policies: Sequence[RemediationPolicy]) -> ConsensusPolic
 
 
 @parsed_once
-def understood(stored: Mapping[str, object]) -> RemediationPolicy:
+def parse_stored_policy(stored: Mapping[str, object]) -> RemediationPolicy:
     """Parse a stored policy.
 
     An invalid policy, such as one from a newer version, becomes an Observe policy with the valid parts of its match.

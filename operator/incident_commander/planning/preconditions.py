@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from incident_commander.actions.action import Situation
-from incident_commander.actions.rollback_rollout import pick
+from incident_commander.actions.rollback_rollout import select_revisions
 from incident_commander.actions.run_job import require_rerunnable
 from incident_commander.api.causes import Cause
 from incident_commander.api.runbook import Precondition
@@ -15,7 +15,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import controller, pods_of
 from incident_commander.evidence.pods import containers
-from incident_commander.evidence.revisions import revisions, served
+from incident_commander.evidence.revisions import has_served_traffic, revisions
 from incident_commander.evidence.storage import local_data
 
 _Check = Callable[[Hypothesis, Situation], object]
@@ -28,10 +28,10 @@ def require(precondition: Precondition, hypothesis: Hypothesis, situation: Situa
 
 def _require_previous_healthy(hypothesis: Hypothesis, situation: Situation) -> None:
     """Require evidence that the previous revision was healthy, from the diagnosis or from the live objects."""
-    _, previous = pick(situation)
+    _, previous = select_revisions(situation)
     diagnosed, target = hypothesis.facts.get("previousHealthy", "unknown"), situation.target
     history = revisions(target, situation.related)
-    observed = served(previous, target, history, pods_of(target, situation.related))
+    observed = has_served_traffic(previous, target, history, pods_of(target, situation.related))
     if diagnosed == "false" or observed is False:
         raise Refusal("PreviousRevisionUnhealthy", f"revision {previous.number} of {reference(target)} was unhealthy")
     if diagnosed != "true" and not observed:
@@ -146,7 +146,7 @@ def _require_own_pool_exhausted(hypothesis: Hypothesis, situation: Situation) ->
 
 
 _CHECKS: Mapping[Precondition, _Check] = {
-    Precondition.PREVIOUS_REVISION_EXISTS: lambda _, situation: pick(situation),
+    Precondition.PREVIOUS_REVISION_EXISTS: lambda _, situation: select_revisions(situation),
     Precondition.PREVIOUS_REVISION_WAS_HEALTHY: _require_previous_healthy,
     Precondition.EARLIER_REVISION_SERVED: _require_earlier_served,
     Precondition.RECENT_ROLLOUT: _require_recent_rollout,

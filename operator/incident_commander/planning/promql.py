@@ -47,7 +47,7 @@ def unparsable_checks(checks: Sequence[PromQLCheck], where: str) -> list[str]:
     return [f"{where}[{index}].query of {check.name!r}: {problem}" for index, check, problem in results if problem]
 
 
-def unmeasurable(runbook: Runbook) -> list[str]:
+def find_invalid_queries(runbook: Runbook) -> list[str]:
     """Return the syntax errors in a Runbook's verification queries."""
     where = f"Runbook {runbook.metadata.name}: spec.verification.promql"
     return unparsable_checks(runbook.spec.verification.promql, where)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.fields import stands
+from incident_commander.actions.fields import has_recorded_value
 from incident_commander.actions.withholding import has_withheld_values, withhold_values
 from incident_commander.api.plan import Plan, Risk, Step
 from incident_commander.api.reasons import Reason
@@ -33,7 +33,7 @@ def confirm_step(plan: Plan, step: Step, situation: Situation, bounds: Bounds) -
         raise Refusal(Reason.OUTSIDE_CATALOGUE, f"{step.target} does not run on node {node}, which is being drained")
     current = action.plan(situation, step.parameters, bounds=bounds, issued_at=plan.issued_at, step_name=step.name)
     step = withhold_values(step)  # Plans from earlier releases hold literal values.
-    if essence(current) == essence(step):
+    if normalize_step(current) == normalize_step(step):
         if _RISKS.index(current.risk) > _RISKS.index(step.risk):
             raise Refusal(
                 Reason.PLAN_STALE, f"{step.target} changed since it was planned: the risk is {current.risk} now"
@@ -45,7 +45,7 @@ def confirm_step(plan: Plan, step: Step, situation: Situation, bounds: Bounds) -
     raise Refusal(Reason.OUTSIDE_CATALOGUE, f"{step.action} on {step.target} does not produce the planned write")
 
 
-def essence(step: Step) -> Step:
+def normalize_step(step: Step) -> Step:
     """Reduce a step to the parts that must match: the target's UID, the write and the pre-image.
 
     The summary, generation and risk are dropped. An autoscaler changes the last two whenever it scales.
@@ -57,7 +57,7 @@ def essence(step: Step) -> Step:
 def changed_since(step: Step, current: Object) -> str:
     """Describe the first field in the step's pre-image that has changed, or return an empty string."""
     for field in step.pre_image:
-        if not stands(current, field):
+        if not has_recorded_value(current, field):
             return f"{step.target} changed since it was planned: {field.path} has a different value"
     return ""
 

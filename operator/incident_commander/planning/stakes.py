@@ -56,7 +56,7 @@ OTHER: Final = Stake(
 STAKES: Final = (STATE, RELEASE, MILD, OTHER)
 """The first matching class applies. A Runbook or a policy can raise its threshold but not lower it."""
 
-LEAST: Final = min(stake.least for stake in STAKES)
+MIN_ACTION_CONFIDENCE: Final = min(stake.least for stake in STAKES)
 """The lowest confidence at which any plan is executed."""
 
 _STATEFUL = frozenset({"StatefulSet", "PersistentVolumeClaim", "Job", "CronJob"})
@@ -73,7 +73,7 @@ def stake_of(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situat
     return MILD if all(map(_is_low_impact, steps)) else OTHER
 
 
-def require_sure(
+def require_confidence(
     plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None
 ) -> None:
     """Raise ``Refusal`` if the cause is external or the confidence is too low. Escalations are always allowed."""

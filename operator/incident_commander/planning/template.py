@@ -36,13 +36,13 @@ def references(text: str) -> list[str]:
     return names
 
 
-GO_BACK = (
+ROLLBACK_ADVICE = (
     "Roll back to revision ${facts.servedRevision}, which was healthy: kubectl rollout undo "
     "${object.kind}/${object.name} -n ${object.namespace} --to-revision=${facts.servedRevision}"
 )
 
 
-def goes_back(hypothesis: Hypothesis) -> bool:
+def can_recommend_rollback(hypothesis: Hypothesis) -> bool:
     """Return True if a manual rollback is safe to recommend."""
     facts = hypothesis.facts
     return facts.get("recentRollout") == "true" and "servedRevision" in facts and "migrated" not in facts
@@ -77,7 +77,7 @@ def expand(text: str, values: Mapping[str, str]) -> str:
     return expanded
 
 
-def expand_for_people(text: str, values: Mapping[str, str]) -> str:
+def expand_for_display(text: str, values: Mapping[str, str]) -> str:
     """Expand a template for display, dropping sentences with missing values unless all have them.
 
     Long text is truncated at a sentence boundary where possible, because a partial command is dangerous.

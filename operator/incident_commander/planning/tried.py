@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from incident_commander.api.incident import Attempt, PastRound, RoundDecision, StepOutcome
 from incident_commander.api.reasons import Reason
 
-SILENCES = 2
+MAX_EXPIRED_ROUNDS = 2
 """Number of expired rounds after which a Runbook is skipped.
 
 One expired round may only mean that agents were restarting. A second suggests that the plan itself is the cause.
@@ -21,13 +21,13 @@ OUT_OF_DATE = frozenset(
 """Executor refusals after which the same Runbook may be planned again."""
 
 
-def answered(history: Sequence[PastRound]) -> list[PastRound]:
+def list_final_rounds(history: Sequence[PastRound]) -> list[PastRound]:
     """Return the rounds whose plan must not be proposed again. Stale and outdated plans may be retried."""
     expired_rounds = Counter(past.runbook for past in history if past.decision is RoundDecision.EXPIRED)
 
     def final(past: PastRound) -> bool:
         if past.decision is RoundDecision.EXPIRED:
-            return expired_rounds[past.runbook] >= SILENCES
+            return expired_rounds[past.runbook] >= MAX_EXPIRED_ROUNDS
         return past.decision not in (RoundDecision.STALE, RoundDecision.OUTDATED)
 
     return [past for past in history if final(past)]
@@ -36,5 +36,5 @@ def answered(history: Sequence[PastRound]) -> list[PastRound]:
 def tried_runbooks(history: Sequence[PastRound], attempts: Iterable[Attempt]) -> set[str]:
     """Return the names of the Runbooks whose plan was rejected, expired repeatedly or was executed."""
     executed = (a for a in attempts if a.outcome is not StepOutcome.REFUSED or a.reason not in OUT_OF_DATE)
-    names = {past.runbook for past in answered(history)} | {attempt.runbook for attempt in executed}
+    names = {past.runbook for past in list_final_rounds(history)} | {attempt.runbook for attempt in executed}
     return names - {""}

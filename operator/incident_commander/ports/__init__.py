@@ -6,20 +6,19 @@ as the API server sends them.
 """
 
 from incident_commander.ports.change_history import ChangeHistory, Version
-from incident_commander.ports.chat import Answer, Chat, Press
+from incident_commander.ports.chat import Chat, Press, PressHandler
 from incident_commander.ports.clock import Clock
 from incident_commander.ports.cluster import Cluster, Extended, Immediate, Object, Paged, PatchType, Propagation
 from incident_commander.ports.destination import Destination, File, Notice, Notifier, TakesFiles
 from incident_commander.ports.driver import Driver, Options
-from incident_commander.ports.event_sink import AuditEvent, EventSink, KeptEvent
+from incident_commander.ports.event_sink import AuditEvent, EventSink, StoredEvent
 from incident_commander.ports.language_model import Guardrail, LanguageModel, Price, Question, Reply
 from incident_commander.ports.memory import IncidentMemory, PatternStore, Recalled, Similar
 from incident_commander.ports.metrics import Metrics, Query, Series
-from incident_commander.ports.recording import LogPlace, Recording
-from incident_commander.ports.telemetry import Telemetry, Uncounted
+from incident_commander.ports.recording import LogRef, Recording
+from incident_commander.ports.telemetry import NullTelemetry, Telemetry
 
 __all__ = [
-    "Answer",
     "AuditEvent",
     "ChangeHistory",
     "Chat",
@@ -33,18 +32,19 @@ __all__ = [
     "Guardrail",
     "Immediate",
     "IncidentMemory",
-    "KeptEvent",
     "LanguageModel",
-    "LogPlace",
+    "LogRef",
     "Metrics",
     "Notice",
     "Notifier",
+    "NullTelemetry",
     "Object",
     "Options",
     "Paged",
     "PatchType",
     "PatternStore",
     "Press",
+    "PressHandler",
     "Price",
     "Propagation",
     "Query",
@@ -54,8 +54,8 @@ __all__ = [
     "Reply",
     "Series",
     "Similar",
+    "StoredEvent",
     "TakesFiles",
     "Telemetry",
-    "Uncounted",
     "Version",
 ]

@@ -84,7 +84,7 @@ def _call_if_alive(reference: weakref.WeakMethod[Callable[[], None]]) -> None:
         method()
 
 
-class Remembered(Generic[_K, _V]):
+class LoadingCache(Generic[_K, _V]):
     """An LRU cache of up to ``size`` values that merges concurrent loads of the same key.
 
     ``seconds`` returns a value's TTL. With 0, only concurrent callers share the value.

@@ -28,13 +28,13 @@ class Press:
     """The cluster labels of the installation that sent the message, for display only."""
 
 
-Answer = Callable[[Press], Awaitable[str]]
+PressHandler = Callable[[Press], Awaitable[str]]
 """Handles a button press and returns a private reply to the user."""
 
 
 class Chat(Protocol):
     """A chat service that delivers button presses."""
 
-    async def listen(self, answer: Answer) -> None:
+    async def listen(self, answer: PressHandler) -> None:
         """Call ``answer`` for each press until cancelled. Raises ``ConfigurationError`` or ``NotListening``."""
         ...

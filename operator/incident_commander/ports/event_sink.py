@@ -20,7 +20,7 @@ class AuditEvent:
 
 
 @dataclass(frozen=True, slots=True)
-class KeptEvent:
+class StoredEvent:
     """An event read from a sink. ``place`` is its human-readable location."""
 
     place: str
@@ -41,6 +41,6 @@ class EventSink(Protocol):
         """
         ...
 
-    def read(self) -> AsyncIterator[KeptEvent]:
+    def read(self) -> AsyncIterator[StoredEvent]:
         """Yield all stored events, in order within each Incident. May raise ``NotDelivered``."""
         ...

@@ -18,7 +18,7 @@ UNNAMED = "unnamed"
 
 
 @dataclass(frozen=True, slots=True)
-class LogPlace:
+class LogRef:
     """The identity of a container log. ``previous`` selects the instance before the last restart."""
 
     namespace: str
@@ -30,11 +30,11 @@ class LogPlace:
 class Recording(Protocol):
     """A bundle's content other than objects. Missing or corrupt parts are reported by ``findings``."""
 
-    def log_places(self) -> Sequence[LogPlace]:
+    def log_places(self) -> Sequence[LogRef]:
         """List the available logs."""
         ...
 
-    def log(self, place: LogPlace) -> AbstractContextManager[BinaryIO]:
+    def log(self, place: LogRef) -> AbstractContextManager[BinaryIO]:
         """Open a whole log as a seekable UTF-8 stream, or raise LogsUnavailable."""
         ...
 

@@ -96,5 +96,5 @@ class Telemetry:
         """Count an undo result: Undone or Failed."""
 
 
-class Uncounted(Telemetry):
+class NullTelemetry(Telemetry):
     """A no-op ``Telemetry`` for simulations, tests and the CLI."""

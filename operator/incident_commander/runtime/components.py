@@ -40,7 +40,7 @@ _LIST_CACHE_SECONDS = 1.0
 
 def add_coordinator(process: Process) -> None:
     """Add the coordinator, with its notification, audit and retention tasks."""
-    from incident_commander.coordinator.accounts import Accounts
+    from incident_commander.coordinator.accounts import ImpactRecorder
     from incident_commander.coordinator.experience import Experience
     from incident_commander.coordinator.policy_status import PolicyReviewer
     from incident_commander.coordinator.problem import has_open_page
@@ -74,7 +74,7 @@ def add_coordinator(process: Process) -> None:
     notifying.begin(lease)
     process.repeat("experience", experience.count, lease)
     add_decisions(process, cluster, lease)
-    accounts = Accounts(cluster, process.metrics, process.clock, process.settings.namespace, process.telemetry)
+    accounts = ImpactRecorder(cluster, process.metrics, process.clock, process.settings.namespace, process.telemetry)
     process.add("accounts", accounts.reconcile, accounts.interest, lease)
     if process.settings.language_models_file is not None:
         from incident_commander.runtime.explaining import add_explanations

@@ -12,8 +12,8 @@ import structlog
 from incident_commander.adapters.chat.slack import SlackButtons
 from incident_commander.errors import ConfigurationError, IncidentCommanderError
 from incident_commander.notifier.decisions.decisions import Decisions
-from incident_commander.notifier.decisions.people import people_of
-from incident_commander.ports import Answer, Chat, Cluster
+from incident_commander.notifier.decisions.people import parse_user_mapping
+from incident_commander.ports import Chat, Cluster, PressHandler
 from incident_commander.runtime.destinations import read_destinations
 from incident_commander.runtime.drivers import read_yaml
 from incident_commander.runtime.lease import LeaseHold
@@ -22,7 +22,7 @@ from incident_commander.settings import PREFIX, Settings
 
 _BUTTONS_OPTION = "appTokenFile"
 """The destination option that enables buttons."""
-_LOOK_SECONDS = 1.0
+_POLL_SECONDS = 1.0
 _PAUSE_SECONDS = 30.0
 """The delay before reconnecting to a chat after a failure."""
 
@@ -31,33 +31,33 @@ _log = structlog.get_logger("incident_commander.decisions")
 
 def add_decisions(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
     """Start a button listener for each destination that enables buttons."""
-    decisions = Decisions(cluster, process.person, partial(people, process.settings), process.clock)
+    decisions = Decisions(cluster, process.person, partial(read_chat_users, process.settings), process.clock)
     entries, _ = read_destinations(process.settings)
     for name, entry in entries.items():
         if _BUTTONS_OPTION in entry.options:
             process.serve(partial(listen, name, SlackButtons(entry.options), decisions.answer, lease, process.stop))
 
 
-def people(settings: Settings) -> Mapping[tuple[str, str], str]:
+def read_chat_users(settings: Settings) -> Mapping[tuple[str, str], str]:
     """Read the mapping of chat users to Kubernetes users. May raise ``ConfigurationError``."""
     file = settings.notify_people_file
     if file is None:
         return {}
     try:
-        return people_of(read_yaml(file.read_text(encoding="utf-8")))
+        return parse_user_mapping(read_yaml(file.read_text(encoding="utf-8")))
     except (OSError, UnicodeDecodeError, ConfigurationError) as error:
         raise ConfigurationError(f"{PREFIX}NOTIFY_PEOPLE_FILE: {file}: {error}") from error
 
 
-async def listen(name: str, chat: Chat, answer: Answer, lease: LeaseHold, stop: asyncio.Event) -> None:
+async def listen(name: str, chat: Chat, answer: PressHandler, lease: LeaseHold, stop: asyncio.Event) -> None:
     """Receive button presses while the Lease is held, until ``stop``. Chat errors are logged and retried."""
     while not stop.is_set():
         if not lease.held():
-            await _wait(stop, _LOOK_SECONDS)
+            await _wait(stop, _POLL_SECONDS)
             continue
         listening = asyncio.create_task(chat.listen(answer))
         while lease.held() and not stop.is_set() and not listening.done():
-            await asyncio.wait({listening}, timeout=_LOOK_SECONDS)
+            await asyncio.wait({listening}, timeout=_POLL_SECONDS)
         listening.cancel()
         (result,) = await asyncio.gather(listening, return_exceptions=True)
         if isinstance(result, Exception):

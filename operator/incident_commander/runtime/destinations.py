@@ -14,11 +14,11 @@ WEBHOOK = "webhook"
 """The name of the ``NOTIFY_URL`` destination, regardless of its format."""
 CONFIG_MAP, FILE = "notification-destinations", "destinations.yaml"
 """The chart's ConfigMap and key for the file."""
-MOST = 16
+MAX_DESTINATIONS = 16
 """The maximum length of ``Incident.status.delivered``."""
 
 
-def configured(settings: Settings) -> dict[str, Configured[Destination]]:
+def load_destinations(settings: Settings) -> dict[str, Configured[Destination]]:
     """Return all destinations by name. Raises ``ConfigurationError`` if any is invalid."""
     destinations, problems = read_destinations(settings)
     if problems:
@@ -48,9 +48,11 @@ def read_destinations(settings: Settings) -> tuple[dict[str, Configured[Destinat
                 f"{PREFIX}NOTIFY_URL_FILE names; choose another name, or leave that setting out"
             )
         destinations[WEBHOOK] = Configured(BY_FORMAT[settings.notify_format], options)
-    if len(destinations) > MOST:
-        problems[""] = f"there are {len(destinations)} notification destinations; at most {MOST} are supported"
-    return dict(list(destinations.items())[:MOST]), problems
+    if len(destinations) > MAX_DESTINATIONS:
+        problems[""] = (
+            f"there are {len(destinations)} notification destinations; at most {MAX_DESTINATIONS} are supported"
+        )
+    return dict(list(destinations.items())[:MAX_DESTINATIONS]), problems
 
 
 def _parse_each(text: str) -> tuple[dict[str, Configured[Destination]], dict[str, str]]:
@@ -66,7 +68,7 @@ def _parse_each(text: str) -> tuple[dict[str, Configured[Destination]], dict[str
     return destinations, errors
 
 
-def parsed(text: str) -> dict[str, Configured[Destination]]:
+def parse_destinations(text: str) -> dict[str, Configured[Destination]]:
     """Parse entries of the form ``NAME: {type: slack, ...}``, or raise ``ConfigurationError``."""
     return _parse_entries(read_yaml(text))
 

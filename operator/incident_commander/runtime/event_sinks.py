@@ -15,23 +15,23 @@ from incident_commander.settings import PREFIX
 Found = TypeVar("Found")
 CONFIG_MAP, FILE = "audit-sinks", "sinks.yaml"
 """The chart's ConfigMap and key for the file."""
-MOST = 4
+MAX_SINKS = 4
 """The maximum length of ``Incident.status.recorded``."""
 
 
 _EXAMPLE = "{type: file, path: /var/lib/incident-commander/events.jsonl}"
 
 
-def configured(file: Path | None) -> dict[str, Configured[EventSink]]:
+def load_sinks(file: Path | None) -> dict[str, Configured[EventSink]]:
     """Return all sinks by name. Raises ``ConfigurationError`` if any is invalid."""
-    return _read(file, parsed) if file is not None else {}
+    return _read(file, parse_sinks) if file is not None else {}
 
 
-def usable(file: Path) -> tuple[dict[str, EventSink], dict[str, str]]:
+def build_usable_sinks(file: Path) -> tuple[dict[str, EventSink], dict[str, str]]:
     """Return the usable sinks and the others' errors, by name. A file-level error has the key ``CONFIG_MAP``."""
     sinks = dict[str, EventSink]()
     try:
-        valid, errors = _read(file, sorted_out)
+        valid, errors = _read(file, parse_each_sink)
     except ConfigurationError as error:
         return sinks, {CONFIG_MAP: str(error)}
     for name, entry in valid.items():
@@ -42,15 +42,15 @@ def usable(file: Path) -> tuple[dict[str, EventSink], dict[str, str]]:
     return sinks, errors
 
 
-def parsed(text: str) -> dict[str, Configured[EventSink]]:
+def parse_sinks(text: str) -> dict[str, Configured[EventSink]]:
     """Parse entries of the form ``NAME: {type: postgresql, ...}``, or raise ``ConfigurationError``."""
     return _parse_entries(read_yaml(text))
 
 
-def sorted_out(text: str) -> tuple[dict[str, Configured[EventSink]], dict[str, str]]:
+def parse_each_sink(text: str) -> tuple[dict[str, Configured[EventSink]], dict[str, str]]:
     """Return the valid entries and the others' errors. Raises ``ConfigurationError`` for a file-level error."""
     document, valid, errors = read_yaml(text), dict[str, Configured[EventSink]](), dict[str, str]()
-    if not isinstance(document, Mapping) or len(document) > MOST:
+    if not isinstance(document, Mapping) or len(document) > MAX_SINKS:
         _parse_entries(document)
     for name, entry in document.items():
         try:
@@ -62,8 +62,8 @@ def sorted_out(text: str) -> tuple[dict[str, Configured[EventSink]], dict[str, s
 
 def _parse_entries(document: object) -> dict[str, Configured[EventSink]]:
     sinks = entries(document, DRIVERS, "a sink", _EXAMPLE)
-    if len(sinks) > MOST:
-        raise ConfigurationError(f"there are {len(sinks)} audit sinks; at most {MOST} are supported")
+    if len(sinks) > MAX_SINKS:
+        raise ConfigurationError(f"there are {len(sinks)} audit sinks; at most {MAX_SINKS} are supported")
     return sinks
 
 

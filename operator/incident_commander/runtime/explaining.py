@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from incident_commander.coordinator.explanations import Explanations
-from incident_commander.coordinator.model_caps import CapNews
-from incident_commander.coordinator.unusable_settings import Unusable
+from incident_commander.coordinator.model_caps import SpendingLimitReporter
+from incident_commander.coordinator.unusable_settings import InvalidSettingsReporter
 from incident_commander.errors import ConfigurationError
 from incident_commander.llm.ledger import Ledger
 from incident_commander.llm.models import Models
 from incident_commander.ports import Cluster
-from incident_commander.runtime.language_models import configured
+from incident_commander.runtime.language_models import load_model_config
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 
@@ -19,15 +19,15 @@ _NOT_USABLE = "LanguageModelsNotUsable"
 def add_explanations(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
     """Add the reconciler that explains Incidents. If the model configuration is invalid, report that instead."""
     try:
-        config = configured(process.settings)
+        config = load_model_config(process.settings)
     except ConfigurationError as error:
         config_map = (process.settings.namespace, "language-models")
         message = f"Language models are disabled; Incidents are handled without them: {error}"
-        unusable = Unusable(cluster, process.clock, config_map, _NOT_USABLE, message)
+        unusable = InvalidSettingsReporter(cluster, process.clock, config_map, _NOT_USABLE, message)
         process.telemetry.models_unusable()
         process.repeat("explanations", unusable.tell, lease)
         return
-    caps = CapNews(cluster, process.clock, process.settings.namespace, process.telemetry)
+    caps = SpendingLimitReporter(cluster, process.clock, process.settings.namespace, process.telemetry)
     ledger = Ledger(cluster, process.clock, process.settings.namespace, config.limits, caps.tell)
     explanations = Explanations(
         cluster,

@@ -13,7 +13,7 @@ from datetime import datetime, timedelta
 import structlog
 
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_commander.adapters.kubernetes.following import Happened
+from incident_commander.adapters.kubernetes.following import WatchEventType
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander.api.kinds import SECRET, Kind
 from incident_commander.api.role import Role
@@ -23,11 +23,11 @@ from incident_commander.history.changes.store import Store
 from incident_commander.history.changes.watched import LABEL, WATCHED
 from incident_commander.ports import Clock
 
-SOON, SELDOM = timedelta(seconds=2), timedelta(seconds=30)
+WRITE_DELAY, SUSTAINED_WRITE_INTERVAL = timedelta(seconds=2), timedelta(seconds=30)
 """The write delay after a change, kept short because an alert may follow, and the interval under constant churn."""
-SAVED = 30
+WRITE_BURST = 30
 """The burst of writes allowed after a quiet period. Releases change many objects and cause most failures."""
-ALIVE = timedelta(minutes=5)
+HEARTBEAT_INTERVAL = timedelta(minutes=5)
 _POLL_SECONDS = 1.0
 _RETRY_SECONDS = 5.0
 _REFUSED_SECONDS = 600.0
@@ -82,7 +82,7 @@ class Journaling:
         watches = {asyncio.create_task(self._watch_with_retry(kind)): kind for kind in kinds}
         try:
             pending_since: datetime | None = None
-            next_write_at = self._clock.now() - SAVED * SELDOM
+            next_write_at = self._clock.now() - WRITE_BURST * SUSTAINED_WRITE_INTERVAL
             while self._is_leader() and not stop.is_set():
                 await asyncio.wait(watches, timeout=_POLL_SECONDS, return_when=asyncio.FIRST_COMPLETED)
                 for task in [task for task in watches if task.done()]:
@@ -92,10 +92,15 @@ class Journaling:
                     watches[asyncio.create_task(self._watch_with_retry(kind, _REFUSED_SECONDS))] = kind
                 now = self._clock.now()
                 pending_since = (pending_since or now) if self._journal.waiting else None
-                if pending_since is not None and now >= max(pending_since + SOON, next_write_at):
+                if pending_since is not None and now >= max(pending_since + WRITE_DELAY, next_write_at):
                     await self._write(now)
-                    pending_since, next_write_at = None, max(next_write_at, now - SAVED * SELDOM) + SELDOM
-                elif pending_since is None and (self._store.until is None or now - self._store.until >= ALIVE):
+                    pending_since, next_write_at = (
+                        None,
+                        max(next_write_at, now - WRITE_BURST * SUSTAINED_WRITE_INTERVAL) + SUSTAINED_WRITE_INTERVAL,
+                    )
+                elif pending_since is None and (
+                    self._store.until is None or now - self._store.until >= HEARTBEAT_INTERVAL
+                ):
                     await self._store.alive(now)
             if stop.is_set():
                 await self._write(self._clock.now())
@@ -145,16 +150,16 @@ class Journaling:
         async for event_type, objects in self._cluster.follow(kind, labels=f"!{LABEL}", metadata_only=kind == SECRET):
             now = self._clock.now()
             match event_type:
-                case Happened.LISTED:
+                case WatchEventType.LISTED:
                     listed.update(key_of_object(kind, obj) for obj in objects)
                     for obj in objects:
                         self._journal.saw(kind, obj, now, listed=True)
-                case Happened.ALL_LISTED:
+                case WatchEventType.ALL_LISTED:
                     self._journal.only(kind, listed, now)
                     listed = set()
-                case Happened.CHANGED:
+                case WatchEventType.CHANGED:
                     for obj in objects:
                         self._journal.saw(kind, obj, now)
-                case Happened.DELETED:
+                case WatchEventType.DELETED:
                     for obj in objects:
                         self._journal.gone(kind, obj, now)

@@ -36,28 +36,28 @@ class Configuration:
     """The output language, as a language tag."""
 
 
-def configured(settings: Settings) -> Configuration:
+def load_model_config(settings: Settings) -> Configuration:
     """Load the configuration file, if one is set. May raise ``ConfigurationError``."""
     file = settings.language_models_file
     if file is None:
         return Configuration({}, {}, DEFAULT)
     try:
-        return parsed(file.read_text(encoding="utf-8"))
+        return parse_model_config(file.read_text(encoding="utf-8"))
     except (OSError, UnicodeDecodeError) as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file} cannot be read: {error}") from error
     except ConfigurationError as error:
         raise ConfigurationError(f"{PREFIX}LANGUAGE_MODELS_FILE: {file}: {error}") from error
 
 
-def parsed(text: str) -> Configuration:
+def parse_model_config(text: str) -> Configuration:
     """Parse YAML with the keys ``models``, ``tasks``, ``limits``, ``guardrail``, ``language``.
 
     Raises ``ConfigurationError``.
     """
-    return understood(read_yaml(text))
+    return build_model_config(read_yaml(text))
 
 
-def understood(told: object) -> Configuration:
+def build_model_config(told: object) -> Configuration:
     """Build the configuration from a parsed YAML document. May raise ``ConfigurationError``."""
     document = _parse_map(told, "it", ("models", "tasks", "limits", _GUARDRAIL, "language"))
     model_entries = products(document)

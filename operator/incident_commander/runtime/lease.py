@@ -184,7 +184,7 @@ class LeaseHold:
                 self._on_change(held)
 
 
-def kept(lease: Object, at: datetime, grace: timedelta = timedelta()) -> bool:
+def is_lease_active(lease: Object, at: datetime, grace: timedelta = timedelta()) -> bool:
     """Return True if the Lease has a holder and has not expired."""
     renewed, seconds = fields.moment(lease, "spec", "renewTime"), fields.integer(lease, "spec", "leaseDurationSeconds")
     held = bool(fields.text(lease, "spec", "holderIdentity"))

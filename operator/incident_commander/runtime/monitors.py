@@ -14,7 +14,7 @@ import structlog
 from incident_commander.adapters.telemetry.gauges import AgentGauges, AgentState, BreakerGauge, Council
 from incident_commander.api.agent import Agent
 from incident_commander.api.kinds import LEASE
-from incident_commander.consensus.envelope import key_counts
+from incident_commander.consensus.envelope import is_key_valid
 from incident_commander.consensus.membership import members_of, quorum
 from incident_commander.coordinator.gather import read_agents
 from incident_commander.errors import ClusterError, TooFewAgents
@@ -23,9 +23,9 @@ from incident_commander.guards.breaker import list_tripped_namespaces
 from incident_commander.guards.gather import read_breaker
 from incident_commander.guards.guard import Breaker
 from incident_commander.ports import Clock, Cluster, Object
-from incident_commander.runtime.lease import kept
+from incident_commander.runtime.lease import is_lease_active
 
-LOOK_SECONDS = 30.0
+POLL_SECONDS = 30.0
 _Seen = TypeVar("_Seen")
 _agents_log = structlog.get_logger("incident_commander.operators.roster")
 _breaker_log = structlog.get_logger("incident_commander.operators.breaker")
@@ -67,7 +67,7 @@ async def _poll(
             warn(error=str(error))
             show(None)
         with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(stop.wait(), LOOK_SECONDS)
+            await asyncio.wait_for(stop.wait(), POLL_SECONDS)
 
 
 def council_of(agents: Sequence[Agent], leases: Sequence[Object], now: datetime) -> Council:
@@ -75,14 +75,14 @@ def council_of(agents: Sequence[Agent], leases: Sequence[Object], now: datetime)
     leases_by_name = {fields.name(lease): lease for lease in leases}
     members = members_of(agents, now)
     voters = {member.agent for member in members if not member.quarantined}
-    available = {name for name in voters if kept(leases_by_name.get(f"agent-{name}", {}), now)}
+    available = {name for name in voters if is_lease_active(leases_by_name.get(f"agent-{name}", {}), now)}
     try:
         needed = quorum(len(members))
     except TooFewAgents:
         needed = 0
     states = []
     for agent in sorted(agents, key=lambda a: a.metadata.name):
-        expiries = [key.not_after for key in agent.spec.public_keys if key_counts(key, now)]
+        expiries = [key.not_after for key in agent.spec.public_keys if is_key_valid(key, now)]
         states.append(
             AgentState(
                 name=agent.metadata.name,

@@ -10,16 +10,16 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.problem import problem_interest
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
-from incident_commander.coordinator.unusable_settings import Unusable
+from incident_commander.coordinator.unusable_settings import InvalidSettingsReporter
 from incident_commander.errors import ConfigurationError
-from incident_commander.guards.undone_changes import MemoryForPeople
+from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.notifier.delivery import Delivery
-from incident_commander.notifier.links import PLACES, wrong_places
-from incident_commander.notifier.policies import Policies, otherwise
+from incident_commander.notifier.links import PLACEHOLDERS, find_unknown_placeholders
+from incident_commander.notifier.policies import Policies, build_default_policy
 from incident_commander.notifier.reporting import Reporting, report_interest
-from incident_commander.notifier.schedule import Rules, interest, settled
+from incident_commander.notifier.schedule import Rules, find_idle_cursors, interest
 from incident_commander.ports import Cluster, Destination, TakesFiles
-from incident_commander.runtime.destinations import CONFIG_MAP, WEBHOOK, configured
+from incident_commander.runtime.destinations import CONFIG_MAP, WEBHOOK, load_destinations
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 from incident_commander.runtime.report_file import ReportFiles
@@ -30,7 +30,7 @@ from incident_commander.settings import PREFIX, Settings
 def destinations(settings: Settings) -> dict[str, Destination]:
     """Build all destinations by name. Raises ``ConfigurationError`` naming the first invalid one."""
     adapters = {}
-    for name, entry in configured(settings).items():
+    for name, entry in load_destinations(settings).items():
         try:
             adapters[name] = entry.make()
         except ConfigurationError as error:
@@ -46,13 +46,13 @@ class Notifying:
         senders, problems = build_senders(settings)
         errors, links = list(problems.values()), dict(settings.notify_links)
         for name, address in settings.notify_links.items():
-            if unknown := wrong_places(address):
-                known = ", ".join(f"{{{placeholder}}}" for placeholder in PLACES)
+            if unknown := find_unknown_placeholders(address):
+                known = ", ".join(f"{{{placeholder}}}" for placeholder in PLACEHOLDERS)
                 errors.append(f"{PREFIX}NOTIFY_LINKS: {name} has {{{unknown[0]}}}; valid placeholders: {known}")
                 del links[name]
         config_map = (settings.namespace, CONFIG_MAP)
         self._warnings = [
-            Unusable(cluster, process.clock, config_map, Reason.NOT_DELIVERED, f"At startup: {error}")
+            InvalidSettingsReporter(cluster, process.clock, config_map, Reason.NOT_DELIVERED, f"At startup: {error}")
             for error in errors
         ]
         legacy = {WEBHOOK} if settings.notify_url or settings.notify_url_file else set()
@@ -62,8 +62,8 @@ class Notifying:
             parse_address(settings.alertmanager_url, f"{PREFIX}ALERTMANAGER_URL")
             alert_states = partial(fetch_alert_states, settings.alertmanager_url)
         self._monitor = ProblemMonitor(cluster, process.metrics, process.clock, alert_states)
-        self._policies = Policies(cluster, process.clock, otherwise(senders, legacy), self._get_problems)
-        history = MemoryForPeople(cluster, process.clock.now, settings.namespace) if settings.changes else None
+        self._policies = Policies(cluster, process.clock, build_default_policy(senders, legacy), self._get_problems)
+        history = AttributedHistory(cluster, process.clock.now, settings.namespace) if settings.changes else None
         self._deliveries = {
             name: Delivery(
                 name,
@@ -101,7 +101,9 @@ class Notifying:
     def settled(self, incident: Incident) -> dict[str, int]:
         """Return the delivery positions that can advance without sending. Empty until the policies are loaded."""
         rules = self._get_rules()
-        return settled(rules, incident, self._deliveries, self._process.clock.now()) if rules is not None else {}
+        return (
+            find_idle_cursors(rules, incident, self._deliveries, self._process.clock.now()) if rules is not None else {}
+        )
 
     def begin(self, lease: LeaseHold) -> None:
         """Register the notification workers, which run while the coordinator's Lease is held.

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
-from incident_commander.adapters.telemetry.gauges import IncidentGauges, Standing
+from incident_commander.adapters.telemetry.gauges import IncidentGauges, PhaseStats
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Phase
 from incident_commander.api.reasons import Reason
@@ -66,9 +66,9 @@ class OpenIncidents:
     def show(self) -> None:
         """Set the gauges."""
         now = self._clock.now()
-        phases: dict[str, Standing] = {}
+        phases: dict[str, PhaseStats] = {}
         for incident in self._open.values():
-            totals = phases.get(incident.phase, Standing())
+            totals = phases.get(incident.phase, PhaseStats())
             age = max(totals.longest_seconds, 0.0 if incident.grouped else (now - incident.since).total_seconds())
-            phases[incident.phase] = Standing(totals.count + 1, age)
+            phases[incident.phase] = PhaseStats(totals.count + 1, age)
         self._gauges.show(phases, sum(incident.storm for incident in self._open.values()))

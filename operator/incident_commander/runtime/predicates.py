@@ -27,7 +27,7 @@ Interest = Callable[[Mapping[str, Any]], object]
 
 
 @dataclass(frozen=True, slots=True)
-class Spoken:
+class AgentInputs:
     """An agent's watched fields and its own annotation keys. Removing a key triggers a reconcile; adding does not."""
 
     about: object
@@ -113,12 +113,12 @@ def agent_interest(agent: str, role: str, speaks_in: Collection[Phase]) -> Inter
         annotations = (body.get("metadata") or {}).get("annotations") or {}
         voting = [consensus.get("round"), consensus.get("planDigest")] if phase == Phase.VOTING else []
         inputs = [phase, status.get("planningSerial"), voting, statements, _list_alert_states(body)]
-        return Spoken(inputs, frozenset(key for key in own_keys if key in annotations))
+        return AgentInputs(inputs, frozenset(key for key in own_keys if key in annotations))
 
     return interest
 
 
-class Memory:
+class ChangeFilter:
     """An LRU record of each Incident's inputs when it last triggered one component."""
 
     def __init__(self, interest: Interest, remembered: int = _MAX_TRACKED_INCIDENTS) -> None:
@@ -137,7 +137,7 @@ class Memory:
         if inputs is None:
             self.forget(body)
             return False
-        inputs, own_keys = (inputs.about, inputs.own) if isinstance(inputs, Spoken) else (inputs, frozenset())
+        inputs, own_keys = (inputs.about, inputs.own) if isinstance(inputs, AgentInputs) else (inputs, frozenset())
         digest = hashlib.sha1(
             json.dumps(inputs, sort_keys=True, default=str).encode(), usedforsecurity=False
         ).hexdigest()

@@ -24,14 +24,14 @@ from prometheus_client import (
 
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_commander.adapters.kubernetes.reachability import Answering
+from incident_commander.adapters.kubernetes.reachability import ReachabilityMonitor
 from incident_commander.adapters.kubernetes.readiness import Readiness
-from incident_commander.adapters.kubernetes.recent import one_look
+from incident_commander.adapters.kubernetes.recent import start_read_snapshot
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
 from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
 from incident_commander.adapters.telemetry.gauges import IncidentGauges
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
-from incident_commander.errors import PartEnded
+from incident_commander.errors import BackgroundTaskExited
 from incident_commander.gateway.health import HealthServer
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.open_incidents import OpenIncidents
@@ -71,7 +71,7 @@ class Process:
             else None
         )
         self._transport = transport
-        transport.listener = Answering(time.monotonic).heard
+        transport.listener = ReachabilityMonitor(time.monotonic).heard
         self._impersonate = impersonate
         self._base = KubernetesCluster(transport, Identity())
         self._subscribers: list[Subscriber] = []
@@ -142,7 +142,7 @@ class Process:
             if not lease.held():
                 return None
             if looks_once:
-                one_look(cached)
+                start_read_snapshot(cached)
             return await reconcile(namespace, name)
 
         queue = WorkQueue(
@@ -185,7 +185,7 @@ class Process:
         self._services.append(service)
 
     async def run(self) -> None:
-        """Run until SIGTERM or SIGINT. Task errors propagate, and an unexpected task exit raises ``PartEnded``."""
+        """Run until SIGTERM or SIGINT. Task errors propagate; an early task exit raises ``BackgroundTaskExited``."""
         self._install_signal_handlers()
         # Exclude imported modules from garbage collection. Scanning them takes 50 ms, several times per Incident.
         gc.collect()
@@ -210,7 +210,7 @@ class Process:
             if not self.stop.is_set():
                 # A clean exit would look like a requested shutdown. The supervisor must see a failure.
                 parts = ", ".join(sorted(part.get_name() for part in done))
-                raise PartEnded(f"{parts} exited unexpectedly; the process cannot work without it")
+                raise BackgroundTaskExited(f"{parts} exited unexpectedly; the process cannot work without it")
         finally:
             await self._shut_down(work, leases, others)
             await health.stop()

@@ -6,13 +6,13 @@ from collections.abc import AsyncIterator
 from urllib.parse import urlencode
 
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator.unusable_settings import Unusable
+from incident_commander.coordinator.unusable_settings import InvalidSettingsReporter
 from incident_commander.errors import NotDelivered
 from incident_commander.history.audit.pending import WAITING
-from incident_commander.notifier.patience import PATIENCE
+from incident_commander.notifier.backoff import MAX_MESSAGE_AGE
 from incident_commander.notifier.recording import Recorder
-from incident_commander.ports import AuditEvent, Cluster, KeptEvent
-from incident_commander.runtime.event_sinks import CONFIG_MAP, usable
+from incident_commander.ports import AuditEvent, Cluster, StoredEvent
+from incident_commander.runtime.event_sinks import CONFIG_MAP, build_usable_sinks
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 
@@ -23,7 +23,9 @@ def add_recording(process: Process, cluster: Cluster, lease: LeaseHold) -> tuple
     A misconfigured sink is treated as unavailable: it is reported, and terminal Incidents are retained for it. Other
     sinks are unaffected.
     """
-    sinks, errors = usable(process.settings.audit_sinks_file) if process.settings.audit_sinks_file else ({}, {})
+    sinks, errors = (
+        build_usable_sinks(process.settings.audit_sinks_file) if process.settings.audit_sinks_file else ({}, {})
+    )
     names = (*sinks, *errors)
     labels = urlencode(process.settings.cluster_labels)
     source = f"incident-commander?{labels}" if labels else "incident-commander"
@@ -35,7 +37,9 @@ def add_recording(process: Process, cluster: Cluster, lease: LeaseHold) -> tuple
         process.add(f"audit-{name}", recorder.reconcile, recorder.interest, lease)
     for name, error in errors.items():
         config_map = (process.settings.namespace, CONFIG_MAP)
-        unusable = Unusable(cluster, process.clock, config_map, Reason.NOT_RECORDED, WAITING.format(name) + error)
+        unusable = InvalidSettingsReporter(
+            cluster, process.clock, config_map, Reason.NOT_RECORDED, WAITING.format(name) + error
+        )
         process.repeat(f"settings-of-audit-{name}", unusable.tell, lease)
     return names
 
@@ -48,9 +52,9 @@ class _MisconfiguredSink:
 
     async def append(self, event: AuditEvent) -> str:
         """Raise ``NotDelivered`` with the configuration error."""
-        raise NotDelivered(self._error, retry_after=PATIENCE.total_seconds())
+        raise NotDelivered(self._error, retry_after=MAX_MESSAGE_AGE.total_seconds())
 
-    async def read(self) -> AsyncIterator[KeptEvent]:
+    async def read(self) -> AsyncIterator[StoredEvent]:
         """Raise ``NotDelivered`` with the configuration error."""
         raise NotDelivered(self._error)
         yield

@@ -19,9 +19,9 @@ from incident_commander.ports import ChangeHistory, Clock, Cluster, File, Metric
 if TYPE_CHECKING:
     from incident_commander.api.incident import Incident
     from incident_commander.history.record import Record
-    from incident_commander.history.reports.surroundings import Surroundings
+    from incident_commander.history.reports.surroundings import ReportContext
 
-_LONGEST_SECONDS = 60.0
+_TIMEOUT_SECONDS = 60.0
 
 
 class ReportFiles:
@@ -45,11 +45,11 @@ class ReportFiles:
     async def write(self, incident: Incident) -> File:
         """Gather the Incident's context and render its report. May raise ``NotDelivered``."""
         from incident_commander.history.records import month_of, months_until, read_records
-        from incident_commander.history.reports.surroundings import surroundings
+        from incident_commander.history.reports.surroundings import read_report_context
 
         async with self._lock:
             now = self._clock.now()
-            context = await surroundings(
+            context = await read_report_context(
                 incident, now=now, metrics=self._metrics, history=self._history, cluster=self._cluster
             )
             try:
@@ -64,9 +64,9 @@ async def _render_in_subprocess(payload: bytes) -> File:
     pipe = asyncio.subprocess.PIPE
     process = await asyncio.create_subprocess_exec(*command, stdin=pipe, stdout=pipe, stderr=pipe)
     try:
-        stdout, stderr = await asyncio.wait_for(process.communicate(payload), _LONGEST_SECONDS)
+        stdout, stderr = await asyncio.wait_for(process.communicate(payload), _TIMEOUT_SECONDS)
     except TimeoutError as error:
-        raise NotDelivered(f"the report was not written within {_LONGEST_SECONDS:.0f} s") from error
+        raise NotDelivered(f"the report was not written within {_TIMEOUT_SECONDS:.0f} s") from error
     finally:
         if process.returncode is None:
             process.kill()
@@ -78,7 +78,7 @@ async def _render_in_subprocess(payload: bytes) -> File:
     return file
 
 
-def file_of(incident: Incident, around: Surroundings, now: datetime, records: Sequence[Record]) -> File:
+def file_of(incident: Incident, around: ReportContext, now: datetime, records: Sequence[Record]) -> File:
     """Render the report as a PDF, which chats and phones preview, or as HTML if ReportLab is not installed."""
     from incident_commander.history.reports.incident import incident_report
 

@@ -7,7 +7,7 @@ from typing import cast
 
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Destination, File, Notice, TakesFiles
-from incident_commander.runtime.destinations import MOST, read_destinations
+from incident_commander.runtime.destinations import MAX_DESTINATIONS, read_destinations
 from incident_commander.runtime.drivers import Configured, is_valid_name
 from incident_commander.settings import Settings
 
@@ -26,7 +26,7 @@ def build_senders(settings: Settings) -> tuple[dict[str, Destination], dict[str,
         except (ConfigurationError, NotDelivered) as error:
             problems[name] = f"destination {name}: {error}"
     for name, problem in problems.items():
-        if is_valid_name(name) and len(senders) < MOST:
+        if is_valid_name(name) and len(senders) < MAX_DESTINATIONS:
             senders.setdefault(name, _Malformed(problem))
     return senders, problems
 

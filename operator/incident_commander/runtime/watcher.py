@@ -28,17 +28,17 @@ from incident_commander.api.names import EVENT_COMPONENT, GROUP, LABEL_ARCHIVED,
 from incident_commander.ports import Object
 from incident_commander.ports.cluster import PAGE
 from incident_commander.runtime.backlog import PHASES, Backlog
-from incident_commander.runtime.predicates import Interest, Memory
+from incident_commander.runtime.predicates import ChangeFilter, Interest
 from incident_commander.runtime.workqueue import Key, WorkQueue
 
 WATCH_SECONDS = 300
 """The server-side watch timeout, after which the watch resumes. The API server requires whole seconds."""
-LOOK_AGAIN_SECONDS = 60.0
+RESYNC_SECONDS = 60.0
 """The resync interval, at which all open Incidents are requeued."""
-FIRST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 1.0, 30.0
-LOOK_FOR_SECONDS = 5.0
+FIRST_PAUSE_SECONDS, MAX_BACKOFF_SECONDS = 1.0, 30.0
+WATCH_RETRY_SECONDS = 5.0
 """The retry interval while a watch cannot be started."""
-DEAF_SECONDS = 60.0
+WATCH_STALL_SECONDS = 60.0
 """The watch is stalled after this long with no request or open response.
 
 Kopf backs off for up to 21 s between requests (``NetworkingSettings.error_backoffs``).
@@ -47,7 +47,7 @@ OPEN = ",".join(f"status.phase!={phase}" for phase in Phase if phase.terminal)
 """Custom resources can be selected by their fields since Kubernetes 1.31 (KEP-4358); before, that is a bad request."""
 _NO_BACKLOG = ",".join(f"status.phase!={phase}" for phase in PHASES)
 
-KEPT = 32
+MAX_CACHED_EVENTS = 32
 """The most queued Incidents whose watch event is cached to save a GET."""
 
 _Send = Callable[[aiohttp.ClientRequest], Awaitable[aiohttp.ClientResponse]]
@@ -55,7 +55,7 @@ _Send = Callable[[aiohttp.ClientRequest], Awaitable[aiohttp.ClientResponse]]
 _log = structlog.get_logger("incident_commander.operators.watching")
 
 
-class Hearing:
+class WatchLiveness:
     """A stall detector based on HTTP activity, needed because Kopf does not restart a cancelled watcher."""
 
     def __init__(self) -> None:
@@ -74,7 +74,7 @@ class Hearing:
         """Return True if the watch has stalled."""
         if self._response is not None and not self._response.closed:
             self._last = now
-        return now - self._last > DEAF_SECONDS
+        return now - self._last > WATCH_STALL_SECONDS
 
 
 class Listener(Protocol):
@@ -101,9 +101,9 @@ class Subscriber:
 
     def __init__(self, queue: WorkQueue, interest: Interest, *, keeps: bool = False) -> None:
         self.queue = queue
-        self._filter = Memory(interest)
+        self._filter = ChangeFilter(interest)
         self._open: set[Key] = set()
-        self._max_cached = KEPT if keeps else 0
+        self._max_cached = MAX_CACHED_EVENTS if keeps else 0
         self._cached: OrderedDict[Key, Object] = OrderedDict()
 
     def begin(self) -> None:
@@ -170,11 +170,11 @@ async def watch(
             if stop.is_set():
                 return
             ready.clear()
-            pause = FIRST_PAUSE_SECONDS if clock() - began > LONGEST_PAUSE_SECONDS else pause
+            pause = FIRST_PAUSE_SECONDS if clock() - began > MAX_BACKOFF_SECONDS else pause
             _log.error("Incident watch ended; restarting", reason=reason, again_in_seconds=pause)
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(stop.wait(), pause)
-            pause = min(2 * pause, LONGEST_PAUSE_SECONDS)
+            pause = min(2 * pause, MAX_BACKOFF_SECONDS)
     finally:
         resync.cancel()
         await asyncio.wait({resync})
@@ -185,10 +185,10 @@ async def _wait_until_watchable(check: Callable[[], Awaitable[str]], stop: async
     logged = ""
     while (problem := await check()) and not stop.is_set():
         if problem != logged:
-            _log.error("Incidents cannot be watched; trying again", reason=problem, every_seconds=LOOK_FOR_SECONDS)
+            _log.error("Incidents cannot be watched; trying again", reason=problem, every_seconds=WATCH_RETRY_SECONDS)
         logged = problem
         with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(stop.wait(), LOOK_FOR_SECONDS)
+            await asyncio.wait_for(stop.wait(), WATCH_RETRY_SECONDS)
     if logged and not problem:
         _log.info("Incidents can be watched again")
 
@@ -204,7 +204,7 @@ async def _run_kopf(
     """Run Kopf until it exits or stalls, and return the reason."""
     registry = kopf.OperatorRegistry()
     connections: list[_Connection] = []
-    liveness = Hearing()
+    liveness = WatchLiveness()
 
     def dispatch(event_type: str | None, body: Mapping[str, Any]) -> None:
         for listener in listeners:
@@ -269,11 +269,11 @@ class _AllTasks(Collection[Any]):
         return 0
 
 
-async def _wait_for_stall(liveness: Hearing, ready: asyncio.Event) -> None:
+async def _wait_for_stall(liveness: WatchLiveness, ready: asyncio.Event) -> None:
     await ready.wait()
     liveness.asked(asyncio.get_running_loop().time())
     while True:
-        await asyncio.sleep(DEAF_SECONDS / 10)
+        await asyncio.sleep(WATCH_STALL_SECONDS / 10)
         if liveness.lost(asyncio.get_running_loop().time()):
             return
 
@@ -325,7 +325,7 @@ class _Connection(kopf.AiohttpSession):
 async def connection_info(
     transport: Transport,
     listing: Callable[[], None] = lambda: None,
-    hearing: Hearing | None = None,
+    hearing: WatchLiveness | None = None,
     *,
     only_open: bool = False,
     rest: Callable[[], None] = lambda: None,
@@ -337,7 +337,7 @@ async def connection_info(
     backlog.
     """
     credentials = await transport.credentials()
-    liveness = hearing or Hearing()
+    liveness = hearing or WatchLiveness()
 
     async def select(request: aiohttp.ClientRequest, send: _Send) -> aiohttp.ClientResponse:
         query = request.url.query
@@ -380,6 +380,6 @@ async def _send_with_selector(request: aiohttp.ClientRequest, send: _Send, selec
 
 async def _resync_periodically(listeners: Sequence[Listener]) -> None:
     while True:
-        await asyncio.sleep(LOOK_AGAIN_SECONDS)
+        await asyncio.sleep(RESYNC_SECONDS)
         for listener in listeners:
             listener.look_again()

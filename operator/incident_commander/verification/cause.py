@@ -14,12 +14,12 @@ from incident_commander.api.statement import Diagnosis, Hypothesis
 CAUSE_GONE = "CauseGone"
 _STARTUP_CAUSES = frozenset({Cause.CONFIG_MISSING, Cause.CONFIGURATION_CHANGED})
 """Causes that can break the next pod to start, regardless of the plan's cause."""
-ASKED = Check(
+CAUSE_CHECK_PENDING = Check(
     name=CAUSE_GONE, result=CheckResult.INCONCLUSIVE, message="waiting for a new diagnosis to confirm the fix"
 )
 
 
-def is_asked(verification: Verification | None) -> bool:
+def is_cause_check_requested(verification: Verification | None) -> bool:
     """Return True if verification has requested a follow-up diagnosis."""
     return verification is not None and any(check.name == CAUSE_GONE for check in verification.checks)
 
@@ -33,7 +33,7 @@ def cause_check(plan: Plan, seen: Diagnosis | None, least: int) -> Check:
     if seen is None:
         message = "the diagnosis agent did not confirm that the cause is gone; check that it is running"
         return Check(name=CAUSE_GONE, result=CheckResult.INCONCLUSIVE, message=message)
-    if (hypothesis := persisting(plan, seen, least)) is not None:
+    if (hypothesis := find_remaining_cause(plan, seen, least)) is not None:
         message = (
             f"{hypothesis.cause} {'is still present' if hypothesis.cause is plan.cause else 'may affect new pods'}: "
             f"{hypothesis.summary}"
@@ -42,7 +42,7 @@ def cause_check(plan: Plan, seen: Diagnosis | None, least: int) -> Check:
     return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {plan.cause} since the change")
 
 
-def persisting(plan: Plan, seen: Diagnosis, least: int) -> Hypothesis | None:
+def find_remaining_cause(plan: Plan, seen: Diagnosis, least: int) -> Hypothesis | None:
     """Return a hypothesis that the plan's object still has the plan's cause or a startup problem, or None."""
     candidates = (h for h in seen.hypotheses if h.cause in {plan.cause, *_STARTUP_CAUSES} and h.confidence >= least)
     return next(

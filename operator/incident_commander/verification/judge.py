@@ -11,10 +11,10 @@ from datetime import datetime, timedelta
 
 from incident_commander.api.incident import CheckResult
 from incident_commander.api.plan import VerificationPlan
-from incident_commander.evidence.health.course import Course
+from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.verification.observation import ALERT_RESOLVED, Observation
 
-PATIENCE = timedelta(minutes=5)
+INCONCLUSIVE_GRACE_PERIOD = timedelta(minutes=5)
 """Extra time for inconclusive checks, for example while Prometheus restarts. Capped at one window."""
 
 
@@ -53,7 +53,7 @@ def judge(
     if _may_recover(observation, helped):
         if now < ends_at + window:
             return _poll_again(plan, ends_at + window - now, "waiting for the workload to become healthy")
-        if observation.course is Course.ADVANCING:
+        if observation.course is RolloutProgress.ADVANCING:
             return Verdict(
                 CheckResult.INCONCLUSIVE,
                 f"the rollout is still in progress: {_format_checks(observation, CheckResult.FAIL)}",
@@ -68,7 +68,7 @@ def judge(
     if failed := _format_checks(observation, CheckResult.FAIL):
         return Verdict(CheckResult.FAIL, failed)
     if unknown := _format_checks(observation, CheckResult.INCONCLUSIVE):
-        remaining = ends_at + min(window, PATIENCE) - now
+        remaining = ends_at + min(window, INCONCLUSIVE_GRACE_PERIOD) - now
         return (
             _poll_again(plan, remaining, unknown)
             if remaining > timedelta()
@@ -83,7 +83,7 @@ def _poll_again(plan: VerificationPlan, remaining: timedelta, message: str) -> V
 
 def _may_recover(observation: Observation, helped: bool) -> bool:
     """Return True if the workload may still recover. Starting or missing pods qualify only if the fix had helped."""
-    recovering = (Course.ADVANCING, Course.RESTARTED, *([Course.WAITING] if helped else []))
+    recovering = (RolloutProgress.ADVANCING, RolloutProgress.RESTARTED, *([RolloutProgress.WAITING] if helped else []))
     return observation.ill_with_the_change and not observation.failed_for_good and observation.course in recovering
 
 

@@ -9,7 +9,7 @@ from decimal import Decimal
 
 from incident_commander.api.incident import Attempt, Check, CheckResult, Verification
 from incident_commander.api.plan import PromQLCheck
-from incident_commander.evidence.health.course import Course
+from incident_commander.evidence.health.course import RolloutProgress
 
 WORKLOAD_HEALTHY = "WorkloadHealthy"
 ALERT_RESOLVED = "AlertResolved"
@@ -33,7 +33,7 @@ class Observation:
     failed_for_good: bool = False
     changed_since: str = ""
     """The client that overwrote the change, or made it before the executor did, and now owns the fields."""
-    course: Course = Course.FAILING
+    course: RolloutProgress = RolloutProgress.FAILING
     """The trend of an unhealthy workload."""
     released_by: str = ""
     """The client that has changed other parts of the pod template since the write."""

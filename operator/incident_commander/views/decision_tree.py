@@ -9,8 +9,8 @@ from incident_commander.api.incident import CheckResult, Incident, Phase, RoundD
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Decision
 from incident_commander.history.reports.verdicts import verdict
-from incident_commander.history.words.plans import votes_in_words
-from incident_commander.history.words.text import spaced
+from incident_commander.history.words.plans import describe_votes
+from incident_commander.history.words.text import split_camel_case
 from incident_commander.views.base import View
 from incident_commander.views.blockers import list_rejected_plans
 
@@ -77,7 +77,7 @@ def _iter_consent(incident: Incident) -> Iterator[_Option]:
             yield _Option("vote", f"Round {past.round}: {past.decision}", detail, chosen=False)
     if consensus.members:
         label = f"Round {consensus.round}: {consensus.decision}"
-        yield _Option("vote", label, votes_in_words(consensus), _get_tone(consensus.decision))
+        yield _Option("vote", label, describe_votes(consensus), _get_tone(consensus.decision))
     if approval is not None and approval.plan_digest == consensus.plan_digest:
         label = f"{'Approved' if approval.decision == Decision.APPROVE else 'Rejected'} by {approval.approver}"
         yield _Option("approval", label, approval.reason, _get_tone(approval.decision))
@@ -95,7 +95,7 @@ def _iter_execution(incident: Incident) -> Iterator[_Option]:
     elif current is not None and current.outcome is not StepOutcome.REFUSED:
         yield _Option("guard", "All guards passed", "; ".join(guard.message for guard in guards), Tone.GOOD)
     for attempt in attempts:
-        label = f"{attempt.runbook}: {spaced(attempt.outcome)}"
+        label = f"{attempt.runbook}: {split_camel_case(attempt.outcome)}"
         yield _Option("execution", label, attempt.message, _get_tone(attempt.outcome), chosen=attempt is current)
     if (verification := status.verification) is not None:
         label = f"Verification: {verification.result or 'no result'}"

@@ -18,7 +18,7 @@ from incident_commander.api.statement import Citation, Hypothesis, RejectedPlan
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.plans import undo_rows
-from incident_commander.history.words.story import story
+from incident_commander.history.words.story import merge_timeline
 from incident_commander.views.blockers import list_rejected_plans
 from incident_commander.views.plan import PlanView, build_plan_view
 from incident_commander.views.summary import IncidentSummary, build_summary
@@ -101,7 +101,7 @@ def build_detail(incident: Incident) -> IncidentDetail:
 
 def build_timeline(incident: Incident) -> list[TimelineEntry]:
     """Return the redacted timeline, including alert transitions, oldest first."""
-    return redact_for_audience(story(incident), incident)
+    return redact_for_audience(merge_timeline(incident), incident)
 
 
 def _build_hypothesis_view(hypothesis: Hypothesis) -> HypothesisView:

@@ -7,13 +7,13 @@ from collections.abc import Sequence
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Timestamp
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.evidence.edited import Edited
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.history.audience import redact_for_audience, select_related_edits
-from incident_commander.history.reports.curves import curves
+from incident_commander.history.reports.curves import build_plots
 from incident_commander.history.reports.incident import markers
-from incident_commander.history.reports.surroundings import Surroundings
-from incident_commander.history.words.citations import where
-from incident_commander.history.words.seen_before import successes, trial_in_words
+from incident_commander.history.reports.surroundings import ReportContext
+from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.seen_before import describe_trial, successes
 from incident_commander.ports import Recalled, Similar
 from incident_commander.views.base import View
 from incident_commander.views.document import PlotBlock, build_plot_block
@@ -82,21 +82,25 @@ class SimilarList(View):
     gaps: list[str]
 
 
-def build_evidence(incident: Incident, context: Surroundings) -> EvidenceView:
+def build_evidence(incident: Incident, context: ReportContext) -> EvidenceView:
     """Build the redacted view of the cited facts and the metrics in ``context``."""
     status = incident.status
     statements = (*status.hypotheses, status.assessment, status.forecast)
     citations = dict.fromkeys(citation for statement in statements if statement for citation in statement.evidence)
     view = EvidenceView(
-        plots=[build_plot_block(plot) for plot in curves(context, markers(incident, context))],
-        logs=[LogLine(source=where(line), text=line.value) for line in citations if line.kind is CitationKind.LOG],
+        plots=[build_plot_block(plot) for plot in build_plots(context, markers(incident, context))],
+        logs=[
+            LogLine(source=describe_source(line), text=line.value)
+            for line in citations
+            if line.kind is CitationKind.LOG
+        ],
         citations=[citation for citation in citations if citation.kind is not CitationKind.LOG],
         gaps=[*status.gaps, *context.gaps],
     )
     return redact_for_audience(view, incident)
 
 
-def build_changes(incident: Incident, edits: Sequence[Edited], gaps: Sequence[str]) -> ChangeList:
+def build_changes(incident: Incident, edits: Sequence[ObjectChange], gaps: Sequence[str]) -> ChangeList:
     """Build the redacted list of changes. If there are too many, related ones are preferred."""
     related = {edit.ref for edit in select_related_edits(edits, incident)}
     selected = sorted(edits, key=lambda edit: edit.ref not in related)[:_MAX_ITEMS]
@@ -123,7 +127,7 @@ def build_similar(incident: Incident, results: Recalled) -> SimilarList:
     return redact_for_audience(view, incident)
 
 
-def _list_differences(edit: Edited) -> list[str]:
+def _list_differences(edit: ObjectChange) -> list[str]:
     if explanation := edit.unseen():
         return [explanation]
     return [*map(str, edit.differences[:_MAX_ITEMS]), *_note_omitted(edit.differences, "fields")]
@@ -141,5 +145,5 @@ def _build_match(match: Similar) -> SimilarIncident:
         started_at=past.began,
         similarity_percent=round(match.share * 100),
         in_common=list(match.common),
-        fixes=[trial_in_words(trial) for trial in past.tried],
+        fixes=[describe_trial(trial) for trial in past.tried],
     )

@@ -9,7 +9,7 @@ from incident_commander.api.agent import Agent
 from incident_commander.api.meta import Condition, Timestamp
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.policy import RemediationPolicySpec
-from incident_commander.consensus.envelope import key_counts
+from incident_commander.consensus.envelope import is_key_valid
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 from incident_commander.views.base import View
@@ -136,7 +136,7 @@ def _classify_agent(agent: Agent, lease: Object | None, now: datetime) -> tuple[
     if agent.status.quarantine is not None:
         # The quarantine's message and proof describe an Incident that the caller may have no access to.
         return "Quarantined", Tone.BAD, f"Its votes are ignored ({agent.status.quarantine.offence})"
-    if not any(key_counts(key, now) for key in agent.spec.public_keys):
+    if not any(is_key_valid(key, now) for key in agent.spec.public_keys):
         return "Unavailable", Tone.BAD, "It has no valid signing key; rotate its key"
     if lease is None:
         return "Unknown", Tone.PLAIN, "Its heartbeat cannot be read"

@@ -6,7 +6,7 @@ from incident_commander.api.meta import Model
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.history.words.plans import written
+from incident_commander.history.words.plans import build_step_diff
 
 
 class DiffLine(Model):
@@ -74,7 +74,7 @@ def build_step_view(step: Step) -> StepView:
         verb=step.verb,
         target=f"{step.target}/{step.subresource}" if step.subresource else str(step.target),
         summary=step.summary,
-        diff=[[DiffLine(mark=mark, text=text) for mark, text in hunk] for hunk in written(step)],
+        diff=[[DiffLine(mark=mark, text=text) for mark, text in hunk] for hunk in build_step_diff(step)],
         can_undo=step.undo.possible,
         undo_reason=step.undo.reason,
     )

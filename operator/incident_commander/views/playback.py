@@ -14,7 +14,7 @@ from incident_commander.api.statement import Decision
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.timeline import last_serial
-from incident_commander.history.words.story import FIRED, RESOLVED, story
+from incident_commander.history.words.story import FIRED, RESOLVED, merge_timeline
 from incident_commander.views.base import View
 from incident_commander.views.votes import get_quarantined_agent, list_members
 
@@ -149,7 +149,7 @@ def _list_events(incident: Incident) -> list[_Event]:
         _Event(entry, offender, "quarantined")
         if (offender := get_quarantined_agent(entry, incident))
         else _Event(entry, agents.get(_AUTHORS.get(entry.reason, "")))
-        for entry in story(incident)
+        for entry in merge_timeline(incident)
     ]
     if (index := _find_last(events, Reason.DIAGNOSED, Reason.CAUSE_UNKNOWN)) is not None:
         for role, statement in ((Role.PREDICTION, status.forecast), (Role.DETECTION, status.assessment)):

@@ -13,7 +13,7 @@ from incident_commander.history.words.plans import plan_rows
 from incident_commander.history.words.text import moment
 from incident_commander.llm.classification import CLASSIFY
 from incident_commander.llm.explanation import EXPLAIN
-from incident_commander.llm.hypotheses import SUPPOSE, standing
+from incident_commander.llm.hypotheses import SUPPOSE, get_suggestion_confidence
 from incident_commander.llm.summary import SUMMARIZE
 from incident_commander.llm.translation import TRANSLATE
 from incident_commander.views.base import View
@@ -84,7 +84,7 @@ def _iter_model_sentences(incident: Incident, explanation: Explanation) -> _Sent
     for claim in explanation.claims:
         yield claim.text, _describe_model(explanation, EXPLAIN.name), claim.evidence
     for hypothesis in explanation.hypotheses:
-        confidence = standing(hypothesis, incident.status.hypotheses)
+        confidence = get_suggestion_confidence(hypothesis, incident.status.hypotheses)
         note = "confirmed by the rules" if confidence > hypothesis.confidence else "too low to plan a fix"
         author = f"{_describe_model(explanation, SUPPOSE.name)}: {hypothesis.cause}, {confidence}%, {note}"
         yield hypothesis.text, author, hypothesis.evidence

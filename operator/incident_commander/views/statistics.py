@@ -11,10 +11,10 @@ from incident_commander.api.meta import Timestamp
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.history.record import Record
 from incident_commander.history.records import month_of
-from incident_commander.history.reports.by_hand import half, held_against_people, times_of
+from incident_commander.history.reports.by_hand import compare_with_baselines, list_recovery_times, median_duration
 from incident_commander.history.reports.month import has_failed_fix, is_automatic, sum_costs
 from incident_commander.history.reports.month_data import MonthData
-from incident_commander.history.statistics import Standing, of_agents, of_runbooks
+from incident_commander.history.statistics import Standing, score_agents, score_runbooks
 from incident_commander.views.base import View
 from incident_commander.views.document import DocumentView, build_document_view
 
@@ -94,7 +94,7 @@ def build_statistics(data: MonthData) -> StatisticsView:
     for record in data.records:
         by_month[month_of(record.ended)].append(record)
     current = by_month.get(data.month, [])
-    totals, comparison = _build_totals(data.month, current), held_against_people(current, data.records)
+    totals, comparison = _build_totals(data.month, current), compare_with_baselines(current, data.records)
     return StatisticsView(
         totals=totals,
         prevented_note="" if totals.prevented else "Not measured: the operator does not open Incidents from forecasts",
@@ -103,22 +103,22 @@ def build_statistics(data: MonthData) -> StatisticsView:
         learning=LearningView(
             records=len(data.records),
             since=min((record.began for record in data.records), default=None),
-            runbooks=[_build_accuracy(results) for results in of_runbooks(data.records)],
-            agents=[_build_accuracy(results) for results in of_agents(data.records)],
+            runbooks=[_build_accuracy(results) for results in score_runbooks(data.records)],
+            agents=[_build_accuracy(results) for results in score_agents(data.records)],
         ),
         report=build_document_view(data.report),
     )
 
 
 def _build_totals(month: str, records: Sequence[Record]) -> MonthTotals:
-    counts, recovery_times = Counter(record.outcome for record in records), times_of(records)
+    counts, recovery_times = Counter(record.outcome for record in records), list_recovery_times(records)
     return MonthTotals(
         month=month,
         incidents=len(records),
         automatic=sum(map(is_automatic, records)),
         prevented=counts[Outcome.PREVENTED],
         failed_fixes=sum(map(has_failed_fix, records)),
-        median_recovery_seconds=half(recovery_times).total_seconds() if recovery_times else None,
+        median_recovery_seconds=median_duration(recovery_times).total_seconds() if recovery_times else None,
         costs=[_build_cost(currency, total, records) for currency, total in sum_costs(records).items()],
         outcomes=[
             OutcomeCount(outcome=outcome, label=text.label, tone=text.tone, count=counts[outcome])

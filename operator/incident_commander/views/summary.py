@@ -7,7 +7,7 @@ from incident_commander.api.meta import Model, Timestamp
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Severity
 from incident_commander.history.audience import redact_for_audience
-from incident_commander.history.reports.verdicts import over_at, verdict
+from incident_commander.history.reports.verdicts import get_outage_end, verdict
 from incident_commander.history.words.story import opened_at
 
 
@@ -45,7 +45,7 @@ def build_summary(incident: Incident) -> IncidentSummary:
     """Build the redacted summary of an Incident."""
     meta, spec, status = incident.metadata, incident.spec, incident.status
     text, tone = verdict(incident)
-    is_unresolved = status.phase is Phase.ESCALATED and over_at(incident) is None
+    is_unresolved = status.phase is Phase.ESCALATED and get_outage_end(incident) is None
     summary = IncidentSummary(
         namespace=meta.namespace or "",
         name=meta.name,

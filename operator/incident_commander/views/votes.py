@@ -9,7 +9,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision
 from incident_commander.history.audience import redact_for_audience
-from incident_commander.history.words.plans import votes_in_words
+from incident_commander.history.words.plans import describe_votes
 
 
 class VoterView(Model):
@@ -47,7 +47,7 @@ def build_votes_view(incident: Incident) -> VotesView | None:
         plan_digest=consensus.plan_digest,
         quorum=consensus.quorum,
         decision=consensus.decision,
-        summary=votes_in_words(consensus),
+        summary=describe_votes(consensus),
         voters=[_build_voter_view(member, votes.get(member.agent)) for member in list_members(incident)],
         earlier_rounds=consensus.history,
     )

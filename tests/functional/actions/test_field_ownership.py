@@ -12,7 +12,7 @@ import pytest
 
 from incident_commander.actions.authorship import authorship
 from incident_commander.actions.send import send
-from incident_commander.actions.write import shows, to_do
+from incident_commander.actions.write import build_apply_request, written_address
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
@@ -50,10 +50,15 @@ class Owner(Bench):
     async def fix(self, step: Step, *, crash: bool = False) -> Step:
         """``crash``: stop after the write, before the handover."""
         for _ in range(20):
-            current = await self.read(shows(step).kind, step.target.name)
+            current = await self.read(written_address(step).kind, step.target.name)
             try:
                 if crash:
-                    await send(self.cluster, to_do(step, current), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
+                    await send(
+                        self.cluster,
+                        build_apply_request(step, current),
+                        dry_run=False,
+                        field_manager=FIELD_MANAGER_EXECUTOR,
+                    )
                 else:
                     assert not (await write(self.cluster, step, current, dry_run=False)).warning
             except Conflict:

@@ -11,8 +11,14 @@ import pytest
 
 from incident_commander.actions.action import Bounds
 from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.send import look, send
-from incident_commander.actions.write import is_done, is_undone, shows, to_do, to_undo
+from incident_commander.actions.send import fetch_object, send
+from incident_commander.actions.write import (
+    build_apply_request,
+    build_undo_request,
+    is_done,
+    is_undone,
+    written_address,
+)
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome, StepRecord
@@ -40,13 +46,15 @@ class Site(Bench):
         for dry_run in (True, False):
             for _ in range(20):  # controllers write, too
                 current = await self.read(shows_target(step), step.target.name)
-                write = to_do(step, {"apiVersion": step.target.api_version, "kind": step.target.kind, **current})
+                write = build_apply_request(
+                    step, {"apiVersion": step.target.api_version, "kind": step.target.kind, **current}
+                )
                 try:
                     made = await send(self.cluster, write, dry_run=dry_run, field_manager=FIELD_MANAGER_EXECUTOR)
                     break
                 except Conflict:
                     continue
-        assert is_done(step, await look(self.cluster, shows(step)))
+        assert is_done(step, await fetch_object(self.cluster, written_address(step)))
         return StepRecord(
             name=step.name,
             action=step.action,
@@ -62,11 +70,13 @@ class Site(Bench):
 
     async def undo(self, record: StepRecord) -> None:
         for _ in range(20):
-            found = await look(self.cluster, shows(record))
+            found = await fetch_object(self.cluster, written_address(record))
             if is_undone(record, found) is not None:
                 return
             try:
-                await send(self.cluster, to_undo(record, found), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
+                await send(
+                    self.cluster, build_undo_request(record, found), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR
+                )
             except Conflict:
                 continue
         raise AssertionError("it was never undone")
@@ -124,11 +134,11 @@ async def test_a_job_runs_once_under_its_name_and_is_taken_back(site: Site) -> N
     target = await site.make(kinds.CRON_JOB, {"metadata": meta, "spec": spec})
     step = await site.plan_within(ActionName.RUN_JOB, target)
     record = await site.do(step)
-    again = to_do(step, target)
+    again = build_apply_request(step, target)
     with pytest.raises(AlreadyExists):
         await send(site.cluster, again, dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
     await site.undo(record)
-    assert await look(site.cluster, shows(record)) is None
+    assert await fetch_object(site.cluster, written_address(record)) is None
 
 
 async def test_a_failed_job_is_deleted_and_made_again_suspended(site: Site) -> None:
@@ -151,11 +161,11 @@ async def test_traffic_is_limited_and_let_in_again(site: Site) -> None:
     target = await site.make(kinds.DEPLOYMENT, workload(kinds.DEPLOYMENT))
     client = {"clientNamespace": "load", "clientLabel": "app=loader"}
     record = await site.do(await site.plan_within(ActionName.LIMIT_TRAFFIC, target, **client))
-    made = await look(site.cluster, shows(record))
+    made = await fetch_object(site.cluster, written_address(record))
     assert made is not None
     assert len(made["spec"]["ingress"][0]["from"]) == 2
     await site.undo(record)
-    assert await look(site.cluster, shows(record)) is None
+    assert await fetch_object(site.cluster, written_address(record)) is None
 
 
 async def test_a_claim_grows_and_cannot_shrink(site: Site, control_plane_with_controllers: ControlPlane) -> None:

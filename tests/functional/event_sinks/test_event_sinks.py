@@ -16,8 +16,8 @@ from botocore.exceptions import ClientError
 from incident_commander.adapters.event_sinks import DRIVERS
 from incident_commander.errors import NotDelivered
 from incident_commander.history.audit.check import Chains
-from incident_commander.history.audit.event import ENTRY, made
-from incident_commander.ports import AuditEvent, EventSink, KeptEvent
+from incident_commander.history.audit.event import ENTRY, build_audit_event
+from incident_commander.ports import AuditEvent, EventSink, StoredEvent
 from tests.functional.event_sinks.shelves import SHELVES, BusyS3, InKinesis, InPostgresql, InS3, Shelf
 from tests.unit.adapters.nobody import nobody
 from tests.unit.history.audit.stories import Story
@@ -29,7 +29,10 @@ def events(uid: str = "u-web", size: int = 0) -> list[AuditEvent]:
     story = Story(uid).tell().tell().end().deliver()
     last = story.taken[-1]
     data = {"entry": {"serial": 4, "message": TEXT + "\N{FIRE}x" * (size // 2)}}
-    return [*story.taken, made(ENTRY, story.body(), last.number + 1, last.digest, "2026-01-05T12:00:00Z", "s", data)]
+    return [
+        *story.taken,
+        build_audit_event(ENTRY, story.body(), last.number + 1, last.digest, "2026-01-05T12:00:00Z", "s", data),
+    ]
 
 
 def sink_of(shelf: Shelf, options: dict[str, str]) -> EventSink:
@@ -51,10 +54,10 @@ async def options(shelf: Shelf) -> AsyncIterator[dict[str, str]]:
         yield found
 
 
-async def kept(shelf: Shelf, sink: EventSink) -> list[KeptEvent]:
+async def kept(shelf: Shelf, sink: EventSink) -> list[StoredEvent]:
     if isinstance(shelf, InKinesis):
         records = shelf.stream.records
-        return [KeptEvent(one["Sequence"], one["Data"].decode(), one["PartitionKey"]) for one in records]
+        return [StoredEvent(one["Sequence"], one["Data"].decode(), one["PartitionKey"]) for one in records]
     return [one async for one in sink.read()]
 
 

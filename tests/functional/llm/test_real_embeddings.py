@@ -11,7 +11,7 @@ from incident_commander.api.incident import Phase
 from incident_commander.coordinator.explanations import Explanations
 from incident_commander.llm.comparison import COMPARE, COMPARISON
 from incident_commander.llm.models import Models
-from incident_commander.runtime.language_models import parsed
+from incident_commander.runtime.language_models import parse_model_config
 from tests.realmodel import serving
 from tests.unit.cli.stage import NOW, Stage, incident
 from tests.unit.coordinator.test_accounts import Clock
@@ -48,7 +48,9 @@ def test_what_means_the_same_comes_before_what_only_has_the_same_words(tmp_path:
 
 def near(address: str) -> Models:
     price = "inputPrice: 0, priceDate: 2026-12-22"
-    found = parsed(f"models: {{near: {{type: openai-embeddings, url: '{address}', model: small, {price}}}}}")
+    found = parse_model_config(
+        f"models: {{near: {{type: openai-embeddings, url: '{address}', model: small, {price}}}}}"
+    )
     return Models(found.models, found.routes, ledger(found.limits))
 
 

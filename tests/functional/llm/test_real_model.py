@@ -7,7 +7,7 @@ from typing import Literal
 
 from incident_commander.llm.models import Models
 from incident_commander.llm.task import Shape, Task
-from incident_commander.runtime.language_models import parsed
+from incident_commander.runtime.language_models import parse_model_config
 from tests.realmodel import serving
 from tests.unit.llm.scripted import ledger
 
@@ -22,7 +22,9 @@ NAME = Task("explain", 1, "Name the capital of the country.", City, max_tokens=3
 async def test_a_true_model_answers_in_the_form_that_is_asked_for() -> None:
     price = "inputPrice: 1, outputPrice: 1, priceDate: 2026-12-22"
     with serving() as address:
-        found = parsed(f"models: {{own: {{type: openai-compatible, url: '{address}', model: small, {price}}}}}")
+        found = parse_model_config(
+            f"models: {{own: {{type: openai-compatible, url: '{address}', model: small, {price}}}}}"
+        )
         models = Models(found.models, found.routes, ledger(found.limits))
         for country, capital in (("France", "Paris"), ("Italy", "Rome")):
             answered = await models.ask(NAME, f'"{country}"', critical=False)

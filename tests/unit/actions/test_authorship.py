@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from incident_commander.actions.authorship import authorship
-from incident_commander.actions.write import is_ours, to_do, to_undo
+from incident_commander.actions.write import build_apply_request, build_undo_request, is_ours
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step, Verb
@@ -37,7 +37,7 @@ class Bench:
         return self.world.api.get(kinds.DEPLOYMENT, "shop", "web")
 
     def write(self, manager: str = FIELD_MANAGER_EXECUTOR) -> Object:
-        body = to_do(self.step, self.stored).body
+        body = build_apply_request(self.step, self.stored).body
         return self.world.api.patch(kinds.DEPLOYMENT, "shop", "web", body, PatchType.JSON, manager=manager)
 
     def edit(self, path: str, value: Any, manager: str = "kubectl-edit") -> Object:
@@ -47,7 +47,7 @@ class Bench:
 
 def refused(step: Step, found: Object, **record: Any) -> str:
     with pytest.raises(Refusal) as refusal:
-        to_undo(record_of(step, **record), found)
+        build_undo_request(record_of(step, **record), found)
     return refusal.value.reason
 
 
@@ -56,7 +56,7 @@ def test_our_own_write_is_proven_and_taken_back() -> None:
     assert not is_ours(bench.step, bench.stored)
     written = bench.write()
     assert is_ours(bench.step, written)
-    assert to_undo(record_of(bench.step), written).verb is Verb.PATCH
+    assert build_undo_request(record_of(bench.step), written).verb is Verb.PATCH
 
 
 def test_the_same_write_by_a_person_is_theirs() -> None:
@@ -78,7 +78,7 @@ def test_changes_of_other_fields_leave_ours_to_us() -> None:
     bench = Bench()
     bench.write()
     bench.edit("/spec/replicas", 3, manager="kube-controller-manager")
-    assert to_undo(record_of(bench.step), bench.edit("/metadata/labels/tier", "shop")).verb is Verb.PATCH
+    assert build_undo_request(record_of(bench.step), bench.edit("/metadata/labels/tier", "shop")).verb is Verb.PATCH
 
 
 def test_who_applies_our_value_shares_it_from_then_on() -> None:
@@ -97,7 +97,7 @@ def test_without_managed_fields_nobody_can_tell_but_by_the_generation() -> None:
     del written["metadata"]["managedFields"]
     assert refused(bench.step, written) == "AuthorUnknown"
     assert refused(bench.step, written, result_generation=generation - 1) == "AuthorUnknown"
-    assert to_undo(record_of(bench.step, result_generation=generation), written).verb is Verb.PATCH
+    assert build_undo_request(record_of(bench.step, result_generation=generation), written).verb is Verb.PATCH
 
 
 def test_an_empty_field_of_whoever_made_the_object_takes_nothing_of_what_we_put_below_it() -> None:

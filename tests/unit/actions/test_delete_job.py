@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from incident_commander.actions.write import is_done, is_undone, to_do, to_undo
+from incident_commander.actions.write import build_apply_request, build_undo_request, is_done, is_undone
 from incident_commander.api.plan import ActionName, Risk, Verb
 from incident_commander.ports import Object
 from tests.unit.actions.jobs import job
@@ -70,14 +70,14 @@ def test_a_job_that_works_or_is_done_is_left_alone(target: Object, reason: str) 
 def test_the_write_and_its_undo_know_the_job_from_another_of_its_name() -> None:
     failed = job(condition="Failed")
     step = plan(DELETE, failed)
-    write = to_do(step, failed)
+    write = build_apply_request(step, failed)
     assert (write.verb, write.uid, write.resource_version) == (Verb.DELETE, "uid-job", "8")
     assert is_done(step, None)
     assert is_done(step, {**failed, "metadata": {**failed["metadata"], "uid": "another"}})
     assert not is_done(step, failed)
 
     kept = record(step)
-    assert to_undo(kept, None).verb is Verb.CREATE
+    assert build_undo_request(kept, None).verb is Verb.CREATE
     assert is_undone(kept, None) is None
     assert is_undone(kept, failed) == ("Undone", "it was not deleted")
     again = json.loads(step.undo.operations[0].value or "")

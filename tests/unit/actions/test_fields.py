@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.actions.fields import ABSENT, MAX_VALUE, changes, decode, encode, pointer, read, same
+from incident_commander.actions.fields import ABSENT, MAX_VALUE_LENGTH, changes, decode, encode, pointer, read, same
 from incident_commander.api.plan import Op
 from incident_commander.errors import Refusal
 
@@ -74,7 +74,7 @@ def test_values_that_mean_the_same_to_the_api_server(path: str, one: object, oth
 
 
 @pytest.mark.parametrize(
-    ("value", "reason"), [("x" * MAX_VALUE, "FieldTooLarge"), ({"a": 0.5}, "FieldNotRepresentable")]
+    ("value", "reason"), [("x" * MAX_VALUE_LENGTH, "FieldTooLarge"), ({"a": 0.5}, "FieldNotRepresentable")]
 )
 def test_what_a_plan_cannot_hold_exactly_is_refused(value: object, reason: str) -> None:
     with pytest.raises(Refusal, match="/spec/template") as refused:

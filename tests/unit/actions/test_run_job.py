@@ -7,7 +7,13 @@ import pytest
 
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.catalogue import CATALOGUE
-from incident_commander.actions.write import is_done, is_undone, shows, to_do, to_undo
+from incident_commander.actions.write import (
+    build_apply_request,
+    build_undo_request,
+    is_done,
+    is_undone,
+    written_address,
+)
 from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.plan import ActionName, Risk, Step, Verb
 from incident_commander.errors import Refusal
@@ -89,8 +95,8 @@ def test_a_job_that_must_not_run_beside_itself_does_not() -> None:
 class TestTheWrite:
     def test_creates_the_job_and_recognises_it_by_its_mark(self) -> None:
         step = plan(RUN, cron_job())
-        write = to_do(step, cron_job())
-        assert (write.verb, write.at, write.body) == (Verb.CREATE, shows(step), made(step))
+        write = build_apply_request(step, cron_job())
+        assert (write.verb, write.at, write.body) == (Verb.CREATE, written_address(step), made(step))
         assert str(write.at).startswith("Job/shop/report-")
         assert is_done(step, made(step))
         assert not is_done(step, None)
@@ -102,15 +108,15 @@ class TestTheWrite:
         other = cron_job()
         other["metadata"]["uid"] = "another"
         with pytest.raises(Refusal, match="was recreated"):
-            to_do(plan(RUN, cron_job()), other)
+            build_apply_request(plan(RUN, cron_job()), other)
 
     def test_is_taken_back_by_deleting_our_job_and_no_other(self) -> None:
         step = plan(RUN, cron_job())
         stored = made(step)
         stored["metadata"] |= {"uid": "uid-made", "generation": 1}
-        write = to_undo(record(step), stored)
-        assert (write.verb, write.at, write.uid) == (Verb.DELETE, shows(step), "uid-made")
-        assert is_undone(record(step), None) == ("Undone", f"{shows(step)} is gone")
+        write = build_undo_request(record(step), stored)
+        assert (write.verb, write.at, write.uid) == (Verb.DELETE, written_address(step), "uid-made")
+        assert is_undone(record(step), None) == ("Undone", f"{written_address(step)} is gone")
         stranger = {**stored, "metadata": {**stored["metadata"], "annotations": {}}}
         assert (is_undone(record(step), stranger) or ("",))[0] == "TargetReplaced"
         assert is_undone(record(step), stored) is None
@@ -120,5 +126,5 @@ class TestTheWrite:
         stored = made(step)
         stored["metadata"] |= {"uid": "uid-made", "generation": 2}
         with pytest.raises(Refusal, match="was changed since"):
-            to_undo(record(step), stored)
-        assert to_undo(record(step, None), stored).verb is Verb.DELETE
+            build_undo_request(record(step), stored)
+        assert build_undo_request(record(step, None), stored).verb is Verb.DELETE

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.fields import changes, decode, stands
+from incident_commander.actions.fields import changes, decode, has_recorded_value
 from incident_commander.actions.objects import make, owned_by, remove
 from incident_commander.actions.value_sources import restore_step, restore_values
 from incident_commander.actions.withholding import protect_step
@@ -48,9 +48,9 @@ async def test_a_config_revert_stores_only_the_changed_lines(world: World) -> No
     literal = build_step(config, {"/data/app.conf": FILE.format(4)})
     step = protect_step(literal, config)
     assert "swordfish" not in step.model_dump_json()
-    assert stands(config, step.pre_image[0])
+    assert has_recorded_value(config, step.pre_image[0])
     for edited in (FILE.format(4), FILE.format("fuor") + "\n", FILE.format("fuor").replace("sword", "cat")):
-        assert not stands({"data": {"app.conf": edited}}, step.pre_image[0])
+        assert not has_recorded_value({"data": {"app.conf": edited}}, step.pre_image[0])
     assert (await restore_step(world.cluster("ann"), step)).operations == literal.operations
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import structlog
 
-from incident_commander.adapters.kubernetes.reachability import Answering
+from incident_commander.adapters.kubernetes.reachability import ReachabilityMonitor
 
 LATE = "GET /api/v1/pods: no answer in time"
 CUT = "GET /api/v1/pods: ServerDisconnectedError: Server disconnected"
@@ -27,8 +27,8 @@ def time() -> Time:
 
 
 @pytest.fixture
-def answering(time: Time) -> Answering:
-    return Answering(time)
+def answering(time: Time) -> ReachabilityMonitor:
+    return ReachabilityMonitor(time)
 
 
 @pytest.fixture
@@ -45,13 +45,13 @@ DOES_NOT = ("warning", "The API server is unreachable")
 AGAIN = ("info", "The API server is reachable again")
 
 
-def test_a_request_that_waited_in_vain_is_a_warning_with_its_reason(answering: Answering, lines: Any) -> None:
+def test_a_request_that_waited_in_vain_is_a_warning_with_its_reason(answering: ReachabilityMonitor, lines: Any) -> None:
     answering.heard(LATE, 15.0)
     assert said(lines) == [DOES_NOT]
     assert (lines[0]["reason"], lines[0]["for_seconds"]) == (LATE, 15.0)
 
 
-def test_it_is_said_once_until_it_is_over(time: Time, answering: Answering, lines: Any) -> None:
+def test_it_is_said_once_until_it_is_over(time: Time, answering: ReachabilityMonitor, lines: Any) -> None:
     for _ in range(5):
         answering.heard(LATE, 15.0)
         time.now += 15
@@ -61,20 +61,22 @@ def test_it_is_said_once_until_it_is_over(time: Time, answering: Answering, line
     assert lines[1]["after_seconds"] == 15 + 5 * 15
 
 
-def test_one_idle_connection_that_was_cut_is_no_news(answering: Answering, lines: Any) -> None:
+def test_one_idle_connection_that_was_cut_is_no_news(answering: ReachabilityMonitor, lines: Any) -> None:
     answering.heard(CUT, 0.01)
     answering.heard("", 0.01)
     answering.heard(CUT, 0.01)
     assert lines == []
 
 
-def test_a_refused_connection_is_told_at_the_second_try(answering: Answering, lines: Any) -> None:
+def test_a_refused_connection_is_told_at_the_second_try(answering: ReachabilityMonitor, lines: Any) -> None:
     answering.heard(CUT, 0.01)
     answering.heard(CUT, 0.01)
     assert said(lines) == [DOES_NOT]
 
 
-def test_one_slow_request_among_answered_ones_is_no_outage(time: Time, answering: Answering, lines: Any) -> None:
+def test_one_slow_request_among_answered_ones_is_no_outage(
+    time: Time, answering: ReachabilityMonitor, lines: Any
+) -> None:
     time.now += 10
     answering.heard("", 0.1)
     time.now += 5

@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander import errors
 from incident_commander.adapters.kubernetes import following
-from incident_commander.adapters.kubernetes.following import Happened
+from incident_commander.adapters.kubernetes.following import WatchEventType
 from incident_commander.api.kinds import CONFIG_MAP, SECRET
 from tests.unit.adapters.test_kubernetes_cluster import connect, server  # noqa: F401
 
@@ -34,7 +34,7 @@ async def told(cluster, count, kind=CONFIG_MAP, **options):
 
 @pytest.fixture(autouse=True)
 def _impatient(monkeypatch):
-    monkeypatch.setattr(following, "_PAUSE_SECONDS", 0.0)
+    monkeypatch.setattr(following, "_MIN_BACKOFF_SECONDS", 0.0)
 
 
 async def test_a_watch_that_ends_goes_on_where_it_was(server, connect):  # noqa: F811
@@ -46,11 +46,11 @@ async def test_a_watch_that_ends_goes_on_where_it_was(server, connect):  # noqa:
         events(("DELETED", obj("b", "10"))),
     ]
     assert await told(connect(), 5) == [
-        (Happened.LISTED, ["a"]),
-        (Happened.LISTED, ["b"]),
-        (Happened.ALL_LISTED, []),
-        (Happened.CHANGED, ["a"]),
-        (Happened.DELETED, ["b"]),
+        (WatchEventType.LISTED, ["a"]),
+        (WatchEventType.LISTED, ["b"]),
+        (WatchEventType.ALL_LISTED, []),
+        (WatchEventType.CHANGED, ["a"]),
+        (WatchEventType.DELETED, ["b"]),
     ]
     assert [query.get("resourceVersion") for _, _, query, _, _ in server.asked] == [None, None, "5", "9", "9"]
 
@@ -58,7 +58,7 @@ async def test_a_watch_that_ends_goes_on_where_it_was(server, connect):  # noqa:
 @pytest.mark.parametrize("gone", [(410, {}), events(("ERROR", {"kind": "Status", "code": 410}))])
 async def test_what_the_server_forgot_is_listed_again(server, connect, gone):  # noqa: F811
     server.answers = [page("a"), gone, page("b")]
-    assert (await told(connect(), 4))[2:] == [(Happened.LISTED, ["b"]), (Happened.ALL_LISTED, [])]
+    assert (await told(connect(), 4))[2:] == [(WatchEventType.LISTED, ["b"]), (WatchEventType.ALL_LISTED, [])]
 
 
 async def test_of_secrets_only_metadata_is_asked_for(server, connect):  # noqa: F811

@@ -14,7 +14,7 @@ from kubernetes.aio.client.configuration import Configuration
 
 from incident_commander import errors
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_commander.adapters.kubernetes.recent import one_look
+from incident_commander.adapters.kubernetes.recent import start_read_snapshot
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
 from incident_commander.api.kinds import AGENT, CONFIG_MAP, DEPLOYMENT, INCIDENT, NODE, POD
 from incident_commander.ports import PatchType
@@ -420,11 +420,11 @@ async def test_an_incident_that_the_watch_has_shown_is_asked_for_only_when_it_wa
     stored = {"metadata": {**shown["metadata"], "resourceVersion": "8"}}
     cluster, strict = connect().remembering(60), connect()
     server.answers = [(200, stored)]
-    one_look(shown)
+    start_read_snapshot(shown)
     assert await strict.get(INCIDENT, "shop", "down") == stored
     assert await cluster.get(INCIDENT, "shop", "down") == shown
     await cluster.patch(INCIDENT, "shop", "down", {}, patch_type=PatchType.MERGE)
-    one_look(shown)
+    start_read_snapshot(shown)
     assert await cluster.get(INCIDENT, "shop", "down") == stored
     assert [method for method, *_ in server.asked] == ["GET", "PATCH", "GET"]
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from incident_commander.adapters.kubernetes.lanes import Lanes
+from incident_commander.adapters.kubernetes.lanes import SoftConcurrencyLimit
 from tests.unit.runtime.virtual_loop import run
 
 
-async def ask(lanes: Lanes, seconds: float, ended: list[float]) -> None:
+async def ask(lanes: SoftConcurrencyLimit, seconds: float, ended: list[float]) -> None:
     async with lanes:
         await asyncio.sleep(seconds)
     ended.append(round(asyncio.get_running_loop().time(), 2))
@@ -16,7 +16,7 @@ async def ask(lanes: Lanes, seconds: float, ended: list[float]) -> None:
 
 def test_the_next_begins_when_one_has_ended() -> None:
     async def main() -> None:
-        lanes, ended, began = Lanes(2, 1.0), list[float](), asyncio.get_running_loop().time()
+        lanes, ended, began = SoftConcurrencyLimit(2, 1.0), list[float](), asyncio.get_running_loop().time()
         await asyncio.gather(*(ask(lanes, 0.1, ended) for _ in range(6)))
         assert [round(at - began, 2) for at in ended] == [0.1, 0.1, 0.2, 0.2, 0.3, 0.3]
 
@@ -25,7 +25,7 @@ def test_the_next_begins_when_one_has_ended() -> None:
 
 def test_nobody_waits_long_behind_what_hangs_or_for_who_gave_up() -> None:
     async def main() -> None:
-        lanes, ended, began = Lanes(1, 0.25), list[float](), asyncio.get_running_loop().time()
+        lanes, ended, began = SoftConcurrencyLimit(1, 0.25), list[float](), asyncio.get_running_loop().time()
         hangs = asyncio.create_task(ask(lanes, 60, []))
         await asyncio.sleep(0)
         gives_up = asyncio.create_task(ask(lanes, 1, []))

@@ -10,7 +10,7 @@ import yaml
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from incident_commander.adapters.kubernetes.service_proxy import NOT_FROM_HERE, Reach, proxy_path
+from incident_commander.adapters.kubernetes.service_proxy import NOT_FROM_HERE, ServiceClient, proxy_path
 from incident_commander.adapters.kubernetes.transport import Transport
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.errors import Unavailable
@@ -47,11 +47,11 @@ def from_afar(monkeypatch: pytest.MonkeyPatch) -> None:
     async def unknown(*_: object) -> None:
         raise OSError("Name or service not known")
 
-    monkeypatch.setattr(Reach, "_get_directly", unknown)
+    monkeypatch.setattr(ServiceClient, "_get_directly", unknown)
 
 
 @pytest.fixture
-async def reach(server: ApiServer, tmp_path: Path) -> AsyncIterator[Reach]:
+async def reach(server: ApiServer, tmp_path: Path) -> AsyncIterator[ServiceClient]:
     app = web.Application()
     app.router.add_route("*", "/{path:.*}", server.handle)
     async with TestServer(app, shutdown_timeout=0) as running:
@@ -63,13 +63,13 @@ async def reach(server: ApiServer, tmp_path: Path) -> AsyncIterator[Reach]:
         }
         (tmp_path / "config").write_text(yaml.safe_dump(config))
         transport = await Transport.connect(str(tmp_path / "config"))
-        yield Reach(transport, "test")
+        yield ServiceClient(transport, "test")
         await transport.close()
 
 
 @pytest.mark.usefixtures("from_afar")
 async def test_a_service_is_asked_through_the_api_server_with_its_headers_and_without_its_token(
-    server: ApiServer, reach: Reach, tmp_path: Path
+    server: ApiServer, reach: ServiceClient, tmp_path: Path
 ) -> None:
     (tmp_path / "token").write_text("secret")
     found = await reach.get(SERVICE, PrometheusAccess(tmp_path / "token", headers={"X-Scope-OrgID": "team-a"}))
@@ -80,7 +80,7 @@ async def test_a_service_is_asked_through_the_api_server_with_its_headers_and_wi
 
 
 @pytest.mark.usefixtures("from_afar")
-async def test_a_prometheus_that_asks_for_a_login_is_there(server: ApiServer, reach: Reach) -> None:
+async def test_a_prometheus_that_asks_for_a_login_is_there(server: ApiServer, reach: ServiceClient) -> None:
     server.answer = 401, "Unauthorized"
     assert (await reach.get(SERVICE)).status == 401
 
@@ -95,7 +95,7 @@ async def test_a_prometheus_that_asks_for_a_login_is_there(server: ApiServer, re
     ],
 )
 async def test_only_who_could_look_says_that_nobody_is_there(
-    server: ApiServer, reach: Reach, status: int, reason: str, said: str
+    server: ApiServer, reach: ServiceClient, status: int, reason: str, said: str
 ) -> None:
     server.refuses(status, reason)
     with pytest.raises(Unavailable, match=r"directly: .*; through the API server: ") as caught:
@@ -103,13 +103,13 @@ async def test_only_who_could_look_says_that_nobody_is_there(
     assert caught.value.reason == said
 
 
-async def test_an_address_outside_of_the_cluster_may_be_there_for_others(reach: Reach) -> None:
+async def test_an_address_outside_of_the_cluster_may_be_there_for_others(reach: ServiceClient) -> None:
     with nobody() as address, pytest.raises(Unavailable) as caught:
         await reach.get(address)
     assert caught.value.reason == NOT_FROM_HERE
 
 
-async def test_directly_a_token_is_sent(reach: Reach, tmp_path: Path) -> None:
+async def test_directly_a_token_is_sent(reach: ServiceClient, tmp_path: Path) -> None:
     protected = ApiServer()
     app = web.Application()
     app.router.add_get("/", protected.handle)
@@ -121,7 +121,7 @@ async def test_directly_a_token_is_sent(reach: Reach, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("to", "status"), [("/there", 200), ("http://localhost:9/there", 302)])
 async def test_a_redirect_is_followed_only_where_the_login_stays_with_the_server(
-    reach: Reach, to: str, status: int
+    reach: ServiceClient, to: str, status: int
 ) -> None:
     async def answer(request: web.Request) -> web.Response:
         return web.Response(status=200 if request.path == "/there" else 302, headers={"Location": to})

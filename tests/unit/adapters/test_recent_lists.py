@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from incident_commander.adapters.kubernetes.recent import RecentLists, one_look
+from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
 from incident_commander.api.kinds import INCIDENT, NODE, POD
 from incident_commander.errors import Unavailable
 from tests.unit.runtime.virtual_loop import run
@@ -101,7 +101,7 @@ def test_one_look_lists_nothing_twice_however_long_it_takes() -> None:
         server, recent = Server(), RecentLists(1.0)
 
         async def judge() -> list[list[dict[str, object]]]:
-            one_look()
+            start_read_snapshot()
             before = await recent.get(NODES, server.nodes)
             await asyncio.sleep(5)
             return [before, *await asyncio.gather(recent.get(NODES, server.nodes))]
@@ -117,7 +117,7 @@ def test_one_look_lists_nothing_twice_however_long_it_takes() -> None:
 def test_one_look_sees_what_it_wrote_itself_and_asks_again_after_a_refusal() -> None:
     async def main() -> None:
         server, recent = Server(), RecentLists(1.0)
-        one_look()
+        start_read_snapshot()
         server.down = True
         with pytest.raises(Unavailable):
             await recent.get(NODES, server.nodes)
@@ -135,7 +135,7 @@ def shown(version: str, name: str = "down") -> dict[str, object]:
 
 def test_what_the_watch_has_shown_answers_the_first_who_asks() -> None:
     recent = RecentLists(1.0)
-    one_look(shown("7"))
+    start_read_snapshot(shown("7"))
     assert recent.told(INCIDENT, "shop", "other") is None
     assert recent.told(POD, "shop", "down") is None
     assert recent.told(INCIDENT, "shop", "down") == shown("7")
@@ -149,5 +149,5 @@ def test_the_watch_is_not_believed_about_what_it_has_not_shown_yet(stored: str |
     recent.writes(INCIDENT, "shop", "down")
     if stored is not None:
         recent.wrote(INCIDENT, shown(stored))
-    one_look(shown("7"))
+    start_read_snapshot(shown("7"))
     assert (recent.told(INCIDENT, "shop", "down") is not None) is seen

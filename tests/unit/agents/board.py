@@ -17,7 +17,7 @@ from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, P
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Body, Diagnosis, Hypothesis, Statement
 from incident_commander.consensus.digest import with_digest
-from incident_commander.evidence.evidence import Evidence, Measured
+from incident_commander.evidence.evidence import Evidence, QueryResult
 from incident_commander.ports import Cluster, Object, Query, Series
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
@@ -103,7 +103,7 @@ def evidence_of(*objects: Object, metrics: Mapping[str, Sequence[Series]] | None
         kind = kind_named(obj["kind"])
         assert kind is not None
         found.setdefault(kind.resource, []).append(obj)
-    measured = {name: Measured(Query(name, name), tuple(series)) for name, series in (metrics or {}).items()}
+    measured = {name: QueryResult(Query(name, name), tuple(series)) for name, series in (metrics or {}).items()}
     return Evidence(TARGET, NOW, found, (), measured)
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from incident_agents.agent import Ballot
 from incident_agents.communication.agent import CommunicationAgent
-from incident_agents.communication.story import account, audience
+from incident_agents.communication.story import audience, build_account
 from incident_agents.communication.vote import vote
 from incident_commander.api.kinds import DEPLOYMENT, REMEDIATION_POLICY
 from incident_commander.api.meta import ObjectMeta
@@ -67,7 +67,7 @@ class TestStory:
     def tell(self, mode: Mode = Mode.AUTO, found: GuardVerdict | None = None, **spec: Any) -> Account:
         assessment = Assessment(state=AlertState.FIRING, severity=Severity.CRITICAL, message="WebDown is active")
         case = a_case(an_incident(spec=spec), said(Role.DIAGNOSIS, a_diagnosis()), said(Role.DETECTION, assessment))
-        return account(case, a_plan(), policy(mode), found, {})
+        return build_account(case, a_plan(), policy(mode), found, {})
 
     def test_begins_with_the_verdict(self) -> None:
         assert self.tell().story.startswith("About to be applied: scale web from 2 to 3")

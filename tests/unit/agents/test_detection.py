@@ -20,7 +20,7 @@ from incident_commander.api.statement import AlertState, Assessment, Decision, S
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence.alert_history import Presence
 from incident_commander.evidence.health import WorkloadHealth
-from incident_commander.evidence.pods import Trouble
+from incident_commander.evidence.pods import ContainerProblem
 from incident_commander.ports import Query, Series
 from incident_rehearsal.world import World
 from tests.unit.agents.board import (
@@ -172,7 +172,7 @@ class TestAssessment:
 
 class TestVote:
     def test_a_yes_names_the_first_trouble_and_leaves_a_kubelets_words_to_the_assessment(self) -> None:
-        crash = Trouble("web-1", "web", False, "CrashLoopBackOff", "back-off 20s", 3, 1)
+        crash = ContainerProblem("web-1", "web", False, "CrashLoopBackOff", "back-off 20s", 3, 1)
         failing = WorkloadHealth(TARGET, True, False, crash.reason, crash.message, troubles=(crash,))
         found = assess(an_incident(), [ACTIVE] * 4, failing, evidence_of())
         summary = summarize_symptom([ACTIVE] * 4, failing)

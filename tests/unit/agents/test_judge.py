@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.judge import compared
+from incident_agents.judge import compare_with_candidates
 from incident_agents.preflight import Rulebook
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Plan
@@ -22,7 +22,7 @@ def found(cause: Cause, *names: str) -> Candidates:
 
 def said(plan: Plan, mine: Candidates) -> str | None:
     book = Rulebook(NOW, incident(), situations(situation()), [policy()])
-    ballot = compared(a_case(incident()), plan, mine, RUNBOOKS, book)
+    ballot = compare_with_candidates(a_case(incident()), plan, mine, RUNBOOKS, book)
     return ballot.reason if ballot is not None else None
 
 

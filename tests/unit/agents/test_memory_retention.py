@@ -12,7 +12,7 @@ import pytest
 
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import RulebookReader
-from incident_commander.adapters.kubernetes.recent import RecentLists, one_look
+from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
 from incident_commander.api import kinds
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.ports import cache
@@ -91,7 +91,7 @@ async def test_an_inherited_context_retains_no_lists(monkeypatch: pytest.MonkeyP
         return [Payload()]
 
     async def reconcile() -> tuple[Context, weakref.ref[Any]]:
-        one_look()
+        start_read_snapshot()
         pods = await RecentLists(1).get((kinds.POD, "shop", None, None), list_pods)
         return copy_context(), weakref.ref(pods[0])
 

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from incident_agents.prediction.driving import driving_series
+from incident_agents.prediction.capacity import Demand, compute_free_capacity, demand, fits, requests
 from incident_agents.prediction.forecast import forecast
-from incident_agents.prediction.room import Demand, demand, fits, free, requests
-from incident_agents.prediction.vote import RoomView, new_memory_limit, vote
+from incident_agents.prediction.usage import list_usage_series
+from incident_agents.prediction.vote import CapacityCheck, new_memory_limit, vote
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Op, Operation, Risk, Step
-from incident_commander.api.quantity import readable
+from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision
 from incident_commander.evidence.evidence import Evidence
@@ -34,7 +34,7 @@ from tests.unit.agents.board import (
 )
 
 MIB = 1024.0**2
-NO_ROOM_NEEDED = RoomView(Demand(0, {}), None)
+NO_ROOM_NEEDED = CapacityCheck(Demand(0, {}), None)
 
 
 def memory(
@@ -56,20 +56,20 @@ def seen(*series: Series, limit: str | None = "256Mi", killed: bool = False) -> 
 
 class TestDrivingSeries:
     def test_is_the_memory_of_a_container_with_a_limit(self) -> None:
-        (found,) = driving_series(seen(memory(100, 1)))
+        (found,) = list_usage_series(seen(memory(100, 1)))
         assert (found.ref, found.limit) == ("Pod/shop/web-1-a/web", 256 * MIB)
 
     def test_a_container_without_a_limit_has_none(self) -> None:
-        assert driving_series(seen(memory(100, 1), limit=None)) == []
+        assert list_usage_series(seen(memory(100, 1), limit=None)) == []
 
     def test_a_pod_that_is_gone_does_not_count(self) -> None:
         old = memory(100, 1)
         ended = Series(old.labels, tuple((at - 3600, value) for at, value in old.points))
-        assert driving_series(seen(ended)) == []
+        assert list_usage_series(seen(ended)) == []
 
     def test_a_restarted_container_is_one_line(self) -> None:
         first, second = memory(100, 1, 40), memory(20, 1, 10)
-        (found,) = driving_series(seen(first, second))
+        (found,) = list_usage_series(seen(first, second))
         assert len(found.points) == 40
 
     def test_a_volume_of_the_target_is_one_too(self) -> None:
@@ -80,7 +80,7 @@ class TestDrivingSeries:
         times = [NOW.timestamp() - n * 60 for n in range(20, -1, -1)]
         used = [Series(which, tuple((at, 5e8) for at in times)) for which in (labels, other)]
         size = [Series(which, tuple((at, 1e9) for at in times)) for which in (labels, other)]
-        found = driving_series(
+        found = list_usage_series(
             evidence_of(a_deployment(), a_replica_set(), pod, metrics={"volume_used": used, "volume_capacity": size})
         )
         assert [d.ref for d in found] == ["PersistentVolumeClaim/shop/data"]
@@ -177,28 +177,28 @@ class TestRoom:
         assert requests(a_template(limits={"memory": "1Gi"}))["memory"] == 1024**3
 
     def test_what_runs_is_taken_off(self) -> None:
-        left = free([node()], [on("n1", a_pod(**BIG))], a_template())
+        left = compute_free_capacity([node()], [on("n1", a_pod(**BIG))], a_template())
         assert left["n1"] == {"cpu": Decimal(1), "memory": Decimal(2 * 1024**3), "pods": Decimal(9)}
 
     def test_a_pod_that_has_ended_holds_nothing(self) -> None:
         ended = on("n1", a_pod(**BIG))
         ended["status"]["phase"] = "Succeeded"
-        assert free([node()], [ended], a_template())["n1"]["cpu"] == 4
+        assert compute_free_capacity([node()], [ended], a_template())["n1"]["cpu"] == 4
 
     @pytest.mark.parametrize(
         "closed",
         [{"unschedulable": True}, {"taints": [{"key": "k", "effect": "NoSchedule"}]}],
     )
     def test_a_node_that_takes_no_pods_is_no_room(self, closed: dict[str, Any]) -> None:
-        assert free([node(**closed)], [], a_template()) == {}
+        assert compute_free_capacity([node(**closed)], [], a_template()) == {}
 
     def test_a_taint_that_the_pods_tolerate_is_no_hindrance(self) -> None:
         template = a_template()
         template["spec"]["tolerations"] = [{"key": "k", "operator": "Exists"}]
-        assert "n1" in free([node(taints=[{"key": "k", "effect": "NoSchedule"}])], [], template)
+        assert "n1" in compute_free_capacity([node(taints=[{"key": "k", "effect": "NoSchedule"}])], [], template)
 
     def test_all_new_pods_must_find_a_place(self) -> None:
-        left = free([node("n1"), node("n2")], [], a_template())
+        left = compute_free_capacity([node("n1"), node("n2")], [], a_template())
         size = requests(a_template(**BIG))
         assert fits(Demand(2, size), left)
         assert not fits(Demand(3, size), left)
@@ -272,15 +272,15 @@ class TestVote:
         assert (ballot.decision, ballot.reason) == (Decision.APPROVE, VoteReason.WAITING_IS_WORSE)
 
     def test_no_room_speaks_against_it(self) -> None:
-        ballot = vote(a_plan(), NOTHING_SEEN, health(False), None, RoomView(Demand(1, {}), False))
+        ballot = vote(a_plan(), NOTHING_SEEN, health(False), None, CapacityCheck(Demand(1, {}), False))
         assert (ballot.decision, ballot.reason) == (Decision.REJECT, VoteReason.NO_ROOM)
 
     def test_room_that_nobody_knows_of_is_an_abstention(self) -> None:
-        ballot = vote(a_plan(), NOTHING_SEEN, health(False), None, RoomView(Demand(1, {}), None))
+        ballot = vote(a_plan(), NOTHING_SEEN, health(False), None, CapacityCheck(Demand(1, {}), None))
         assert (ballot.decision, ballot.reason) == (Decision.ABSTAIN, VoteReason.ROOM_UNKNOWN)
 
     def test_the_last_schedulable_node_is_not_cordoned(self) -> None:
-        ballot = vote(a_plan(), NOTHING_SEEN, health(False), None, RoomView(Demand(0, {}), None, nodes_after=0))
+        ballot = vote(a_plan(), NOTHING_SEEN, health(False), None, CapacityCheck(Demand(0, {}), None, nodes_after=0))
         assert (ballot.decision, ballot.reason) == (Decision.REJECT, VoteReason.NO_ROOM)
 
     def test_a_healthy_workload_is_not_put_at_high_risk(self) -> None:
@@ -324,4 +324,4 @@ class TestVote:
     ],
 )
 def test_sizes_are_written_for_people(size: float, shown: str) -> None:
-    assert readable(size) == shown
+    assert humanize_bytes(size) == shown

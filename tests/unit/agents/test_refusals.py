@@ -10,7 +10,7 @@ import pytest
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.assembly import build_agent
-from incident_agents.preflight import HISTORY_FRESH, PATIENCE, Rulebook, RulebookReader
+from incident_agents.preflight import HISTORY_TTL, MAX_GUARD_WAIT, Rulebook, RulebookReader
 from incident_commander.actions.action import Bounds
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
@@ -22,9 +22,9 @@ from incident_commander.api.statement import Decision, Proposal
 from incident_commander.consensus.membership import quorum
 from incident_commander.consensus.tally import tally
 from incident_commander.errors import Forbidden, Refusal
-from incident_commander.evidence.scope import JUDGED, RECORDED
+from incident_commander.evidence.scope import RECORDED, VOTER_SCOPE
 from incident_commander.evidence.situation import read_situation
-from incident_commander.guards.chain import PASSING
+from incident_commander.guards.chain import TEMPORARY_REASONS
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.ports import PatchType, Query, Series
 from incident_rehearsal.identities import agent_account
@@ -198,7 +198,7 @@ class TestLasting:
 class TestPassing:
     async def test_what_ends_soon_is_waited_for_and_no_reason_for_a_no(self) -> None:
         scene = Scene()
-        await frozen(scene, PATIENCE / timedelta(hours=2))
+        await frozen(scene, MAX_GUARD_WAIT / timedelta(hours=2))
         plan = await scene.plan()
         book = await scene.book(plan)
         book.refuse(plan)
@@ -248,7 +248,7 @@ class TestPassing:
         held = (await scene.book(plan)).objections(plan)[-1]
         assert held.reason == reason
         assert held.retry_at is not None
-        assert held.reason in PASSING
+        assert held.reason in TEMPORARY_REASONS
 
     async def test_of_two_the_longer_is_named(self) -> None:
         scene = Scene(limits={"cooldownSeconds": 900})
@@ -303,7 +303,9 @@ class TestNotToBeRead:
         book = await reader.read(an_incident(), [sealed, scene.target()], scene.world.clock.now())
         assert list(book.situations) == [str(scene.target())]
 
-    @pytest.mark.parametrize("kind", sorted({*RECORDED.kinds} - {*JUDGED.kinds}, key=str), ids=lambda kind: kind.plural)
+    @pytest.mark.parametrize(
+        "kind", sorted({*RECORDED.kinds} - {*VOTER_SCOPE.kinds}, key=str), ids=lambda kind: kind.plural
+    )
     async def test_what_only_a_diagnosis_may_read_is_not_asked_for(self, kind: kinds.Kind) -> None:
         scene = Scene()
         asked = scene.world.faults.inject(lambda: AssertionError("asked for"), times=None)
@@ -402,7 +404,7 @@ class TestHistory:
 
         assert await read() == (1, 1)
         assert await read() == (1, 1)
-        scene.later(HISTORY_FRESH.total_seconds())
+        scene.later(HISTORY_TTL.total_seconds())
         assert await read() == (1, 2)
 
     async def test_of_the_incident_itself_is_never_an_old_one(self) -> None:

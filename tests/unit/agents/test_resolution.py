@@ -10,7 +10,7 @@ from structlog.testing import capture_logs
 from incident_agents.agent import Case
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.resolution.agent import ResolutionAgent
-from incident_agents.resolution.propose import LARGEST_PROPOSAL, merged, proposal, wanted
+from incident_agents.resolution.propose import MAX_PROPOSAL_BYTES, merge_runbooks, proposal, select_hypotheses
 from incident_agents.resolution.vote import vote
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.catalogue import CATALOGUE
@@ -47,33 +47,33 @@ def a_runbook(name: str = "scale-out", cause: Cause = Cause.CPU_THROTTLED, repli
 
 class TestWhen:
     def test_not_before_there_is_a_diagnosis(self) -> None:
-        assert wanted(a_case(), 60) == []
+        assert select_hypotheses(a_case(), 60) == []
 
     def test_when_a_confident_one_is_there(self) -> None:
         case = a_case(None, said(Role.DIAGNOSIS, a_diagnosis()))
-        assert [h.cause for h in wanted(case, 60)] == [Cause.IMAGE_NOT_FOUND]
+        assert [h.cause for h in select_hypotheses(case, 60)] == [Cause.IMAGE_NOT_FOUND]
 
     @pytest.mark.parametrize(
         "weak", [a_diagnosis(confidence=59), a_diagnosis(Cause.UNKNOWN, 90), Diagnosis(hypotheses=[])]
     )
     def test_not_for_one_that_nobody_may_act_on(self, weak: Diagnosis) -> None:
-        assert wanted(a_case(None, said(Role.DIAGNOSIS, weak)), 60) == []
+        assert select_hypotheses(a_case(None, said(Role.DIAGNOSIS, weak)), 60) == []
 
     def test_once_for_each_serial(self) -> None:
         own = said(Role.RESOLUTION, Proposal(serial=1, plans=[a_plan()]))
         diagnosed = said(Role.DIAGNOSIS, a_diagnosis())
-        assert wanted(a_case(an_incident(planning_serial=1), diagnosed, own=own), 60) == []
-        assert wanted(a_case(an_incident(planning_serial=2), diagnosed, own=own), 60)
+        assert select_hypotheses(a_case(an_incident(planning_serial=1), diagnosed, own=own), 60) == []
+        assert select_hypotheses(a_case(an_incident(planning_serial=2), diagnosed, own=own), 60)
 
     def test_again_for_a_later_diagnosis(self) -> None:
         own = said(Role.RESOLUTION, Proposal(serial=1, plans=[]))
         later = said(Role.DIAGNOSIS, a_diagnosis(), NOW + timedelta(seconds=10))
-        assert wanted(a_case(None, later, own=own), 60)
+        assert select_hypotheses(a_case(None, later, own=own), 60)
 
 
 def test_a_team_overrides_a_packaged_runbook_by_its_name() -> None:
     mine, theirs, other = a_runbook(replicas="5"), a_runbook(replicas="3"), a_runbook("other")
-    assert merged([mine], [theirs, other]) == [mine, other]
+    assert merge_runbooks([mine], [theirs, other]) == [mine, other]
 
 
 def test_the_best_plan_is_proposed_and_people_where_they_come_next() -> None:
@@ -94,7 +94,7 @@ def test_the_plan_for_people_is_left_out_where_it_does_not_fit_into_the_statemen
     act, ask = a_plan(*[long] * 6), a_plan(*[long.model_copy(update={"action": ActionName.ESCALATE})] * 4)
     said_ = proposal(an_incident(), Candidates((act, ask), ()))
     assert said_.plans == [act]
-    assert len(canonical_json(said_.to_json())) <= LARGEST_PROPOSAL
+    assert len(canonical_json(said_.to_json())) <= MAX_PROPOSAL_BYTES
 
 
 def test_a_plan_that_fits_into_no_statement_is_named_with_the_reason() -> None:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from incident_agents.agent import Ballot, Case
-from incident_agents.runner import LOOK_AGAIN_SECONDS, VOTE_VALIDITY, AgentIdentity, AgentRunner
+from incident_agents.runner import REQUEUE_SECONDS, VOTE_VALIDITY, AgentIdentity, AgentRunner
 from incident_commander.api.agent import Agent as AgentResource
 from incident_commander.api.agent import AgentSpec
 from incident_commander.api.incident import Incident, Member, Phase
@@ -157,7 +157,7 @@ def stage() -> Stage:
 class TestSpeaking:
     async def test_signs_what_the_agent_says_about_this_incident(self, stage: Stage) -> None:
         incident = await stage.open()
-        assert await stage.runner(Scripted()).reconcile("shop", "web-down") == LOOK_AGAIN_SECONDS
+        assert await stage.runner(Scripted()).reconcile("shop", "web-down") == REQUEUE_SECONDS
         statement = await stage.spoken()
         assert statement is not None
         assert statement.body == SAYING
@@ -208,7 +208,7 @@ class TestSpeaking:
                 "body": {"type": "Diagnosis", "hypotheses": [hypothesis] * 8},
             }
         ).body
-        assert await stage.runner(agent).reconcile("shop", "web-down") == LOOK_AGAIN_SECONDS
+        assert await stage.runner(agent).reconcile("shop", "web-down") == REQUEUE_SECONDS
         assert stage.writes() == 0
 
 

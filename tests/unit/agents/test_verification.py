@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from incident_agents.verification.agent import VerificationAgent
-from incident_agents.verification.vote import DryRun, Instruments, Tried, measurement, vote
+from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, measurement, vote
 from incident_commander import errors
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.kinds import DEPLOYMENT
@@ -19,8 +19,8 @@ from incident_rehearsal.identities import agent_account
 from incident_rehearsal.world import World
 from tests.unit.agents.board import TARGET, a_case, a_deployment, a_plan, a_step, an_alert, an_incident, rules_of
 
-WELL = Instruments(health="", alerts="")
-PASSED = [DryRun("act", Tried.PASSED)]
+WELL = CheckAvailability(health="", alerts="")
+PASSED = [DryRun("act", DryRunOutcome.PASSED)]
 
 
 class TestVote:
@@ -32,12 +32,14 @@ class TestVote:
     @pytest.mark.parametrize(
         ("tried", "decision", "reason"),
         [
-            (Tried.REFUSED, Decision.REJECT, VoteReason.DRY_RUN_REFUSED),
-            (Tried.CHANGED, Decision.REJECT, VoteReason.TARGET_CHANGED),
-            (Tried.UNKNOWN, Decision.ABSTAIN, VoteReason.DRY_RUN_UNKNOWN),
+            (DryRunOutcome.REFUSED, Decision.REJECT, VoteReason.DRY_RUN_REFUSED),
+            (DryRunOutcome.CHANGED, Decision.REJECT, VoteReason.TARGET_CHANGED),
+            (DryRunOutcome.UNKNOWN, Decision.ABSTAIN, VoteReason.DRY_RUN_UNKNOWN),
         ],
     )
-    def test_one_step_that_does_not_pass_decides(self, tried: Tried, decision: Decision, reason: VoteReason) -> None:
+    def test_one_step_that_does_not_pass_decides(
+        self, tried: DryRunOutcome, decision: Decision, reason: VoteReason
+    ) -> None:
         ballot = vote(a_plan(), [*PASSED, DryRun("next", tried, "said no")], WELL)
         assert (ballot.decision, ballot.reason) == (decision, reason)
         assert "next: said no" in ballot.message
@@ -54,18 +56,18 @@ class TestVote:
     @pytest.mark.parametrize(
         "broken",
         [
-            Instruments(),
-            Instruments(health="no right to list pods"),
-            Instruments(health="", alerts="Prometheus is away"),
+            CheckAvailability(),
+            CheckAvailability(health="no right to list pods"),
+            CheckAvailability(health="", alerts="Prometheus is away"),
         ],
     )
-    def test_what_cannot_be_measured_is_refused(self, broken: Instruments) -> None:
+    def test_what_cannot_be_measured_is_refused(self, broken: CheckAvailability) -> None:
         ballot = vote(a_plan(), PASSED, broken)
         assert (ballot.decision, ballot.reason) == (Decision.REJECT, VoteReason.NOT_MEASURABLE)
         assert ballot.message == measurement(a_plan(), broken).message
 
     def test_a_check_without_data_now_is_a_doubt(self) -> None:
-        ballot = vote(a_plan(), PASSED, Instruments(health="", queries="", doubt="no data now for errors"))
+        ballot = vote(a_plan(), PASSED, CheckAvailability(health="", queries="", doubt="no data now for errors"))
         assert (ballot.decision, ballot.reason) == (Decision.ABSTAIN, VoteReason.NOT_MEASURABLE)
 
     def test_the_measurement_says_how_long_and_by_what(self) -> None:

@@ -10,9 +10,9 @@ import yaml
 
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
-from incident_commander.api.notification_policy import named
+from incident_commander.api.notification_policy import list_destinations
 from incident_commander.api.policy import RemediationPolicy
-from incident_commander.notifier.policies import mistakes, understood
+from incident_commander.notifier.policies import find_policy_errors, parse_policies
 from incident_commander.planning.promql import unparsable_checks
 from incident_commander.planning.runbooks import load_text
 from incident_commander.planning.step_parameters import wrong_parameters
@@ -50,10 +50,10 @@ def test_sample_policies_hold_for_namespaces_that_they_name_and_measure_no_other
 
 def test_the_sample_policies_of_messages_are_understood() -> None:
     documents = list(yaml.safe_load_all((SAMPLES / "notificationpolicy.yaml").read_text()))
-    found, unread = understood(documents)
+    found, unread = parse_policies(documents)
     assert (len(found), unread) == (len(documents), {})
-    told = {name for policy in found for name in named(policy)}
-    assert [wrong for policy in found for wrong in mistakes(policy, told, FIRST_RELEASE)] == []
+    told = {name for policy in found for name in list_destinations(policy)}
+    assert [wrong for policy in found for wrong in find_policy_errors(policy, told, FIRST_RELEASE)] == []
 
 
 def test_the_readme_lists_every_admission_policy_and_no_other() -> None:

@@ -37,7 +37,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis, Severity
 from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import Where
+from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.work.session import Connection, Session
 from incident_commander.consensus.membership import members_of, quorum, tolerated_faults
 from incident_commander.evidence.selectors import matches_labels, parse_labels
@@ -293,7 +293,7 @@ class Stage:
         namespaces = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": n}} for n in ("shop", "other")]
         return cls(FakeCluster(web, *namespaces, *(i.to_json() for i in incidents), *(a.to_json() for a in agents)))
 
-    async def connect(self, where: Where) -> Connection:
+    async def connect(self, where: ConnectionOptions) -> Connection:
         if where.context == "nowhere":
             raise errors.ConfigurationError("no context named nowhere")
         return Connection(self.cluster, "shop", self.close)

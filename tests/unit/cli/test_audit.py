@@ -17,16 +17,16 @@ from incident_commander.api.incident import Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_ARCHIVED, LABEL_RESTORED, OPERATOR_NAMESPACE
 from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import Where
+from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.render.text import duration
 from incident_commander.cli.work.session import Connection, Session
 from incident_commander.coordinator.retention import Rule, ended, surplus
 from incident_commander.evidence import fields
 from incident_commander.intake.known import known_incident
 from incident_commander.notifier.recording import Recorder
-from incident_commander.ports import Clock, Object, PatchType, Uncounted
+from incident_commander.ports import Clock, NullTelemetry, Object, PatchType
 from incident_commander.runtime import predicates
-from incident_commander.runtime.predicates import Memory
+from incident_commander.runtime.predicates import ChangeFilter
 from incident_rehearsal.world import World
 from tests.unit.cli.stage import COUNCIL, FakeCluster, Ran, Stage, words
 from tests.unit.cli.test_verifying import done
@@ -57,7 +57,7 @@ def record(tmp_path: Path) -> Path:
     sink = file.DRIVER.make({"path": str(kept)})
 
     async def bring(clock: Clock) -> None:
-        recorder = Recorder("f", sink, cluster=cluster, clock=clock, telemetry=Uncounted(), source="s")
+        recorder = Recorder("f", sink, cluster=cluster, clock=clock, telemetry=NullTelemetry(), source="s")
         for name in ("web-crash", "db", "api"):
             assert await recorder.reconcile("shop", name) is None
 
@@ -75,7 +75,7 @@ class NewCluster:
         for agent in COUNCIL.agents:
             self.world.apply(kinds.AGENT, None, agent.to_json())
 
-    async def connect(self, where: Where) -> Connection:
+    async def connect(self, where: ConnectionOptions) -> Connection:
         async def close() -> None: ...
 
         return Connection(self.world.cluster("ann"), "shop", close)
@@ -161,7 +161,7 @@ def test_nobody_acts_on_what_was_restored(record: Path) -> None:
     for status in (restored["status"], {}, {"phase": "Pending"}):  # also before it has its status again
         body = {**restored, "status": status}
         for interest in (predicates.coordinator_interest, predicates.executor_interest, lambda _: "everything"):
-            memory = Memory(interest)
+            memory = ChangeFilter(interest)
             assert not memory.concerned(body)
             assert not memory.news(body)
     known = known_incident(restored)

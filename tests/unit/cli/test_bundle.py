@@ -15,7 +15,7 @@ from incident_commander.adapters.bundle import writer
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import Where
+from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.work.session import Connection, Session
 from incident_commander.errors import Forbidden
 from incident_commander.ports import Object
@@ -40,7 +40,7 @@ FORBIDDEN = Forbidden('User "eve" cannot list this')
 
 
 def run(*arguments: str, refuse: Sequence[Kind] = (), there: Sequence[Object] = (), **variables: str) -> Result:
-    async def connect(_: Where) -> Connection:
+    async def connect(_: ConnectionOptions) -> Connection:
         async def close() -> None:
             pass
 

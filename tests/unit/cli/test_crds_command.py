@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from incident_commander.api.kinds import CUSTOM_RESOURCE_DEFINITION
-from incident_commander.cli.work.crds import differences, wanted
+from incident_commander.cli.work.crds import differences, load_shipped_crds
 from tests.unit.cli.stage import Stage, words
 
 AGENTS = "agents.incidentcommander.io"
@@ -16,14 +16,14 @@ AGENTS = "agents.incidentcommander.io"
 
 def old() -> dict[str, Any]:
     """An Agent CRD of another version: one field less, and one that is no more."""
-    crd = copy.deepcopy(next(c for c in wanted() if c["metadata"]["name"] == AGENTS))
+    crd = copy.deepcopy(next(c for c in load_shipped_crds() if c["metadata"]["name"] == AGENTS))
     spec = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]
     spec["former"] = {"type": "string"}
     return crd
 
 
 def installed(stage: Stage) -> Stage:
-    for crd in wanted():
+    for crd in load_shipped_crds():
         stage.cluster.put(CUSTOM_RESOURCE_DEFINITION, copy.deepcopy(crd))
     return stage
 
@@ -31,7 +31,7 @@ def installed(stage: Stage) -> Stage:
 def test_what_is_missing_is_created() -> None:
     stage = Stage()
     ran = stage.run("crds", "apply")
-    assert (ran.code, ran.out.count("created")) == (0, len(wanted()))
+    assert (ran.code, ran.out.count("created")) == (0, len(load_shipped_crds()))
     assert stage.run("crds", "check").code == 0
 
 
@@ -39,7 +39,7 @@ def test_what_differs_is_changed_and_the_rest_is_left_alone() -> None:
     stage = installed(Stage())
     stage.cluster.put(CUSTOM_RESOURCE_DEFINITION, old())
     ran = stage.run("crds", "apply")
-    assert (ran.code, ran.out.count("updated"), ran.out.count("up to date")) == (0, 1, len(wanted()) - 1)
+    assert (ran.code, ran.out.count("updated"), ran.out.count("up to date")) == (0, 1, len(load_shipped_crds()) - 1)
     assert [name for _, name, _ in stage.cluster.patches] == [AGENTS]
     assert stage.run("crds", "check").code == 0
 
@@ -57,7 +57,7 @@ def test_check_names_what_differs_and_writes_nothing() -> None:
 
 def test_a_cluster_that_cannot_select_by_fields_passes_the_check() -> None:
     stage = installed(Stage())
-    incidents = next(crd for crd in wanted() if crd["spec"]["names"]["kind"] == "Incident")
+    incidents = next(crd for crd in load_shipped_crds() if crd["spec"]["names"]["kind"] == "Incident")
     del incidents["spec"]["versions"][0]["selectableFields"]
     stage.cluster.put(CUSTOM_RESOURCE_DEFINITION, incidents)
     assert stage.run("crds", "check").code == 0
@@ -66,11 +66,11 @@ def test_a_cluster_that_cannot_select_by_fields_passes_the_check() -> None:
 def test_check_names_what_is_missing() -> None:
     ran = Stage().run("crds", "check")
     assert ran.code == 1
-    assert ran.err.count("is missing") == len(wanted())
+    assert ran.err.count("is missing") == len(load_shipped_crds())
 
 
 def test_what_the_api_server_adds_is_no_difference() -> None:
-    crd = wanted()[0]
+    crd = load_shipped_crds()[0]
     stored = copy.deepcopy(crd)
     stored["spec"]["conversion"] = {"strategy": "None"}
     stored["spec"]["names"]["listKind"] = "AgentList"
@@ -79,7 +79,7 @@ def test_what_the_api_server_adds_is_no_difference() -> None:
 
 @pytest.mark.parametrize("field", ["served", "storage"])
 def test_a_version_that_is_served_otherwise_is_a_difference(field: str) -> None:
-    crd = wanted()[0]
+    crd = load_shipped_crds()[0]
     stored = copy.deepcopy(crd)
     stored["spec"]["versions"][0][field] = False
     assert differences(crd, stored) == f"spec.versions[0].{field}"

@@ -12,7 +12,7 @@ from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.names import ANNOTATION_KEY_ID
 from incident_commander.api.role import Role
-from incident_commander.consensus.envelope import key_counts
+from incident_commander.consensus.envelope import is_key_valid
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import ClusterError, Conflict, Forbidden, NotFound, Unavailable
 from tests.unit.cli.stage import FakeCluster, Stage, words
@@ -49,7 +49,7 @@ class TestInit:
         for role, key_id in found.items():
             stored = agent(installed.cluster, role)
             assert (stored.spec.role, stored.spec.service_account) == (role, f"agent-{role}")
-            assert [k.key_id for k in stored.spec.public_keys if key_counts(k, NOW)] == [key_id]
+            assert [k.key_id for k in stored.spec.public_keys if is_key_valid(k, NOW)] == [key_id]
 
     def test_keeps_what_is_there(self, installed: Stage) -> None:
         before = {role: key(installed.cluster, role).key_id for role in Role}
@@ -108,9 +108,9 @@ class TestRotate:
         new = key(installed.cluster).key_id
         keys = {k.key_id: k for k in agent(installed.cluster).spec.public_keys}
         assert keys.keys() == {old, new}
-        assert key_counts(keys[new], NOW)
-        assert key_counts(keys[old], NOW + timedelta(hours=1, minutes=59))
-        assert not key_counts(keys[old], NOW + timedelta(hours=2))
+        assert is_key_valid(keys[new], NOW)
+        assert is_key_valid(keys[old], NOW + timedelta(hours=1, minutes=59))
+        assert not is_key_valid(keys[old], NOW + timedelta(hours=2))
 
     def test_the_public_half_is_listed_before_anybody_signs_with_it(self, installed: Stage) -> None:
         installed.run("keys", "rotate", "diagnosis")
@@ -171,7 +171,7 @@ class TestARotationThatFails:
         installed.cluster.lost = ({3: (then, False)} if then else {}) | {number: (error, written)}
         ran = installed.run("keys", "rotate", "diagnosis", "--overlap-hours", "0")
         now, stored = agent(installed.cluster).spec.public_keys, key(installed.cluster).key_id
-        assert any(k.key_id == stored and key_counts(k, NOW) for k in now), "the agent signs with it when it starts"
+        assert any(k.key_id == stored and is_key_valid(k, NOW) for k in now), "the agent signs with it when it starts"
         if stored == old:
             assert before[0] in now, "no key ends before the next is stored"
             assert ran.code != 0
@@ -179,7 +179,7 @@ class TestARotationThatFails:
             assert all(k in ran.err for k in homeless), "what is left over is named"
         if ran.code == 0:
             assert stored != old
-            assert not any(key_counts(k, NOW) for k in now if k.key_id == old)
+            assert not any(is_key_valid(k, NOW) for k in now if k.key_id == old)
 
     @pytest.mark.parametrize(
         ("number", "error", "code"), [(0, NotFound("no"), 3), (1, Conflict("no"), 5), (2, Forbidden("no"), 4)]
@@ -213,7 +213,7 @@ class TestARotationThatFails:
         installed.cluster.writes = 0
         installed.cluster.lost = {n: (Conflict("changed"), False) for n in (3, 4)}
         assert installed.run("keys", "rotate", "diagnosis", "--overlap-hours", "0").code == 0
-        ended = {k.key_id for k in agent(installed.cluster).spec.public_keys if not key_counts(k, NOW)}
+        ended = {k.key_id for k in agent(installed.cluster).spec.public_keys if not is_key_valid(k, NOW)}
         assert ended == {old}
 
     def test_an_old_key_that_could_not_be_ended_is_said_with_what_to_do(self, installed: Stage) -> None:

@@ -12,7 +12,7 @@ from typing import Any, get_args
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Told
+from incident_commander.api.incident import DestinationStatus
 from incident_commander.api.notification_policy import NotificationEvent
 from incident_commander.cli.commands.notify import Sample
 from incident_commander.errors import NotFound
@@ -116,7 +116,7 @@ def test_there_is_a_sample_of_everything_that_people_are_told_of() -> None:
 
 
 def test_the_page_of_an_incident_says_who_was_told() -> None:
-    told = {"chat": Told(at=NOW), "lead": Told(missed=2)}
+    told = {"chat": DestinationStatus(at=NOW), "lead": DestinationStatus(missed=2)}
     where = Stage(FakeCluster(incident(told=told).to_json() | {"kind": "Incident"}))
     out = words(where.run("show", "web-crash", "-n", "shop", "-o", "wide").out)
     assert f"Notifications chat {NOW:%Y-%m-%d %H:%M:%S}Z lead delivery failed" in out

@@ -14,7 +14,7 @@ from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, U
 from incident_commander.cli.render.plan import MAX_CHANGES, plan_diff
 from incident_commander.cli.render.proposal import kustomize_patches
 from incident_commander.history.words.differences import Change, changes
-from incident_commander.history.words.plans import in_words, step_in_words
+from incident_commander.history.words.plans import describe_changes, describe_step
 from tests.unit.cli.stage import HOSTILE, PLAN
 
 scalars = st.none() | st.booleans() | st.integers(-9, 9) | st.text(max_size=3)
@@ -194,7 +194,7 @@ class TestInWords:
     ENV = "/spec/template/spec/containers/0/env"
 
     def env(self, before: list[Any], after: list[Any]) -> str:
-        return in_words(change(self.ENV, before, after))
+        return describe_changes(change(self.ENV, before, after))
 
     def test_a_variable_is_found_by_its_name_wherever_it_stands(self) -> None:
         home, debug = {"name": "PYTHONHOME", "value": "/x"}, {"name": "DEBUG", "value": "1"}
@@ -218,10 +218,10 @@ class TestInWords:
                 "parameters": {"toRevision": "1"},
             }
         )
-        assert step_in_words(step) == "Deployment/shop/web back to revision 1: removes env X; image unchanged"
+        assert describe_step(step) == "Deployment/shop/web back to revision 1: removes env X; image unchanged"
 
     def test_containers_are_named_where_there_are_several(self) -> None:
         before = [{"name": "web", "image": "r/web:2"}, {"name": "proxy", "image": "r/proxy:2"}]
         after = [{"name": "web", "image": "r/web:1"}, {"name": "proxy", "image": "other/proxy:1"}]
-        said = in_words(change("/spec/template/spec/containers", before, after))
+        said = describe_changes(change("/spec/template/spec/containers", before, after))
         assert said == "web: image 2 → 1; proxy: image r/proxy:2 → other/proxy:1"

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.cli.render.text import duration, folded, safe, safe_lines
+from incident_commander.cli.render.text import duration, safe, safe_lines, wrap_text
 
 
 @given(st.text())
@@ -64,11 +64,11 @@ def test_durations_read_as_kubectl_writes_ages(seconds: float, text: str) -> Non
 
 def test_a_command_and_a_path_stay_whole_in_folded_text() -> None:
     text = "look at it: `kubectl incident show web -n shop`, or read /a/very/long/path/to/it"
-    assert folded(text, 20) == [
+    assert wrap_text(text, 20) == [
         "look at it:",
         "`kubectl incident show web -n shop`,",
         "or read",
         "/a/very/long/path/to/it",
     ]
-    assert folded("", 20) == [""]
-    assert folded("one ` alone", 20) == ["one ` alone"]
+    assert wrap_text("", 20) == [""]
+    assert wrap_text("one ` alone", 20) == ["one ` alone"]

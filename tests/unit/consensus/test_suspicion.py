@@ -13,9 +13,9 @@ from incident_commander.api.agent import Offence
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Citation, CitationKind, Decision, Proposal
-from incident_commander.consensus.citation import SHORTENED, refutable
+from incident_commander.consensus.citation import MAX_CITED_VALUE_LENGTH, select_refutable_citation
 from incident_commander.consensus.envelope import open_envelope, sign
-from incident_commander.consensus.suspicion import contradicted, equivocation, outside_catalogue, suspect
+from incident_commander.consensus.suspicion import detect_false_evidence, equivocation, outside_catalogue, suspect
 from incident_commander.errors import InvalidStatement
 from incident_commander.evidence import citing
 from tests.unit.consensus.council import NOW, YEAR, Council, agent, key, plan
@@ -89,7 +89,7 @@ class TestContradictedEvidence:
         }
         cited = Citation(**{**fields, **changes})
         envelope = COUNCIL.vote(0, PLAN, evidence=[cited])
-        return contradicted(envelope, {"Pod/shop/web-1": pod or POD}, COUNCIL.agents, NOW)
+        return detect_false_evidence(envelope, {"Pod/shop/web-1": pod or POD}, COUNCIL.agents, NOW)
 
     @pytest.mark.parametrize(
         ("path", "lie"),
@@ -157,23 +157,23 @@ class TestContradictedEvidence:
     def test_a_forged_vote_does_not_harm_the_agent_it_names(self) -> None:
         lie = Citation(kind=CitationKind.OBJECT, ref="Pod/shop/web-1", path=REASON, value="Lie", resource_version="42")
         forged = COUNCIL.vote(0, PLAN, evidence=[lie], signer=key(9))
-        assert contradicted(forged, {"Pod/shop/web-1": POD}, COUNCIL.agents, NOW) is None
+        assert detect_false_evidence(forged, {"Pod/shop/web-1": POD}, COUNCIL.agents, NOW) is None
 
 
 class TestWhatAVoteCites:
-    @given(st.text(alphabet='ab .…"\\\n0', max_size=3 * SHORTENED))
+    @given(st.text(alphabet='ab .…"\\\n0', max_size=3 * MAX_CITED_VALUE_LENGTH))
     def test_is_never_taken_for_a_lie_however_it_was_shortened(self, said: str) -> None:
         pod = POD | {"status": {"message": said}}
-        cited = refutable([citing.of_object(pod, "status.message")])
+        cited = select_refutable_citation([citing.of_object(pod, "status.message")])
         envelope = COUNCIL.vote(0, PLAN, evidence=cited)
-        assert contradicted(envelope, {"Pod/shop/web-1": pod}, COUNCIL.agents, NOW) is None
+        assert detect_false_evidence(envelope, {"Pod/shop/web-1": pod}, COUNCIL.agents, NOW) is None
 
     def test_is_one_fact_that_the_api_server_could_refute_in_few_words(self) -> None:
         fact = Citation(kind=CitationKind.OBJECT, ref="Pod/shop/web-1", path=REASON, value="a" * 500)
         exact = fact.model_copy(update={"resource_version": "42"})
         log = Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1/web", value="panic")
-        cited = refutable([log, fact, *[exact] * 4])
-        assert [len(one.value) for one in cited] == [SHORTENED]
+        cited = select_refutable_citation([log, fact, *[exact] * 4])
+        assert [len(one.value) for one in cited] == [MAX_CITED_VALUE_LENGTH]
 
 
 class TestOutsideTheCatalogue:

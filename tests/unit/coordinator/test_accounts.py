@@ -19,9 +19,9 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.service_profile import Cost, ServiceProfile, ServiceProfileSpec
-from incident_commander.coordinator.accounts import PATIENCE, Accounts, accounts_interest
+from incident_commander.coordinator.accounts import MAX_RECOVERY_WAIT, ImpactRecorder, accounts_interest
 from incident_commander.history.records import month_of, read_records
-from incident_commander.history.statistics import Standing, of_runbooks
+from incident_commander.history.statistics import Standing, score_runbooks
 from incident_commander.ports import Query, Series
 from tests.unit.cli.stage import PLAN, FakeCluster, applied, incident
 from tests.unit.consensus.council import NOW
@@ -77,7 +77,7 @@ async def test_with_a_profile_it_is_told_in_money_and_kept_as_a_record() -> None
     spec = ServiceProfileSpec(team="shop", cost=Cost(per_minute="100", currency="EUR"))
     profile = ServiceProfile(metadata=ObjectMeta(name="web", namespace="shop"), spec=spec)
     cluster = FakeCluster(over().to_json(), profile.to_json())
-    accounts = Accounts(cluster, Half(), Clock(ENDED), OPS)
+    accounts = ImpactRecorder(cluster, Half(), Clock(ENDED), OPS)
     assert await accounts.reconcile("shop", "web-crash") is None
     impact = stored(cluster).status.impact
     assert impact is not None
@@ -98,7 +98,7 @@ async def test_a_record_is_corrected_when_a_person_takes_back_what_had_helped() 
     status = {"execution": applied(), "verification": proven, "timeline": [*mended.status.timeline, first]}
     mended = mended.model_copy(update={"status": mended.status.model_copy(update=status)})
     cluster, clock = FakeCluster(mended.to_json()), Clock(ENDED)
-    accounts = Accounts(cluster, Half(), clock, OPS)
+    accounts = ImpactRecorder(cluster, Half(), clock, OPS)
     await accounts.reconcile("shop", "web-crash")
     ([record], _), impact = await read_records(cluster, OPS, [month_of(ENDED)]), stored(cluster).status.impact
     assert (record.tried[0].helped, record.undone) == (True, False)
@@ -124,14 +124,14 @@ async def test_a_record_is_corrected_when_a_person_takes_back_what_had_helped() 
     assert (record.outcome, record.reason, record.over) == ("RolledBack", "we want the new release", ENDED)
     assert stored(cluster).status.impact == impact
     assert (await read_records(cluster, OPS, [month_of(clock.at)]))[0] == []
-    assert of_runbooks([record]) == [Standing("roll-back", undone=1)]
+    assert score_runbooks([record]) == [Standing("roll-back", undone=1)]
 
 
 async def test_what_people_were_left_with_is_waited_for_and_not_for_ever() -> None:
     cluster, clock = FakeCluster(over(None, Outcome.ESCALATED).to_json()), Clock(ENDED)
-    accounts = Accounts(cluster, None, clock, OPS)
-    assert await accounts.reconcile("shop", "web-crash") == PATIENCE.total_seconds()
-    clock.at += PATIENCE
+    accounts = ImpactRecorder(cluster, None, clock, OPS)
+    assert await accounts.reconcile("shop", "web-crash") == MAX_RECOVERY_WAIT.total_seconds()
+    clock.at += MAX_RECOVERY_WAIT
     assert await accounts.reconcile("shop", "web-crash") is None
     impact = stored(cluster).status.impact
     assert impact is not None
@@ -142,7 +142,7 @@ async def test_what_people_were_left_with_is_waited_for_and_not_for_ever() -> No
 async def test_without_prometheus_or_the_right_to_keep_records_there_are_the_minutes_of_the_alert() -> None:
     cluster = FakeCluster(over().to_json())
     cluster.refuse = {(verb, "configmaps"): errors.Forbidden("no") for verb in ("get", "create")}
-    await Accounts(cluster, Gone(), Clock(ENDED), OPS).reconcile("shop", "web-crash")
+    await ImpactRecorder(cluster, Gone(), Clock(ENDED), OPS).reconcile("shop", "web-crash")
     impact = stored(cluster).status.impact
     assert impact is not None
     assert impact.minutes is not None
@@ -153,8 +153,8 @@ async def test_without_prometheus_or_the_right_to_keep_records_there_are_the_min
 @pytest.mark.parametrize("late", [timedelta(days=2), timedelta(days=400)])
 async def test_what_ended_before_this_release_is_left_alone(late: timedelta) -> None:
     cluster = FakeCluster(over().to_json())
-    accounts = Accounts(cluster, Half(), Clock(ENDED + late), OPS)
+    accounts = ImpactRecorder(cluster, Half(), Clock(ENDED + late), OPS)
     assert await accounts.reconcile("shop", "web-crash") is None
     assert cluster.patches == []
     assert accounts.interest(over().to_json()) is None
-    assert Accounts(cluster, Half(), Clock(ENDED), OPS).interest(over().to_json()) is not None
+    assert ImpactRecorder(cluster, Half(), Clock(ENDED), OPS).interest(over().to_json()) is not None

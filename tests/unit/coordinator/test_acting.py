@@ -16,10 +16,10 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import ActionName, Verb
 from incident_commander.coordinator.view import TargetState
-from incident_commander.evidence.health.course import Course
+from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.history.timeline import last_serial
-from incident_commander.notifier.policies import otherwise
-from incident_commander.notifier.schedule import Rules, calls
+from incident_commander.notifier.policies import build_default_policy
+from incident_commander.notifier.schedule import Rules, list_pending_notifications
 from tests.unit.coordinator.board import BLIND, HEALTHY, SICK, Board, a_plan, a_step, executed, later
 
 
@@ -101,7 +101,7 @@ class TestActing:
 
     def test_a_change_that_no_pod_can_get_stays_and_people_are_told_what_it_waits_for(self) -> None:
         board = self.verifying()
-        board.step(now=later(100), observation=replace(SICK, failed_for_good=True, course=Course.BLOCKED))
+        board.step(now=later(100), observation=replace(SICK, failed_for_good=True, course=RolloutProgress.BLOCKED))
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.INCONCLUSIVE)
 
     def test_a_plan_of_mode_auto_that_meets_mode_approve_is_planned_anew(self) -> None:
@@ -330,7 +330,10 @@ class TestActing:
         late = board.step(now=later(700))
         known = board.status.model_copy(update={"delivered": {"pager": last_serial(before.status.timeline)}})
         told = board.incident.model_copy(update={"status": known})
-        assert [c.event for c in calls(Rules((), otherwise(["pager"])), told, "pager", later(700))] == ["Escalated"]
+        assert [
+            c.event
+            for c in list_pending_notifications(Rules((), build_default_policy(["pager"])), told, "pager", later(700))
+        ] == ["Escalated"]
         assert [a.reason for a in late.announcements] == ["UndoFailed"]
         for hour in range(1, 48):
             before = board.incident

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from incident_commander.api.incident import Alert, AlertStatus, CheckResult
-from incident_commander.coordinator.alerts import alerts_over
+from incident_commander.coordinator.alerts import check_alerts_resolved
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.ports import Query, Series
 from tests.unit.coordinator.board import NOW, TARGET, later
@@ -73,5 +73,5 @@ class Prometheus:
 async def test_an_alert_is_over_when_somebody_who_measures_says_so(
     one: Alert, prometheus: Prometheus | None, result: CheckResult
 ) -> None:
-    found = await alerts_over(prometheus, [one], TARGET, AT)
+    found = await check_alerts_resolved(prometheus, [one], TARGET, AT)
     assert found.result is result, found.message

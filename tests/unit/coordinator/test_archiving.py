@@ -124,7 +124,7 @@ def names(world: World, labels: str) -> list[str]:
 async def test_a_sweep_archives_in_small_parts_and_first_brings_back_what_is_wanted(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(retention, "MOST_AT_ONCE", 2)
+    monkeypatch.setattr(retention, "MAX_BATCH_SIZE", 2)
     world = World(1)
     finished = (world.clock.now() - 2 * HOUR).isoformat()
     for n in range(3):

@@ -12,7 +12,7 @@ from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Alert, AlertStatus, Cascade, Incident, IncidentSpec, IncidentStatus, Phase
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT
 from incident_commander.api.meta import ObjectMeta, TargetRef
-from incident_commander.coordinator.cascades import LONGEST_WAIT, Topologies, read_effect
+from incident_commander.coordinator.cascades import MAX_ROOT_WAIT, Topologies, read_effect
 from incident_commander.errors import Unavailable
 from incident_commander.intake.cascade import Effect
 from incident_commander.ports import Object
@@ -64,7 +64,7 @@ async def test_a_root_whose_fix_is_measured_is_waited_for_though_its_own_alert_i
     assert await effect(incident("db", phase=Phase.VERIFYING, firing=False)) is not None
 
 
-@pytest.mark.parametrize(("ago", "waits"), [(timedelta(minutes=5), True), (LONGEST_WAIT, False)])
+@pytest.mark.parametrize(("ago", "waits"), [(timedelta(minutes=5), True), (MAX_ROOT_WAIT, False)])
 async def test_who_was_called_for_the_root_is_not_called_for_its_effects_for_a_while(
     ago: timedelta, waits: bool
 ) -> None:
@@ -130,7 +130,7 @@ async def test_it_does_not_wait_for_ever() -> None:
     board = Board()
     board.step(effect=found)
     assert board.status.phase == Phase.PENDING.value
-    board.step(effect=found, now=NOW + LONGEST_WAIT)
+    board.step(effect=found, now=NOW + MAX_ROOT_WAIT)
     assert board.status.phase == Phase.DIAGNOSING.value
     assert any("the wait timed out" in entry.message for entry in board.status.timeline)
 

@@ -14,7 +14,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.cli.render.incident import incident_page
 from incident_commander.cli.render.why import why_page
-from incident_commander.coordinator.explanations import AGAIN, BUSY_SECONDS, PATIENCE, Explanations
+from incident_commander.coordinator.explanations import BUSY_SECONDS, MAX_INCIDENT_AGE, RETRY_INTERVAL, Explanations
 from incident_commander.errors import NotAnswered
 from incident_commander.llm.comparison import COMPARISON
 from incident_commander.llm.explanation import EXPLANATION
@@ -88,8 +88,8 @@ async def test_nobody_is_asked_where_the_rules_know_a_cause_or_are_at_work(of: I
 
 async def test_without_an_answer_it_is_tried_again_and_not_for_ever() -> None:
     cluster, model = FakeCluster(ended().to_json()), Scripted(NotAnswered("busy"))
-    assert await finish(explanations(cluster, model)) == AGAIN.total_seconds()
-    late = PATIENCE + timedelta(seconds=1)
+    assert await finish(explanations(cluster, model)) == RETRY_INTERVAL.total_seconds()
+    late = MAX_INCIDENT_AGE + timedelta(seconds=1)
     assert await explanations(cluster, model, late).reconcile("shop", "web-crash") is None
     assert (len(model.asked), len(cluster.patches)) == (1, 1)
 
@@ -111,19 +111,19 @@ async def test_what_the_guardrail_read_and_held_back_is_not_brought_to_it_again(
             return "an attack"
 
     cluster, models = FakeCluster(ended().to_json()), Models({"small": Scripted()}, {}, ledger(), Strict())
-    assert await finish(Explanations(cluster, Clock(NOW), models, ONE)) == PATIENCE.total_seconds()
+    assert await finish(Explanations(cluster, Clock(NOW), models, ONE)) == MAX_INCIDENT_AGE.total_seconds()
 
 
 async def test_each_question_is_on_record_with_what_it_cost_whatever_came_of_it() -> None:
     cluster, model = FakeCluster(ended().to_json()), Scripted('{"claims": "none"}', '{"claims": []', ANSWER)
     for again in range(2):
-        assert await finish(explanations(cluster, model, late=again * AGAIN)) == AGAIN.total_seconds()
+        assert await finish(explanations(cluster, model, late=again * RETRY_INTERVAL)) == RETRY_INTERVAL.total_seconds()
     found = stored(cluster).status.explanation
     assert found is not None
     (asked,) = found.unanswered
     assert (asked.prompt, asked.model, asked.result, asked.times) == ("explain/3", "small", "Misshapen", 2)
     assert (found.answers, found.cost, asked.cost) == ([], "0.002200", "0.002200")
-    assert await finish(explanations(cluster, model, late=2 * AGAIN)) is None
+    assert await finish(explanations(cluster, model, late=2 * RETRY_INTERVAL)) is None
     found = stored(cluster).status.explanation
     assert found is not None
     assert (len(found.claims), len(found.unanswered), found.model, found.cost) == (1, 1, "scripted", "0.003300")
@@ -171,9 +171,9 @@ async def test_all_is_asked_one_after_the_other_and_can_be_played_back_without_a
     model = Scripted(ANSWER, NotAnswered("busy"), SUMMARY, '{"sentences": ["Kein Platzhalter {1}", "x"]}', HYPOTHESES)
     written = [one for one in INQUIRIES if one is not COMPARISON]
     of = explanations(cluster, model, asked=written)
-    assert await finish(of) == AGAIN.total_seconds()
+    assert await finish(of) == RETRY_INTERVAL.total_seconds()
     assert [question.task for question in model.asked] == ["explain", "hypotheses", "summary", "translate"]
-    again = explanations(cluster, model, late=AGAIN, asked=written)
+    again = explanations(cluster, model, late=RETRY_INTERVAL, asked=written)
     assert await finish(again) is None
     found = stored(cluster).status.explanation
     assert found is not None

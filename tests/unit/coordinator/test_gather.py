@@ -9,7 +9,7 @@ from incident_commander.api.names import vote_annotation
 from incident_commander.api.policy import Mode
 from incident_commander.coordinator.cascades import Topologies
 from incident_commander.coordinator.decide import decide
-from incident_commander.coordinator.gather import Outside, gather_view
+from incident_commander.coordinator.gather import CoordinatorContext, gather_view
 from incident_commander.coordinator.reconciler import Coordinator
 from incident_commander.ports import Clock, Cluster
 from tests.unit.coordinator.board import NOW, Board
@@ -57,7 +57,7 @@ class Counting(Stored):
 async def view(*policies: dict[str, Any]) -> Any:
     cluster = cast(Cluster, Stored(deployments=[WEB], remediationpolicies=list(policies)))
     clock = cast(Clock, Noon())
-    return await gather_view(Outside(cluster, None, clock, Topologies(cluster, clock)), Board().incident, {})
+    return await gather_view(CoordinatorContext(cluster, None, clock, Topologies(cluster, clock)), Board().incident, {})
 
 
 async def test_which_policy_rules_is_known_from_the_beginning() -> None:
@@ -81,7 +81,7 @@ async def test_the_first_votes_cost_no_more_than_a_look_at_the_target() -> None:
     board.voting()
     cluster = Counting(deployments=[WEB])
     clock = cast(Clock, Noon())
-    outside = Outside(cast(Cluster, cluster), None, clock, Topologies(cast(Cluster, cluster), clock))
+    outside = CoordinatorContext(cast(Cluster, cluster), None, clock, Topologies(cast(Cluster, cluster), clock))
     for approve, reject, looks_closer in ((2, 0, False), (1, 1, False), (0, 3, True), (4, 0, True)):
         annotations = {vote_annotation(agent): text for agent, text in board.ballots(approve, reject).items()}
         incident = board.incident.model_copy(

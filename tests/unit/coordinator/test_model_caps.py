@@ -9,7 +9,7 @@ from prometheus_client import CollectorRegistry
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander.api.kinds import EVENT
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.coordinator.model_caps import CapNews
+from incident_commander.coordinator.model_caps import SpendingLimitReporter
 from incident_commander.llm.budget import Amount, Limits, Period
 from incident_commander.llm.ledger import CapReached
 from tests.unit.gateway.harness import Bench, NoLogs, Yielding
@@ -19,7 +19,7 @@ from tests.unit.llm.scripted import ledger
 async def test_an_event_and_a_metric_say_it_once_an_hour() -> None:
     bench, telemetry = Bench(), PrometheusTelemetry(CollectorRegistry())
     cluster = Yielding(bench.api, NoLogs(), bench.audit, bench.faults, random.Random(1), "admin")
-    news = CapNews(cluster, bench.clock, OPERATOR_NAMESPACE, telemetry)
+    news = SpendingLimitReporter(cluster, bench.clock, OPERATOR_NAMESPACE, telemetry)
     limits = Limits({Period.HOUR: Amount(Decimal(1), 9)}, 0, {"shop": {Period.HOUR: Amount(Decimal(1), 5)}})
 
     async def refused(namespace: str, tokens: int) -> None:

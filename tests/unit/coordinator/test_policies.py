@@ -15,7 +15,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec
 from incident_commander.coordinator.policy_review import review
 from incident_commander.coordinator.policy_status import REVIEW_SECONDS, PolicyReviewer
-from incident_commander.coordinator.query_checks import AskedQueries
+from incident_commander.coordinator.query_checks import QueryValidator
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.ports import Query, Series
 from incident_rehearsal.identities import service_account
@@ -284,7 +284,7 @@ class TestQueriesThatPrometheusIsAsked:
         return policy(verification={"promql": checks})
 
     async def test_the_word_of_prometheus_stands_in_the_condition(self) -> None:
-        asked = AskedQueries(Prometheus())  # type: ignore[arg-type]
+        asked = QueryValidator(Prometheus())  # type: ignore[arg-type]
         one = self.policy("up", "up up")
         refused = await asked.refused(one.spec.verification.promql, NOW)
         found = find_condition(review(one, [one], AGENTS, NOW, (), refused), PolicyConditionType.ACCEPTED)
@@ -294,7 +294,7 @@ class TestQueriesThatPrometheusIsAsked:
 
     async def test_each_is_asked_once_and_what_was_not_answered_again_later(self) -> None:
         prometheus = Prometheus()
-        asked = AskedQueries(prometheus)  # type: ignore[arg-type]
+        asked = QueryValidator(prometheus)  # type: ignore[arg-type]
         checks = self.policy("up", "up up", "away").spec.verification.promql
         for seconds in (0, 10, 20):
             assert list(await asked.refused(checks, NOW + timedelta(seconds=seconds))) == ["up up"]
@@ -304,7 +304,7 @@ class TestQueriesThatPrometheusIsAsked:
 
     async def test_one_that_is_away_is_waited_for_once_in_a_look(self) -> None:
         prometheus = Prometheus()
-        asked = AskedQueries(prometheus)  # type: ignore[arg-type]
+        asked = QueryValidator(prometheus)  # type: ignore[arg-type]
         await asked.refused(self.policy("a", "b", "c").spec.verification.promql, NOW)
         assert prometheus.asked == ["a"]
 
@@ -316,4 +316,4 @@ class TestQueriesThatPrometheusIsAsked:
         assert "parse error" in stored["status"]["conditions"][0]["message"]
 
     async def test_without_a_prometheus_nothing_is_said(self) -> None:
-        assert await AskedQueries(None).refused(self.policy("up up").spec.verification.promql, NOW) == {}
+        assert await QueryValidator(None).refused(self.policy("up up").spec.verification.promql, NOW) == {}

@@ -96,7 +96,7 @@ def test_nothing_younger_goes_while_there_is_room(ages: list[tuple[int, bool]], 
 
 
 async def test_a_sweep_deletes_the_surplus_in_small_parts(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(retention, "MOST_AT_ONCE", 2)
+    monkeypatch.setattr(retention, "MAX_BATCH_SIZE", 2)
     world = World(1)
     for n in range(5):
         finished = (world.clock.now() - (n + 1) * DAY).isoformat()
@@ -143,7 +143,7 @@ async def test_a_sweep_waits_for_what_is_urgent_but_not_for_ever_and_the_next_on
     finished = (world.clock.now() - 40 * DAY).isoformat()
     world.api.store.put(kinds.INCIDENT, incident(status={"finishedAt": finished}))
     sweeper = Retention(world.cluster(), world.clock, Rule(), "incident-commander", urgent=lambda: True)
-    assert {await sweeper.sweep() for _ in range(retention.MOST_YIELDS)} == {retention.YIELD_SECONDS}
+    assert {await sweeper.sweep() for _ in range(retention.MAX_YIELDS)} == {retention.YIELD_SECONDS}
     assert await world.cluster().list(kinds.INCIDENT)
     assert await sweeper.sweep() == retention.SWEEP_SECONDS
     assert not await world.cluster().list(kinds.INCIDENT)

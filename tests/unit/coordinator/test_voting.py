@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.api.agent import Offence
 from incident_commander.api.incident import (
-    MOST_ROUNDS,
+    MAX_ROUNDS,
     Approval,
     Outcome,
     Phase,
@@ -271,7 +271,7 @@ class TestApproval:
     def test_plans_that_go_out_of_date_use_up_no_round_and_yet_end(self) -> None:
         board = Board(mode=Mode.APPROVE)
         board.voting()
-        for number in range(MOST_ROUNDS):
+        for number in range(MAX_ROUNDS):
             board.step(vote_envelopes=board.ballots(6), now=later(number))
             if board.step(stale="it changed again", now=later(number)).status.phase is Phase.PLANNING:
                 board.step(board.proposed(planned_at(4 + number)), now=later(number))

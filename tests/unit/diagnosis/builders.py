@@ -13,7 +13,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.statement import Diagnosis
-from incident_commander.evidence.evidence import Evidence, Log, Measured, target_of
+from incident_commander.evidence.evidence import Evidence, Log, QueryResult, target_of
 from incident_commander.ports import Object, Query, Series
 
 NOW = datetime(2026, 3, 3, 12, 0, tzinfo=UTC)
@@ -326,10 +326,10 @@ def log(of: Object, *lines: str, container: str = "web", previous: bool = False)
     return Log(NS, of["metadata"]["name"], container, previous, tuple(lines))
 
 
-def series(name: str, values: Sequence[float], *, step: float = 15, until: float = 0, **labels: str) -> Measured:
+def series(name: str, values: Sequence[float], *, step: float = 15, until: float = 0, **labels: str) -> QueryResult:
     end = NOW.timestamp() - until
     points = tuple((end - step * (len(values) - 1 - n), value) for n, value in enumerate(values))
-    return Measured(Query(name, name, {}, ""), (Series({"namespace": NS, **labels}, points),))
+    return QueryResult(Query(name, name, {}, ""), (Series({"namespace": NS, **labels}, points),))
 
 
 EVERYTHING = (
@@ -366,7 +366,7 @@ def evidence(
     target: Object | TargetRef | None,
     *objects: Object,
     logs: Sequence[Log] = (),
-    metrics: dict[str, Measured] | None = None,
+    metrics: dict[str, QueryResult] | None = None,
     gaps: Sequence[str] = (),
 ) -> Evidence:
     """Every kind was asked for; the target is among the objects unless it is only a reference."""

@@ -1,6 +1,6 @@
 """What an entrance's access log shows of clients whose requests are all answered."""
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import log, meta
@@ -27,7 +27,9 @@ def behind_nginx(*lines: str, **settings: str) -> Shop:
 
 def confident(made: Shop) -> list[tuple[Cause, str]]:
     found = made.diagnose()
-    return [(one.cause, one.facts.get("remedy", "")) for one in found.hypotheses if one.confidence >= BAR] or []
+    return [
+        (one.cause, one.facts.get("remedy", "")) for one in found.hypotheses if one.confidence >= CONFIDENCE_THRESHOLD
+    ] or []
 
 
 def test_connections_that_all_end_after_a_silent_minute_are_closed_by_the_entrance() -> None:

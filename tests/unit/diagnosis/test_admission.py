@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, deployment, event, evidence, incident, meta, replica_set, template, told
@@ -62,7 +62,7 @@ def test_an_account_that_exists_by_now_was_only_late() -> None:
     account: Object = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": meta("web")}
     message = 'pods "web-" is forbidden: error looking up service account shop/web: serviceaccount "web" not found'
     found = diagnose(evidence(None, *refused(message, account)), incident(), NOW)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_accounts_of_a_namespace_that_were_not_read_and_pods_that_were_not_are_no_refusal() -> None:

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.aftermath import aftermath
+from incident_agents.diagnosis.aftermath import diagnose_after_change
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentStatus, Phase, Verification
 from incident_commander.api.plan import ActionName
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.planning.stakes import LEAST
+from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.ports import Object
 from incident_commander.verification.cause import cause_check
 from tests.unit.agents.board import a_plan
@@ -77,11 +77,11 @@ class Release:
     def stands(self, *pods: Object) -> str:
         """Why people are told; empty when the cause is gone."""
         case = self.incident()
-        seen = aftermath(self.after(*pods), case, NOW)
+        seen = diagnose_after_change(self.after(*pods), case, NOW)
         assert seen is not None
         assert seen.after == "1-x"
         assert case.status.plan is not None
-        check = cause_check(case.status.plan, seen, LEAST)
+        check = cause_check(case.status.plan, seen, MIN_ACTION_CONFIDENCE)
         return "" if check.result.value == "Pass" else check.message
 
 
@@ -102,7 +102,7 @@ def test_after_an_edit_was_taken_back_only_what_is_missing_now_counts():
     asked = release.incident()
     step = asked.status.plan.steps[0].model_copy(update={"action": ActionName.REVERT_CHANGE})
     status = asked.status.model_copy(update={"plan": asked.status.plan.model_copy(update={"steps": [step]})})
-    seen = aftermath(release.after(), asked.model_copy(update={"status": status}), NOW).hypotheses
+    seen = diagnose_after_change(release.after(), asked.model_copy(update={"status": status}), NOW).hypotheses
     assert [one.summary.rpartition(": ")[2] for one in seen if one.cause is Cause.CONFIG_MISSING] == [
         "it needs Secret web-token, which does not exist"
     ]
@@ -206,6 +206,6 @@ def test_what_a_container_went_through_before_the_change_is_no_sign_of_it_now() 
         verification=measured,
         hypotheses=found.hypotheses,
     )
-    seen = aftermath(before, incident().model_copy(update={"status": status}), NOW)
+    seen = diagnose_after_change(before, incident().model_copy(update={"status": status}), NOW)
     assert seen is not None
     assert Cause.MEMORY_LIMIT_TOO_LOW not in {h.cause for h in seen.hypotheses if h.confidence >= 50}, told(seen)

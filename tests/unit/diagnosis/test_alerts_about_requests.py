@@ -6,7 +6,7 @@ import pytest
 
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.ranking import BAR, rank
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, rank
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import target_of
 from tests.unit.diagnosis.builders import NOW, incident, log, series
@@ -18,7 +18,11 @@ FULL = "FATAL:  sorry, too many clients already"
 def believed(made: Shop, kind: str, alert: str, **more: object) -> list[tuple[Cause, str]]:
     target = (made.services if kind == "Service" else made.deployments)["web"]
     found = diagnose(replace(made.evidence(), target=target_of(target), **more), incident(alert), NOW)
-    return [(h.cause, h.object.name) for h in found.hypotheses if h.confidence >= BAR and h.object is not None]
+    return [
+        (h.cause, h.object.name)
+        for h in found.hypotheses
+        if h.confidence >= CONFIDENCE_THRESHOLD and h.object is not None
+    ]
 
 
 @pytest.mark.parametrize("kind", ["Service", "Deployment"])
@@ -45,4 +49,4 @@ def test_whom_it_calls_is_named_when_he_uses_all_the_cpu_that_he_may(usage: floa
 def test_a_node_counts_for_whom_the_target_needs_and_not_for_running_the_target(suffers: str, named: bool) -> None:
     finding = Finding(Cause.KUBE_PROXY_DOWN, None, 86, "", (), about=frozenset({"Node/a", suffers}))
     (ranked,) = rank([finding], frozenset({"Deployment/shop/web"}), frozenset({"Node/a", "Deployment/shop/orders"}))
-    assert (ranked.confidence >= BAR) is named
+    assert (ranked.confidence >= CONFIDENCE_THRESHOLD) is named

@@ -8,10 +8,10 @@ from datetime import datetime, timedelta
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.logs.times import names_zone
+from incident_commander.evidence.logs.times import has_time_zone
 from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, NS, log
 from tests.unit.diagnosis.shop import shop
@@ -34,7 +34,7 @@ def believed(
     found = made.evidence(series={"request_error_ratio": ratios} if measured else {})
     found = replace(found, alerts=[firing(NOW - timedelta(minutes=alerted))] if alerted is not None else [])
     told = diagnose(found, None, NOW).hypotheses
-    return any(h.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED and h.confidence >= BAR for h in told)
+    return any(h.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED and h.confidence >= CONFIDENCE_THRESHOLD for h in told)
 
 
 def firing(since: datetime) -> Alert:
@@ -73,4 +73,4 @@ def test_it_is_not_over_while_that_is_not_known(more: dict[str, float]) -> None:
     ],
 )
 def test_a_time_names_its_zone_or_it_does_not(line: bytes, named: bool) -> None:
-    assert names_zone(line) is named
+    assert has_time_zone(line) is named

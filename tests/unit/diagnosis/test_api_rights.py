@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.api_rights import Lacking, lacking
+from incident_agents.diagnosis.analysers.running.rbac_rules import MissingPermission, find_missing_permission
 from incident_agents.diagnosis.case import Case
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -38,10 +38,10 @@ def binding(account: str = "web", place: str = "shop") -> Object:
     }
 
 
-def told(*objects: Object, **more: Any) -> Lacking | None:
+def told(*objects: Object, **more: Any) -> MissingPermission | None:
     seen = evidence(None, *objects)
     seen = replace(seen, objects={**seen.objects, **more})
-    return lacking(Case(seen, None, NOW), SAID, "shop", "web", "get", "leases")
+    return find_missing_permission(Case(seen, None, NOW), SAID, "shop", "web", "get", "leases")
 
 
 def test_the_role_that_it_has_is_named_with_the_missing_rule() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from tests.unit.diagnosis.applications import faults, gateways, makes, styles
 from tests.unit.diagnosis.applications.faults import Fault
 from tests.unit.diagnosis.applications.world import Application, World
@@ -43,4 +43,4 @@ def test_the_first_hypothesis_names_what_is_wrong(application: Application, faul
 @pytest.mark.parametrize("make", makes.ALL)
 def test_what_has_been_odd_for_months_is_no_trouble(make: Any) -> None:
     found = World(make()).diagnose()  # its alert fires, and nobody is to be blamed for it
-    assert all(hypothesis.confidence < BAR for hypothesis in found.hypotheses), told(found)
+    assert all(hypothesis.confidence < CONFIDENCE_THRESHOLD for hypothesis in found.hypotheses), told(found)

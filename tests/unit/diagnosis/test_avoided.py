@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.report.people import avoided
+from incident_agents.diagnosis.report.people import get_avoid_advice
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 
@@ -20,4 +20,4 @@ from incident_commander.api.statement import Hypothesis
 )
 def test_the_warning_of_a_cause_stays_beside_a_remedy_that_is_known_not_to_contradict_it(cause, remedy, warning):
     found = Hypothesis(cause=cause, confidence=80, summary="so", facts={"remedy": remedy})
-    assert avoided(found).partition(":")[0] == warning
+    assert get_avoid_advice(found).partition(":")[0] == warning

@@ -9,7 +9,7 @@ from rich.console import Console
 
 from bench.citations import unfounded
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.report.report import report_of
 from incident_commander.cli.diagnose.terminal import page
 from tests.unit.diagnosis.capture import FIXTURES
@@ -31,7 +31,7 @@ from tests.unit.diagnosis.noise import with_noise
 def test_what_the_scenario_broke_is_the_first_hypothesis(name: str) -> None:
     top = worked_up(name).diagnosis.hypotheses[0]
     assert top.cause.value == CAUSES[name], top
-    assert (top.confidence >= BAR) == (CAUSES[name] != "Unknown")
+    assert (top.confidence >= CONFIDENCE_THRESHOLD) == (CAUSES[name] != "Unknown")
 
 
 def test_a_narrow_link_is_found_at_who_has_it_not_at_who_waits_for_it() -> None:
@@ -60,7 +60,7 @@ def test_where_nothing_is_wrong_nobody_is_called(name: str) -> None:
     evidence = recorded(name)
     assert evidence.objects["pods"], "nothing was recorded"
     found = diagnose(evidence, None, evidence.captured_at)
-    assert all(h.confidence < BAR for h in found.hypotheses), found
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), found
 
 
 @pytest.mark.parametrize("name", CONTROLS)
@@ -68,7 +68,7 @@ def test_where_nothing_is_wrong_nobody_is_called(name: str) -> None:
 def test_nor_with_noise_around_it(name: str, seed: int) -> None:
     noisy = with_noise(recorded(name), random.Random(f"{name} {seed}"))
     found = diagnose(noisy, None, noisy.captured_at).hypotheses
-    assert all(h.confidence < BAR for h in found), found
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found), found
 
 
 @pytest.mark.parametrize("name", [*CAUSES, *CONTROLS])

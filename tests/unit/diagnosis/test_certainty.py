@@ -7,13 +7,13 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.certainty import certain, needed
+from incident_agents.diagnosis.certainty import confirm_cause, get_required_kinds
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import EQUAL
+from incident_agents.diagnosis.ranking import TIE_MARGIN
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import CONFIG_MAP, Kind
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.scope import JUDGED
+from incident_commander.evidence.scope import VOTER_SCOPE
 from tests.unit.diagnosis.captured_cases import CAUSES, recorded
 
 CERTAIN = frozenset(
@@ -27,7 +27,7 @@ CERTAIN = frozenset(
 
 def without_logs(evidence: Evidence) -> Evidence:
     """What voters read but for the diagnosis agent."""
-    return replace(only(evidence, {*JUDGED.kinds, CONFIG_MAP}), logs=(), notes=(), versions=())
+    return replace(only(evidence, {*VOTER_SCOPE.kinds, CONFIG_MAP}), logs=(), notes=(), versions=())
 
 
 def only(evidence: Evidence, wanted: Collection[Kind]) -> Evidence:
@@ -36,27 +36,27 @@ def only(evidence: Evidence, wanted: Collection[Kind]) -> Evidence:
     return replace(evidence, objects={r: found for r, found in evidence.objects.items() if r in resources})
 
 
-@pytest.mark.parametrize("name", [name for name, cause in CAUSES.items() if needed(Cause(cause))])
+@pytest.mark.parametrize("name", [name for name, cause in CAUSES.items() if get_required_kinds(Cause(cause))])
 def test_a_whole_diagnosis_has_it_among_its_best_with_the_same_facts(name: str) -> None:
     evidence, cause = without_logs(recorded(name)), Cause(CAUSES[name])
-    part = replace(only(evidence, needed(cause)), metrics={}, series={})
-    found = certain(part, None, evidence.captured_at, cause)
+    part = replace(only(evidence, get_required_kinds(cause)), metrics={}, series={})
+    found = confirm_cause(part, None, evidence.captured_at, cause)
     assert found or name not in CERTAIN
     if not found:
         return
     whole = diagnose(evidence, None, evidence.captured_at).hypotheses
-    best = {(h.cause, h.object): h for h in whole if h.confidence >= whole[0].confidence - EQUAL}
+    best = {(h.cause, h.object): h for h in whole if h.confidence >= whole[0].confidence - TIE_MARGIN}
     for hypothesis in found:
         assert best[cause, hypothesis.object].facts == hypothesis.facts
 
 
 def test_what_is_measured_or_inferred_is_never_certain_by_a_part() -> None:
-    assert not needed(Cause.CPU_THROTTLED)
-    assert not needed(Cause.NETWORK_LATENCY)
-    assert not needed(Cause.UNKNOWN)
+    assert not get_required_kinds(Cause.CPU_THROTTLED)
+    assert not get_required_kinds(Cause.NETWORK_LATENCY)
+    assert not get_required_kinds(Cause.UNKNOWN)
 
 
 def test_who_reads_logs_must_where_they_could_explain_it() -> None:
-    assert needed(Cause.IMAGE_NOT_FOUND, logs=True)
-    assert needed(Cause.BAD_COMMAND)
-    assert not needed(Cause.BAD_COMMAND, logs=True)
+    assert get_required_kinds(Cause.IMAGE_NOT_FOUND, logs=True)
+    assert get_required_kinds(Cause.BAD_COMMAND)
+    assert not get_required_kinds(Cause.BAD_COMMAND, logs=True)

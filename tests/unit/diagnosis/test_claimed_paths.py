@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.routing.claimed_paths import contested
+from incident_agents.diagnosis.analysers.routing.claimed_paths import find_route_conflicts
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_commander.ports import Object
@@ -37,7 +37,7 @@ def route(name: str, path: str, *, to: str, days: float, **match: Any) -> Object
 def found(*routes: Object) -> list[Finding]:
     made = shop()
     made.more += routes
-    return list(contested(Case(made.evidence(), incident("NoOrders"), NOW)))
+    return list(find_route_conflicts(Case(made.evidence(), incident("NoOrders"), NOW)))
 
 
 def test_the_newer_copy_in_another_namespace_is_to_blame() -> None:

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.generic import completed
+from incident_agents.diagnosis.complaints.generic import add_error_detail
 from incident_agents.diagnosis.engine import Workup, work_up
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.report.report import report_of
@@ -88,7 +88,7 @@ def test_a_finding_that_only_says_where_gets_the_advice_for_what_it_cites() -> N
     words = "server returned HTTP status 429: maximum active stream limit exceeded when trying to create stream"
     cited = Citation(kind=CitationKind.LOG, ref="shop/alloy-1/alloy", path="line 7", value=words)
     found = Finding(Cause.DEPENDENCY_SLOW, None, 60, "loki limits its callers", (cited,), {"reason": "RateLimited"})
-    assert "Remove the label" in completed(Case(evidence(None), None, NOW), found).facts["remedy"]
+    assert "Remove the label" in add_error_detail(Case(evidence(None), None, NOW), found).facts["remedy"]
 
 
 def test_a_probe_that_found_the_container_ended_says_nothing_of_why() -> None:

@@ -1,6 +1,6 @@
 """Components of nodes and of the control plane."""
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import Note
 from incident_commander.ports import Object
@@ -60,7 +60,7 @@ def test_a_unit_that_stopped_is_the_cause_and_its_node_the_object() -> None:
 
 def test_units_that_run_or_are_not_meant_to_run_are_no_cause() -> None:
     notes = [status("kubelet", "active (running)"), status("docker", "inactive (dead)", "disabled; preset: disabled")]
-    assert all(h.confidence < BAR for h in shop().diagnose(notes=notes).hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in shop().diagnose(notes=notes).hypotheses)
 
 
 def test_a_kubelet_that_cannot_reach_its_runtime_says_so() -> None:
@@ -137,7 +137,11 @@ def test_a_node_that_alone_has_no_kube_proxy_is_named() -> None:
     found = proxied(shop(), "node-b").diagnose()
     top = found.hypotheses[0]
     assert top.object is not None
-    assert (top.cause, top.object.name, top.confidence >= BAR) == (Cause.KUBE_PROXY_DOWN, "node-b", True), told(found)
+    assert (top.cause, top.object.name, top.confidence >= CONFIDENCE_THRESHOLD) == (
+        Cause.KUBE_PROXY_DOWN,
+        "node-b",
+        True,
+    ), told(found)
 
 
 def test_where_several_have_none_that_is_how_the_cluster_is_made() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.ties import naming
+from incident_agents.diagnosis.analysers.custom.relations import find_alert_for
 from incident_agents.diagnosis.case import Case
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, crash_looping, deployment, evidence, is_healthy, log, pod, running, told
@@ -114,4 +114,4 @@ def test_a_resource_that_only_counts_its_pods_is_an_effect_of_them() -> None:
 def test_an_alert_may_name_a_resource_in_its_words_alone(summary, named):
     said = custom("example.com/v1", "Widget", "main", status=condition("Synced", "False", message="no access"))
     seen = replace(evidence(None, said), alerts=(alert("Behind", summary=summary),))
-    assert (naming(Case(seen, None, NOW), said) is not None) is named
+    assert (find_alert_for(Case(seen, None, NOW), said) is not None) is named

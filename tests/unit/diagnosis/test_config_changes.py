@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
@@ -112,7 +112,7 @@ def test_pods_that_are_ready_fail_as_well_where_a_store_lacks_what_the_new_setti
     )
     blaming = [h for h in found.hypotheses if h.cause is Cause.CONFIGURATION_CHANGED]
     assert bool(blaming) is blamed, told(found)
-    assert all("vhost /tills not found" in h.summary and h.confidence >= BAR for h in blaming)
+    assert all("vhost /tills not found" in h.summary and h.confidence >= CONFIDENCE_THRESHOLD for h in blaming)
 
 
 def test_a_new_broker_is_not_blamed_for_errors_about_what_its_callers_ask_for() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.evidence import Note
@@ -254,7 +254,7 @@ class TestBudgets:
         made.more.append(self.budget(minAvailable=1))
         top = first(made, notes=[Note("drain", (said + "the pod's disruption budget.",))])
         assert top.cause is Cause.DISRUPTION_BLOCKED
-        assert top.confidence >= BAR
+        assert top.confidence >= CONFIDENCE_THRESHOLD
 
 
 REFUSED = "ERROR dial tcp orders:{port}: connect: connection refused (http://orders:{port}/)"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import container, ended, log, merged, node, running, told
 from tests.unit.diagnosis.shop import Shop, shop
@@ -28,12 +28,12 @@ def test_the_component_is_told_by_the_words(line: str, component: str) -> None:
 
 def test_several_that_say_so_are_surer_than_one() -> None:
     one, two = (speaking(SLOW, *who).diagnose().hypotheses[0].confidence for who in (("web",), ("web", "orders")))
-    assert BAR <= one < two
+    assert CONFIDENCE_THRESHOLD <= one < two
 
 
 def test_a_single_line_is_an_accident() -> None:
     found = speaking(SLOW, "web", times=1).diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_who_lost_its_lead_and_came_back_wakes_nobody() -> None:
@@ -45,7 +45,7 @@ def test_who_lost_its_lead_and_came_back_wakes_nobody() -> None:
         made.logs.append(log(made.pods[caller], *[LOST] * 2, container=caller, previous=True))
     found = made.diagnose()
     said = next(h for h in found.hypotheses if h.cause is Cause.CONTROL_PLANE_DOWN)
-    assert said.confidence < BAR, told(found)
+    assert said.confidence < CONFIDENCE_THRESHOLD, told(found)
     assert "have been ready since" in said.summary
 
 

@@ -8,7 +8,13 @@ import pytest
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.topology.controllers import AUTOSCALER, CLOUD, awaited, responsible, without_figures
+from incident_agents.diagnosis.topology.controllers import (
+    AUTOSCALER,
+    CLOUD,
+    advise_on_missing_metrics,
+    find_controllers,
+    find_startup_taint,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from incident_commander.ports import Object
@@ -98,7 +104,7 @@ def test_an_autoscaler_without_figures_is_told_who_should_serve_them(servers: li
         "failed to get cpu utilization: unable to get metrics for resource cpu: unable to fetch metrics from resource "
         "metrics API: the server could not find the requested resource (get pods.metrics.k8s.io)"
     )
-    assert advice in without_figures(Case(made.evidence(), None, NOW), said)[0]
+    assert advice in advise_on_missing_metrics(Case(made.evidence(), None, NOW), said)[0]
 
 
 def test_nobody_waits_for_one_that_complains() -> None:
@@ -122,14 +128,18 @@ def test_nobody_waits_for_one_that_complains() -> None:
 def test_who_is_responsible_has_the_name_of_what_is_waited_for(key: str, name: str, image: str) -> None:
     made = shop()
     made.more += [*platform(name, image)[0], *platform("hcloud-tools", "hetznercloud/cli:1")[0]]
-    assert [one.name for one in responsible(Case(made.evidence(), None, NOW), key)] == [name]
+    assert [one.name for one in find_controllers(Case(made.evidence(), None, NOW), key)] == [name]
 
 
 def test_taints_that_stay_are_no_wait() -> None:
-    assert awaited(tainted("node-role.kubernetes.io/control-plane")) == awaited(tainted("dedicated")) == ""
-    assert awaited(tainted("node.kubernetes.io/not-ready")) == ""
-    assert awaited(tainted(UNOPENED)) == UNOPENED
-    assert awaited(tainted("ebs.csi.aws.com/agent-not-ready")) == "ebs.csi.aws.com/agent-not-ready"
+    assert (
+        find_startup_taint(tainted("node-role.kubernetes.io/control-plane"))
+        == find_startup_taint(tainted("dedicated"))
+        == ""
+    )
+    assert find_startup_taint(tainted("node.kubernetes.io/not-ready")) == ""
+    assert find_startup_taint(tainted(UNOPENED)) == UNOPENED
+    assert find_startup_taint(tainted("ebs.csi.aws.com/agent-not-ready")) == "ebs.csi.aws.com/agent-not-ready"
 
 
 def test_a_controller_that_only_refuses_what_somebody_asks_for_is_not_the_one_to_mend() -> None:

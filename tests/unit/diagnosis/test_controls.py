@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose, work_up
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.ports import Series
@@ -137,7 +137,7 @@ QUIET: tuple[Callable[[Shop], None], ...] = (
 def confident(evidence: Evidence) -> list[str]:
     """What it would wake somebody for."""
     found = diagnose(evidence, None, NOW).hypotheses
-    return [f"{h.cause} {h.object} {h.confidence}: {h.summary}" for h in found if h.confidence >= BAR]
+    return [f"{h.cause} {h.object} {h.confidence}: {h.summary}" for h in found if h.confidence >= CONFIDENCE_THRESHOLD]
 
 
 @pytest.mark.parametrize("application", [shop, fleet])

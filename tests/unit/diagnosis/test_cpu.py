@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Evidence, Measured, target_of
+from incident_commander.evidence.evidence import Evidence, QueryResult, target_of
 from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -56,7 +56,9 @@ def test_a_little_throttling_far_below_the_limit_is_ordinary() -> None:
 @pytest.mark.parametrize(("ratio", "usage", "named"), [(0.85, 0.45, True), (0.85, 0.2, False), (0.5, 0.45, False)])
 def test_without_a_target_who_uses_all_that_he_may_is_named(ratio: float, usage: float, named: bool) -> None:
     found = diagnose(replace(throttled(ratio, usage), target=None), None, NOW)
-    assert any(h.cause is Cause.CPU_THROTTLED and h.confidence >= BAR for h in found.hypotheses) is named, told(found)
+    assert (
+        any(h.cause is Cause.CPU_THROTTLED and h.confidence >= CONFIDENCE_THRESHOLD for h in found.hypotheses) is named
+    ), told(found)
 
 
 @pytest.mark.parametrize(("before", "blamed"), [("2", True), ("", True), ("500m", False), ("100m", False)])
@@ -111,7 +113,7 @@ class TestMoreReplicas:
             for p, ratio in zip(members, ratios, strict=True)
             for one in series("throttled", [ratio] * 20).series
         ]
-        measured: Measured = replace(series("throttled", [0.0]), series=tuple(lines))
+        measured: QueryResult = replace(series("throttled", [0.0]), series=tuple(lines))
         metrics = {"container_cpu_throttled_ratio": measured}
         found = evidence(web, rs, *members, *more, metrics=metrics)
         if unasked:
@@ -159,7 +161,7 @@ def test_who_is_slow_and_throttled_is_not_held_up_by_the_network(points: int, bl
         "request_latency_ms": series("latency", [40.0] * 60 + [700.0] * 20, step=60, **labels).series,
     }
     told_ = diagnose(replace(found, target=None, metrics={}, series=recorded), None, NOW)
-    believed = {h.cause for h in told_.hypotheses if h.confidence >= BAR}
+    believed = {h.cause for h in told_.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD}
     assert believed == {Cause.CPU_THROTTLED if blamed else Cause.NETWORK_LATENCY}, told(told_)
 
 
@@ -186,6 +188,7 @@ def test_throttling_of_a_pod_that_was_replaced_by_one_that_does_well_is_over(age
     well = series(name, [0.0] * 12, pod=present["metadata"]["name"], container="web")
     held = replace(evidence(None, web, rs, present), series={name: (*gone.series, *well.series)})
     found = diagnose(held, None, NOW)
-    assert any(h.cause is Cause.CPU_SATURATED and h.confidence >= BAR for h in found.hypotheses) is believed, told(
-        found
-    )
+    assert (
+        any(h.cause is Cause.CPU_SATURATED and h.confidence >= CONFIDENCE_THRESHOLD for h in found.hypotheses)
+        is believed
+    ), told(found)

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.routing.dangling import Reference, dangling, table
+from incident_agents.diagnosis.analysers.routing.dangling import Reference, find_dangling_references, table
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, container
 from tests.unit.diagnosis.custom_resources import resource
@@ -32,7 +32,10 @@ def found(entry: Reference, name: str, *, suffering: bool = True) -> list[tuple[
         made.more.append(resource(f"x.{entry.group}/v1", entry.to, "orders"))
     if suffering:
         made.restarts("web")
-    return [(one.facts["expected"], one.confidence >= BAR) for one in dangling(Case(made.evidence(), None, NOW))]
+    return [
+        (one.facts["expected"], one.confidence >= CONFIDENCE_THRESHOLD)
+        for one in find_dangling_references(Case(made.evidence(), None, NOW))
+    ]
 
 
 @pytest.mark.parametrize("entry", table(), ids=lambda entry: f"{entry.kind}-{entry.to}")
@@ -57,7 +60,7 @@ def crossing(*args: str) -> list[str]:
     made.add("traefik", container("traefik", "traefik:v3.5", args=list(args)), 8000)
     made.more.append(resource("traefik.io/v1alpha1", "IngressRoute", "front", spec=ROUTE))
     made.more.append(resource("traefik.io/v1alpha1", "Middleware", "login", namespace="auth"))
-    return [one.summary for one in dangling(Case(made.evidence(), None, NOW))]
+    return [one.summary for one in find_dangling_references(Case(made.evidence(), None, NOW))]
 
 
 def test_what_another_namespace_has_may_be_named_only_where_that_is_permitted() -> None:

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.lines import numbered_lines
@@ -149,7 +149,7 @@ def test_words_of_a_store_that_is_not_here_prove_little() -> None:
     made = shop("postgres:17", 5432)
     made.logs = [log(made.pods["orders"], *["login of bob: Authentication failed."] * 5, container="orders")]
     found = made.diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_the_pieces_that_are_looked_for_first_cover_every_sign() -> None:
@@ -275,7 +275,7 @@ def test_what_the_client_of_a_store_says_is_one(kind: str, line: str) -> None:
     made = shop(kind, 1433 if "mssql" in kind else 27017)
     made.logs.append(log(made.pods["orders"], *[line] * 8, container="orders"))
     found = made.diagnose()
-    assert (found.hypotheses[0].cause, found.hypotheses[0].confidence >= BAR) == (
+    assert (found.hypotheses[0].cause, found.hypotheses[0].confidence >= CONFIDENCE_THRESHOLD) == (
         C.DATABASE_CREDENTIALS_INVALID,
         True,
     ), told(found)
@@ -291,7 +291,7 @@ def test_once_among_hundreds_of_requests_that_went_on_was_a_passing_trouble(line
         lines = [*served, *[line] * times, *served[:60]]
         made.logs.append(log(made.pods["orders"], *lines, container="orders"))
         found = made.diagnose()
-        assert any(h.confidence >= BAR for h in found.hypotheses) is confident, told(found)
+        assert any(h.confidence >= CONFIDENCE_THRESHOLD for h in found.hypotheses) is confident, told(found)
 
 
 def test_a_store_in_another_namespace_is_found_by_its_name_there() -> None:
@@ -348,7 +348,7 @@ def test_everyday_locks_are_the_cause_where_callers_are_slower_since(latency: tu
     waits = [f"LOG:  process {n} still waiting for ShareLock on transaction {n} after 1000.5 ms" for n in range(5)]
     made.logs.append(log(made.pods["db"], *[f"LOG:  checkpoint {n}" for n in range(95)], *waits, container="db"))
     found = made.diagnose(series=micrometer("orders", Load(made.pods["orders"]["metadata"]["name"], latency)))
-    causes = [h.cause for h in found.hypotheses if h.confidence >= BAR]
+    causes = [h.cause for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
     assert causes == [C.DATABASE_LOCK_CONTENTION] * sure, told(found)
 
 

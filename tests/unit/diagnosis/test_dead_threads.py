@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.builders import NOW, incident, log
@@ -32,7 +32,7 @@ def stopped(
     lines = [f"{at} INFO took order 7", *trace, *([f"{NOW:%Y-%m-%dT%H:%M:%SZ} {then}"] if then else [])]
     made.logs = [log(made.pods["orders"], *lines, container="orders")]
     found = made.diagnose().hypotheses
-    return [h for h in found if h.cause is Cause.MESSAGE_QUEUE_BACKLOG and h.confidence >= BAR]
+    return [h for h in found if h.cause is Cause.MESSAGE_QUEUE_BACKLOG and h.confidence >= CONFIDENCE_THRESHOLD]
 
 
 @pytest.mark.parametrize(("trace", "said"), [(PYTHON, "Thread-2 (work)"), (JAVA, "worker-1")])
@@ -56,7 +56,7 @@ def silent(last: str, *, minutes: float, alert: str = "QueueTooLong") -> list[Hy
     times = [f"{NOW - timedelta(minutes=minutes + 20 - n):%Y-%m-%dT%H:%M:%SZ}" for n in range(21)]
     made.logs = [log(made.pods["orders"], *[f"{at} INFO took order" for at in times[:-1]], f"{times[-1]} {last}")]
     found = diagnose(made.evidence(), incident(alert), NOW).hypotheses
-    return [h for h in found if h.cause is Cause.MESSAGE_QUEUE_BACKLOG and h.confidence >= BAR]
+    return [h for h in found if h.cause is Cause.MESSAGE_QUEUE_BACKLOG and h.confidence >= CONFIDENCE_THRESHOLD]
 
 
 def test_who_lost_its_broker_and_is_silent_since_is_named_while_work_piles_up() -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import log, told
 from tests.unit.diagnosis.exporters import node_exporter
@@ -30,7 +30,7 @@ def test_its_words_alone_make_a_suspicion_and_the_nodes_figures_make_it_sure(lin
     busy = node_exporter("node-a", disk=(0.1, 0.6))
     both = waits(line).diagnose(series=busy).hypotheses[0]
     assert both.cause is Cause.DISK_SATURATED
-    assert BAR <= alone.confidence < 70 < both.confidence
+    assert CONFIDENCE_THRESHOLD <= alone.confidence < 70 < both.confidence
 
 
 @pytest.mark.parametrize(
@@ -43,4 +43,4 @@ def test_a_database_that_commits_at_once_does_not_wait(line: str) -> None:
 
 def test_one_such_line_is_an_accident() -> None:
     found = waits(REDIS, 1).diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)

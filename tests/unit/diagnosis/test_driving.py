@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.report.cited_series import driving, order
+from incident_agents.diagnosis.report.cited_series import find_cited_series, order_by_change_point
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NOW, NS, deployment, ended, evidence, pod, replica_set, running, series
@@ -21,7 +21,7 @@ def slow() -> Evidence:
 def test_what_the_first_hypothesis_cites_is_shown_with_its_change() -> None:
     seen = slow()
     top = diagnose(seen, None, NOW).hypotheses[0]
-    first, *others = driving(seen, top)
+    first, *others = find_cited_series(seen, top)
     assert first.subject == str(top.object) == "Deployment/shop/orders"
     assert first.change is not None
     assert (round(first.change.before), round(first.change.after, -2)) == (5, 800)
@@ -39,7 +39,7 @@ def test_a_named_query_shows_the_series_of_the_sick_container() -> None:
     measured = replace(growing, series=(*growing.series, other))
     seen = evidence(web, owner, sick, metrics={"container_memory_working_set": measured})
     top = diagnose(seen, None, NOW).hypotheses[0]
-    (one,) = driving(seen, top)
+    (one,) = find_cited_series(seen, top)
     assert one.subject == f"{name}/web"
 
 
@@ -48,7 +48,7 @@ def test_what_moved_first_stands_first_and_what_did_not_move_is_not_told() -> No
     early, late = stepped(5, 800, service="orders"), stepped(30, 900, service="web")
     shifted = Series(early.labels, tuple((at - 120, value) for at, value in early.points))
     seen = replace(made.evidence(), series={"latency_p90": [late, shifted, stepped(4, 4, service="search")]})
-    found = order(seen)
+    found = order_by_change_point(seen)
     assert found.groups == [
         ("latency_p90 of Deployment/shop/orders rose",),
         ("latency_p90 of Deployment/shop/web rose",),
@@ -58,5 +58,5 @@ def test_what_moved_first_stands_first_and_what_did_not_move_is_not_told() -> No
 
 def test_without_series_nothing_is_drawn() -> None:
     seen = larger().evidence()
-    assert order(seen).groups == []
-    assert all(driving(seen, hypothesis) == [] for hypothesis in diagnose(seen, None, NOW).hypotheses)
+    assert order_by_change_point(seen).groups == []
+    assert all(find_cited_series(seen, hypothesis) == [] for hypothesis in diagnose(seen, None, NOW).hypotheses)

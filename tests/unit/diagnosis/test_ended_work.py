@@ -2,7 +2,7 @@
 
 from datetime import timedelta
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.builders import NOW, log
@@ -18,7 +18,7 @@ def heard(said: str = ENDED, *, later: str = "sent reminder") -> list[Hypothesis
     lines += [(119, said), *((110 - 10 * n, f"INFO {later} {n}") for n in range(11))]
     dated = (f"{NOW - timedelta(minutes=ago):%Y-%m-%dT%H:%M:%SZ} {text}" for ago, text in lines)
     made.logs = [log(made.pods["orders"], *dated, container="orders")]
-    return [h for h in made.diagnose().hypotheses if h.confidence >= BAR]
+    return [h for h in made.diagnose().hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
 
 
 def test_what_a_program_has_not_done_since_is_told_with_the_line_that_ended_it() -> None:

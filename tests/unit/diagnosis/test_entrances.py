@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, event, is_healthy, log, meta
 from tests.unit.diagnosis.custom_resources import resource, says
@@ -42,7 +42,7 @@ def test_an_ingress_with_a_risky_annotation_is_ignored(annotation: str, group: s
     lines = [RISKY.format(group), *(MISSED.format(minute) for minute in range(10))]
     made.logs.append(log(made.pods["edge"], *lines, container="nginx"))
     top = diagnose(made.evidence(), None, NOW).hypotheses[0]
-    assert (top.cause is Cause.GATEWAY_MISROUTED and top.confidence >= BAR) is ignored
+    assert (top.cause is Cause.GATEWAY_MISROUTED and top.confidence >= CONFIDENCE_THRESHOLD) is ignored
     assert not ignored or f"Remove the annotation {annotation}" in top.facts["remedy"]
 
 
@@ -60,7 +60,7 @@ def test_an_ingress_without_a_class_is_ignored_though_it_was_served_once(named: 
     said = 'I0303 11:59:01.1 7 store.go:436] "Ignoring ingress because of error while validating ingress class" '
     made.logs.append(log(made.pods["edge"], f'{said}ingress="shop/web" {words}', container="nginx"))
     found = [one for one in made.diagnose().hypotheses if str(one.object) == "Ingress/shop/web"]
-    assert [one.confidence >= BAR for one in found] == ([] if named else [True])
+    assert [one.confidence >= CONFIDENCE_THRESHOLD for one in found] == ([] if named else [True])
 
 
 @pytest.mark.parametrize("excluded", [True, False])
@@ -80,7 +80,7 @@ def test_an_address_that_no_node_may_announce_is_reached_by_nobody(excluded: boo
     for one in made.nodes[: None if excluded else 1]:
         one["metadata"]["labels"] = {"node.kubernetes.io/exclude-from-external-load-balancers": ""}
     found = [one for one in made.diagnose().hypotheses if str(one.object) == "Service/shop/web"]
-    assert [one.confidence >= BAR for one in found] == ([True] if excluded else [])
+    assert [one.confidence >= CONFIDENCE_THRESHOLD for one in found] == ([True] if excluded else [])
 
 
 def balanced(**spec: str) -> Shop:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NS, crash_looping, ended, log, told
@@ -44,7 +44,7 @@ def test_what_was_killed_by_the_containers_limit_is_told_once() -> None:
 def test_a_program_that_goes_on_is_hardly_a_suspicion() -> None:
     made = shop()
     made.logs.append(log(made.pods["orders"], CHILD, *["served"] * 8, container="orders"))
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
 
 
 @pytest.mark.parametrize(("share", "named"), [((0.01, 0.35), True), ((0.01, 0.03), False), ((0.15, 0.2), False)])
@@ -53,7 +53,7 @@ def test_who_does_little_else_than_collecting_garbage_has_too_little_memory(
 ) -> None:
     pauses = seconds(share, pod=shop().pods["orders"]["metadata"]["name"], namespace=NS)
     found = shop().diagnose(series={"jvm_gc_pause_seconds_sum": [pauses]})
-    causes = [h.cause for h in found.hypotheses if h.confidence >= BAR]
+    causes = [h.cause for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
     assert causes == [Cause.MEMORY_LIMIT_TOO_LOW] * named, told(found)
 
 
@@ -64,8 +64,8 @@ def test_a_release_that_leaves_too_little_memory_is_seen_by_the_pods_it_replaced
     cut = len(hard.points) // 2
     before, after = Series(easy.labels, easy.points[:cut]), Series(hard.labels, hard.points[cut:])
     found = made.diagnose(series={"jvm_gc_pause_seconds_sum": [after]})
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
     found = made.diagnose(series={"jvm_gc_pause_seconds_sum": [before, after]})
     top = found.hypotheses[0]
-    assert (top.cause, top.confidence >= BAR) == (Cause.MEMORY_LIMIT_TOO_LOW, True), told(found)
+    assert (top.cause, top.confidence >= CONFIDENCE_THRESHOLD) == (Cause.MEMORY_LIMIT_TOO_LOW, True), told(found)
     assert "replaced pod orders-7f9c5d8b6d-x7k2p" in top.evidence[0].value

@@ -10,8 +10,8 @@ import pytest
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.topology.external_hosts import called, is_outside
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.topology.external_hosts import extract_called_hosts, is_external_host
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
 from tests.unit.diagnosis.builders import NOW, NS, ended, log, meta, told, waiting
@@ -53,7 +53,7 @@ def says(made: Shop, app: str, lines: Sequence[str], *, times: int = 8, calm: in
 
 
 def confident(found: Diagnosis) -> list[tuple[Cause, str]]:
-    return [(h.cause, h.facts.get("dependency", "")) for h in found.hypotheses if h.confidence >= BAR]
+    return [(h.cause, h.facts.get("dependency", "")) for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
 
 
 class TestOutsideOfTheCluster:
@@ -160,9 +160,9 @@ class TestWhatIsNobodysIncident:
             }
         )
         case = Case(made.evidence(), None, NOW)
-        assert not is_outside(case, "www.shop.example")
-        assert not is_outside(case, "orders.apps.shop.example")
-        assert is_outside(case, HOST)
+        assert not is_external_host(case, "www.shop.example")
+        assert not is_external_host(case, "orders.apps.shop.example")
+        assert is_external_host(case, HOST)
 
     @pytest.mark.parametrize(
         ("name", "value", "own"),
@@ -175,7 +175,7 @@ class TestWhatIsNobodysIncident:
     def test_nor_is_the_name_that_its_users_call_it(self, name: str, value: str, own: bool) -> None:
         made = shop()
         made.pods["orders"]["spec"]["containers"][0]["env"].append({"name": name, "value": value})
-        assert is_outside(Case(made.evidence(), None, NOW), "orders.shop.example") is not own
+        assert is_external_host(Case(made.evidence(), None, NOW), "orders.shop.example") is not own
 
     @pytest.mark.parametrize(
         "host",
@@ -191,7 +191,7 @@ class TestWhatIsNobodysIncident:
         ],
     )
     def test_names_and_addresses_of_the_cluster_are_not_outside(self, host: str) -> None:
-        assert not is_outside(Case(shop().evidence(), None, NOW), host)
+        assert not is_external_host(Case(shop().evidence(), None, NOW), host)
 
     def test_now_and_then_among_thousands_of_requests_is_everyday_life(self) -> None:
         made = shop()
@@ -238,7 +238,7 @@ class TestWhatIsNobodysIncident:
         assert confident(made.diagnose()) == []
 
     def test_hosts_are_those_that_are_called(self) -> None:
-        assert called(f"see https://docs.x.example/a then https://{HOST}/b timed out") == [HOST]
+        assert extract_called_hosts(f"see https://docs.x.example/a then https://{HOST}/b timed out") == [HOST]
 
 
 class TestCircuitBreakers:
@@ -293,7 +293,7 @@ def test_a_host_outside_that_takes_longer_by_the_clock_of_its_caller_is_named(
     name = "http_client_request_duration_seconds"
     took = {f"{name}_sum": [seconds((0.5, 10 * late), **labels)], f"{name}_count": [counter((10, 10), **labels)]}
     found = made.diagnose(series=took)
-    sure = [(h.cause, h.facts["dependency"]) for h in found.hypotheses if h.confidence >= BAR]
+    sure = [(h.cause, h.facts["dependency"]) for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
     assert sure == [(Cause.DEPENDENCY_SLOW, HOST)] * named, told(found)
 
 

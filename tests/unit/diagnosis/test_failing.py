@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.engine import Workup, work_up
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import target_of
@@ -60,7 +60,7 @@ def test_who_fails_is_not_healthy_whatever_its_probe_says(one_in: int, share: st
     found = logs(EXCEPTION, one_in=one_in, rolled_out=False)
     assert found.verdict is Verdict.UNKNOWN
     top = found.diagnosis.hypotheses[0]
-    assert top.confidence < BAR
+    assert top.confidence < CONFIDENCE_THRESHOLD
     assert f"{share} of its log records are errors" in top.summary
     assert any(EXCEPTION in citation.value for citation in top.evidence)
 
@@ -87,7 +87,7 @@ def test_the_cause_of_what_the_target_passes_on_is_as_good_as_its_own() -> None:
     asked = replace(made.evidence(), target=target_of(made.deployments["web"]))
     top = work_up(asked, None, NOW).diagnosis.hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.SCALED_TO_ZERO, "Deployment/shop/db")
-    assert top.confidence >= BAR
+    assert top.confidence >= CONFIDENCE_THRESHOLD
 
 
 def test_what_a_database_logs_besides_is_no_failure() -> None:

@@ -1,6 +1,6 @@
 """Faults on purpose, by three signs: the answer's words, the mesh's flags, the events of a chaos tool."""
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import NS, ago, event, log, told
@@ -60,7 +60,7 @@ def test_an_event_of_a_chaos_tool_names_its_experiment() -> None:
 def test_an_experiment_of_yesterday_is_over() -> None:
     made = shop()
     made.more.append(experiment(made, age=86400))
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
 
 
 def test_two_signs_are_surer_than_one() -> None:

@@ -42,7 +42,7 @@ def waiting(request: str = "100m", **spec: Any) -> tuple[Object, Object, Object]
 
 def filtered(made: tuple[Object, Object, Object], *objects: Object) -> tuple[dict[str, int], tuple[str, ...]]:
     found = evidence(made[0], *made[1:], *objects)
-    answer = filters.filtered(Case(found, None, NOW), made[2])
+    answer = filters.run_filters(Case(found, None, NOW), made[2])
     return {r.detail: r.nodes for r in answer.reasons}, answer.passed
 
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import container, crash_looping, event, is_healthy, log
 from tests.unit.diagnosis.fleet import (
@@ -36,7 +36,7 @@ def found(made: Shop, cause: Cause, object_: str) -> dict[str, str]:
     """The facts of the first hypothesis, which is that cause of that object."""
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.object.name if top.object else "") == (cause, object_), top
-    assert top.confidence >= BAR
+    assert top.confidence >= CONFIDENCE_THRESHOLD
     return dict(top.facts)
 
 
@@ -154,7 +154,7 @@ class TestStores:
     def test_a_deadlock_now_and_then_is_no_incident(self) -> None:
         made = fleet()
         speaks(made, TICKET, at("Deadlock found when trying to get lock; try restarting transaction"), times=1)
-        assert made.diagnose().hypotheses[0].confidence < BAR
+        assert made.diagnose().hypotheses[0].confidence < CONFIDENCE_THRESHOLD
 
 
 class TestScaledToZero:
@@ -235,7 +235,7 @@ class TestNames:
     def test_a_pod_that_asks_somebody_elses_resolver_needs_no_words_of_its_own(self) -> None:
         made = fleet()
         specified(made, TICKET, dnsPolicy="None", dnsConfig={"nameservers": ["203.0.113.9"]})
-        assert is_healthy(made.diagnose()) or made.diagnose().hypotheses[0].confidence < BAR
+        assert is_healthy(made.diagnose()) or made.diagnose().hypotheses[0].confidence < CONFIDENCE_THRESHOLD
         crashes(made, TICKET)
         made.logs.clear()
         causes = [h.cause for h in made.diagnose().hypotheses[:2]]

@@ -8,7 +8,7 @@ from datetime import timedelta
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Diagnosis
@@ -63,7 +63,7 @@ def test_the_ingress_gets_the_annotation_that_lifts_the_limit(said: str, annotat
     assert found.cause is Cause.RESOURCE_LIMIT_REACHED
     assert str(found.object).startswith("Ingress/")
     assert annotation in found.facts["remedy"]
-    assert found.confidence >= BAR
+    assert found.confidence >= CONFIDENCE_THRESHOLD
 
 
 def test_without_an_ingress_it_is_the_gateways_own_setting() -> None:
@@ -73,14 +73,16 @@ def test_without_an_ingress_it_is_the_gateways_own_setting() -> None:
 
 def test_a_limit_that_nobody_was_called_for_is_a_suspicion() -> None:
     found = diagnosed("client intended to send too large body: 20971520 bytes", alert=False)
-    assert all(h.confidence < BAR for h in found.hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses)
 
 
 @pytest.mark.parametrize(("noted", "believed"), [({}, True), ({"proxy_body_size": "2m"}, False)])
 def test_a_default_that_nobody_chose_is_no_intention(noted: dict[str, str], believed: bool) -> None:
     said = "client intended to send too large body: 20971520 bytes"
     found = diagnosed(said, alert=False, times=3, **noted).hypotheses
-    assert any(h.cause is Cause.RESOURCE_LIMIT_REACHED and h.confidence >= BAR for h in found) is believed
+    assert (
+        any(h.cause is Cause.RESOURCE_LIMIT_REACHED and h.confidence >= CONFIDENCE_THRESHOLD for h in found) is believed
+    )
 
 
 def test_but_not_where_much_of_what_the_gateway_does_fails() -> None:
@@ -89,7 +91,7 @@ def test_but_not_where_much_of_what_the_gateway_does_fails() -> None:
     lines = [ERROR.format(minute=minute, said="upstream sent too big header") for minute in range(48, 60)]
     made.logs.append(log(made.pods["edge"], *lines, container="nginx"))
     found = diagnose(made.evidence(), None, NOW).hypotheses[0]
-    assert (found.cause, found.confidence >= BAR) == (Cause.RESOURCE_LIMIT_REACHED, True)
+    assert (found.cause, found.confidence >= CONFIDENCE_THRESHOLD) == (Cause.RESOURCE_LIMIT_REACHED, True)
 
 
 def test_a_websocket_that_is_silent_for_too_long_is_no_slow_server() -> None:

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.analysers.infrastructure.host_processes import outsider
+from incident_agents.diagnosis.analysers.infrastructure.host_processes import find_host_memory_use
 from incident_agents.diagnosis.case import Case
 from incident_commander.evidence.evidence import Note
 from incident_commander.ports import Series
@@ -38,7 +38,9 @@ def small() -> Shop:
 )
 def test_the_kernels_list_tells_who_it_was(rows: list[str], named: str | None) -> None:
     made = small()
-    found = outsider(Case(made.evidence(notes=[Note("dmesg-node-a", (HEAD, *rows))]), None, NOW), made.nodes[0])
+    found = find_host_memory_use(
+        Case(made.evidence(notes=[Note("dmesg-node-a", (HEAD, *rows))]), None, NOW), made.nodes[0]
+    )
     assert (found is not None) is (named is not None)
     assert found is None or (f"{named}, a process outside of Kubernetes (25.6 GiB)" in found.words)
 
@@ -57,4 +59,4 @@ def test_figures_tell_how_much_no_pod_has(free: int, told: bool) -> None:
         "container_memory_working_set_bytes": used,
     }
     case = Case(replace(made.evidence(), series=series), None, NOW)
-    assert (outsider(case, made.nodes[0]) is not None) is told
+    assert (find_host_memory_use(case, made.nodes[0]) is not None) is told

@@ -3,8 +3,8 @@
 import pytest
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.topology.configuration import given
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.topology.configuration import settings_by_host
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, NS, container, meta, told
 from tests.unit.diagnosis.fleet import GATEWAY, STORE, at, fleet, has_env, java, routed_by, speaks
@@ -45,7 +45,7 @@ def _fleet() -> Shop:
 
 def _nobody_is_blamed(made: Shop) -> None:
     found = made.diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_a_gateway_that_is_named_in_its_own_configuration_is_no_route() -> None:
@@ -149,7 +149,7 @@ def test_a_caller_that_alone_was_given_the_follower_has_the_wrong_address_when_i
     top = found.hypotheses[0]
     assert (top.cause, top.object.name if top.object else "") == (Cause.DEPENDENCY_ADDRESS_WRONG, "fleet-seat"), top
     assert top.facts["expected"] == f"{STORE}-leader"
-    assert all(h.confidence < BAR for h in found.hypotheses[1:]), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses[1:]), told(found)
 
 
 def test_a_caller_that_reads_from_a_follower_is_well() -> None:
@@ -200,7 +200,7 @@ def test_a_second_port_of_what_is_reached_is_missed_by_nobody_until_somebody_say
 def test_who_may_call_is_not_who_is_called() -> None:
     made = _fleet()
     has_env(made, "fleet-ticket", CORS_ORIGIN="http://fleet-seat:8080", TICKET_DESK_URL="http://ticket-desk:8080")
-    assert set(given(Case(made.evidence(), None, NOW), NS)) == {"ticket-desk"}
+    assert set(settings_by_host(Case(made.evidence(), None, NOW), NS)) == {"ticket-desk"}
 
 
 def test_who_takes_traces_is_not_missed_by_who_does_its_work_without() -> None:

@@ -4,7 +4,7 @@ import textwrap
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import told
 from tests.unit.diagnosis.fleet import GATEWAY, at, fleet, has_env, java, routed_by, speaks
@@ -83,7 +83,7 @@ def test_nobody_is_blamed_for_paths_that_are_answered_elsewhere(text: str) -> No
     made = fleet()
     routed_by(made, text)
     found = made.diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 @pytest.mark.parametrize(
@@ -138,7 +138,7 @@ def test_a_route_to_a_name_that_says_more_is_crossed_where_each_other_bears_a_wh
     routes = "".join(f"- id: {name}\n  uri: http://fleet-{host}:8080\n" for name, host in to.items())
     routed_by(made, f"spring:\n  cloud:\n    gateway:\n      routes:\n{textwrap.indent(routes, ' ' * 6)}")
     found = made.diagnose()
-    blamed = [h.facts["expected"] for h in found.hypotheses if h.confidence >= BAR]
+    blamed = [h.facts["expected"] for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
     assert blamed == (["fleet-ticket"] if crossed else []), told(found)
 
 
@@ -166,7 +166,9 @@ def test_a_route_of_everything_hides_those_behind_it() -> None:
         routed_by(made, f"spring:\n  cloud:\n    gateway:\n      routes:\n{textwrap.indent(order, ' ' * 6)}")
         speaks(made, "fleet-station", at("PageNotFound : No mapping for GET /api/price/1111"))
         found = made.diagnose()
-        taken = [h for h in found.hypotheses if h.facts.get("route") == "/api/**" and h.confidence >= BAR]
+        taken = [
+            h for h in found.hypotheses if h.facts.get("route") == "/api/**" and h.confidence >= CONFIDENCE_THRESHOLD
+        ]
         assert bool(taken) is hidden, told(found)
 
 

@@ -1,7 +1,7 @@
 """Jobs and CronJobs that fail."""
 
 from incident_agents.diagnosis.engine import diagnose, work_up
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.planning.runbooks import builtin_runbooks
@@ -108,7 +108,7 @@ def test_a_failure_before_the_last_success_is_history_though_no_time_of_its_end_
     kept = job("report-3", cron, failed=True, minutes=4)
     kept["status"] = {"failed": 4, "conditions": [{"type": "Failed", "status": "True"}]}
     found = diagnose(evidence(None, cron, kept), None, NOW)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_a_failed_job_that_was_followed_by_a_good_one_is_history() -> None:
@@ -156,20 +156,20 @@ def test_a_command_that_cannot_run_stands_above_the_failing_of_its_cron_job() ->
 def test_a_job_that_failed_days_ago_and_that_nobody_is_called_for_is_history() -> None:
     old = job("migrate-7", None, failed=True, minutes=3 * 24 * 60)
     found = diagnose(evidence(None, old), None, NOW)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_but_not_for_who_asks_about_it() -> None:
     old = job("migrate-7", None, failed=True, minutes=3 * 24 * 60)
     top = diagnose(evidence(old), incident(), NOW).hypotheses[0]
-    assert (top.cause, top.confidence >= BAR) == (Cause.JOB_FAILED, True)
+    assert (top.cause, top.confidence >= CONFIDENCE_THRESHOLD) == (Cause.JOB_FAILED, True)
 
 
 def test_a_failed_job_that_was_followed_by_a_good_one_is_history_though_its_cron_job_was_not_read() -> None:
     cron = cron_job()
     jobs = [job("report-3", cron, failed=False, minutes=4), job("report-2", cron, failed=True, minutes=9)]
     found = diagnose(evidence(None, *jobs), None, NOW)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_also_when_nobody_wrote_down_when_it_failed() -> None:
@@ -179,7 +179,7 @@ def test_also_when_nobody_wrote_down_when_it_failed() -> None:
     good = job("report-3", cron, failed=False, minutes=4)
     good["status"]["completionTime"] = good["status"]["conditions"][0].pop("lastTransitionTime")
     found = diagnose(evidence(None, good, old), None, NOW)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_a_job_that_is_history_makes_nobody_ill() -> None:
@@ -211,7 +211,7 @@ def test_a_job_that_hangs_is_why_its_cron_job_starts_no_more() -> None:
     words = log(one, "connecting to sftp://files.example.org:22", container="report")
     found = diagnose(evidence(None, cron, last, one, refused, logs=[words]), None, NOW)
     top = found.hypotheses[0]
-    assert (top.cause, top.confidence >= BAR) == (Cause.CRON_JOB_FAILING, True), told(found)
+    assert (top.cause, top.confidence >= CONFIDENCE_THRESHOLD) == (Cause.CRON_JOB_FAILING, True), told(found)
     assert (top.facts["job"], "47.0 hours" in top.summary) == ("report-9", True)
     assert {REFUSED, words.lines[0], ago(hours=47)} <= {cited.value for cited in top.evidence}
 
@@ -222,7 +222,7 @@ def test_a_job_that_always_takes_that_long_does_not_hang() -> None:
     before["status"] |= {"startTime": ago(minutes=350)}
     refused = event(cron, "JobAlreadyActive", REFUSED, kind="Normal", count=30)
     found = diagnose(evidence(None, cron, before, hanging(cron, hours=2.5), refused), None, NOW)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_a_job_whose_sidecar_goes_on_running_is_told_what_keeps_it() -> None:

@@ -5,8 +5,8 @@ from collections import Counter
 import pytest
 
 from incident_agents.diagnosis.analysers.custom.tools import remedy
-from incident_agents.diagnosis.finding import LONGEST
-from incident_agents.diagnosis.symptoms.known_errors import ALL, advice_about, first_of
+from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
+from incident_agents.diagnosis.symptoms.known_errors import ALL, advice_about, match_known_error
 from incident_commander.evidence.evidence import Note
 from incident_commander.evidence.logs.lexicon import entries
 from incident_commander.evidence.logs.matcher import required
@@ -20,7 +20,7 @@ EACH = {error.name: error for error in ALL}
 
 
 def meaning(line: str) -> str:
-    found = first_of(ALL, line)
+    found = match_known_error(ALL, line)
     return found.error.name if found is not None else ""
 
 
@@ -30,8 +30,8 @@ def test_an_example_tells_of_its_error_and_a_line_about_the_same_subject_does_no
 
 
 def test_an_advice_is_not_cut_where_it_is_shown_and_says_what_it_is_about() -> None:
-    assert [error.name for error in ALL if len(error.remedy.replace("{it}", "x" * 60)) > LONGEST] == []
-    assert [error.name for error in ALL if len(error.avoid) > LONGEST] == []
+    assert [error.name for error in ALL if len(error.remedy.replace("{it}", "x" * 60)) > MAX_FACT_LENGTH] == []
+    assert [error.name for error in ALL if len(error.avoid) > MAX_FACT_LENGTH] == []
     unnamed = [error.name for error in ALL if "{it}" in error.remedy and not error.named]
     assert [name for name in unnamed if not all("(?P<" in phrase for phrase in EACH[name].phrases.patterns)] == []
 
@@ -142,12 +142,12 @@ def test_no_other_owner_is_advised_for_files_that_are_refused_as_read_only() -> 
     ],
 )
 def test_an_address_that_a_certificate_lacks_belongs_among_its_addresses(said: str) -> None:
-    found = first_of(ALL, said)
+    found = match_known_error(ALL, said)
     assert found is not None
     assert "10.0.3.9 in ipAddresses" in found.advice["remedy"]
 
 
 def test_a_rollback_is_not_warned_of_where_a_release_may_have_begun_to_listen_on_ipv6() -> None:
-    found = first_of(ALL, "listen EAFNOSUPPORT :::3000")
+    found = match_known_error(ALL, "listen EAFNOSUPPORT :::3000")
     assert found is not None
     assert "roll" not in found.advice["avoid"]

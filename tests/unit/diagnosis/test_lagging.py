@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import NS, crash_looping, log, template, told
@@ -81,14 +81,14 @@ def test_the_client_that_was_rolled_out_just_before_is_why_messages_wait(age: fl
 @pytest.mark.parametrize("levels", [(10, 40), (4000, 5000)], ids=["few", "as always"])
 def test_a_queue_that_holds_little_or_no_more_than_before_is_none(levels: tuple[float, float]) -> None:
     found = with_broker().diagnose(series=queued(levels))
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_a_backlog_that_is_worked_off_is_none() -> None:
     whole = queued((10, 5000))[LAG][0]
     done = [(t, v if n < 35 else 20.0) for n, (t, v) in enumerate(whole.points)]
     found = with_broker().diagnose(series={LAG: [Series(whole.labels, tuple(done))]})
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 @pytest.mark.parametrize(
@@ -131,7 +131,7 @@ def test_a_cache_without_room_is_why_its_callers_work_more() -> None:
     evicted = {"redis_evicted_keys_total": [counter((0.0, 400.0), namespace=NS, pod=pods["db"])]}
     found = made.diagnose(series=busy | evicted)
     assert found.hypotheses[0].cause is Cause.CACHE_MEMORY_EXHAUSTED, told(found)
-    assert all(h.confidence < BAR for h in found.hypotheses[1:]), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses[1:]), told(found)
 
 
 def test_a_replica_far_behind_is_why_who_reads_from_it_is_slow() -> None:
@@ -155,7 +155,7 @@ def test_who_works_off_a_queue_is_known_by_what_it_measures_of_it() -> None:
 def test_a_check_of_the_lag_that_went_well_is_no_complaint() -> None:
     made = with_broker()
     made.logs.append(log(made.pods["orders"], *["INFO consumer lag check ok (56)"] * 8, container="orders"))
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
     made.logs[-1] = log(made.pods["orders"], *["WARN consumer lag is 5600"] * 8, container="orders")
     assert made.diagnose().hypotheses[0].cause is Cause.MESSAGE_QUEUE_BACKLOG
 

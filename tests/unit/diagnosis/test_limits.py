@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
 from incident_commander.evidence.evidence import Note
@@ -43,7 +43,7 @@ def says(made: Shop, line: str, times: int = 6) -> None:
 
 
 def confident(found: Diagnosis) -> list[Cause]:
-    return [h.cause for h in found.hypotheses if h.confidence >= BAR]
+    return [h.cause for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
 
 
 class TestWordsOfPrograms:

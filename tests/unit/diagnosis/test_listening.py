@@ -8,11 +8,11 @@ from datetime import datetime, timedelta
 import pytest
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.matcher import Phrases
-from incident_commander.evidence.logs.transcript import Listened
+from incident_commander.evidence.logs.transcript import IndexedLog
 from tests.unit.diagnosis.builders import NOW
 from tests.unit.diagnosis.shop import Shop, shop
 
@@ -35,31 +35,31 @@ def busy(minutes: float, said: str, *, first: float, last: float, every: float =
 
 
 def confident(made: Shop) -> set[Cause]:
-    return {h.cause for h in made.diagnose().hypotheses if h.confidence >= BAR}
+    return {h.cause for h in made.diagnose().hypotheses if h.confidence >= CONFIDENCE_THRESHOLD}
 
 
 class TestRemarks:
     def test_lines_that_differ_in_digits_and_ids_are_one(self) -> None:
         lines = [f"{n} order {n * 7} refused trace=0af7651916cd43dd{n:016x}" for n in range(500)]
-        (remark,) = Listened(log(lines)).remarks
+        (remark,) = IndexedLog(log(lines)).remarks
         assert (remark.count, remark.last, remark.line) == (500, 499, lines[-1])
 
     def test_what_was_served_and_what_was_not_are_two(self) -> None:
         lines = [f"GET /orders HTTP {503 if n % 50 == 7 else 200}" for n in range(200)]
-        (remark,) = Listened(log(lines)).heard(REFUSED)
+        (remark,) = IndexedLog(log(lines)).heard(REFUSED)
         assert [lines[place][-3:] for place in remark.places] == ["503"] * 4
 
     def test_they_come_in_the_order_in_which_they_were_made_last(self) -> None:
-        assert [r.line for r in Listened(log(["a", "b", "a", "c", "b"])).remarks] == ["a", "c", "b"]
+        assert [r.line for r in IndexedLog(log(["a", "b", "a", "c", "b"])).remarks] == ["a", "c", "b"]
 
     def test_quoted_words_are_not_the_programs_own(self) -> None:
         lines = ['INFO ticket opened subject="connection refused"'] * 3
-        assert Listened(log(lines)).heard(REFUSED) == []
+        assert IndexedLog(log(lines)).heard(REFUSED) == []
 
     def test_of_a_log_that_says_ever_new_things_the_end_and_the_start_are_searched_and_counted(self) -> None:
         letters = "abcdefghij"
         lines = ["".join(letters[int(digit)] for digit in str(n)) for n in range(5000)]
-        found = Listened(log(lines))
+        found = IndexedLog(log(lines))
         searched = {remark.line for remark in found.remarks}
         assert found.searched == len(searched) == 1700
         assert set(lines[:200]) | set(lines[-1500:]) == searched
@@ -67,31 +67,31 @@ class TestRemarks:
 
 class TestRecency:
     def test_without_times_it_is_the_place_among_the_lines(self) -> None:
-        found = Listened(log(["a", "b", "c", "d"]))
+        found = IndexedLog(log(["a", "b", "c", "d"]))
         assert [found.recency(n) for n in range(4)] == [0.25, 0.5, 0.75, 1.0]
 
     def test_with_times_a_busy_log_makes_nothing_old(self) -> None:
         lines = busy(60, "refused", first=3, last=3)
         place = next(n for n, line in enumerate(lines) if line.endswith("refused"))
-        assert Listened(log(lines)).recency(place) == pytest.approx(0.9, abs=0.01)
+        assert IndexedLog(log(lines)).recency(place) == pytest.approx(0.9, abs=0.01)
 
     def test_with_times_a_quiet_log_keeps_nothing_new(self) -> None:
         lines = [stamped(NOW - timedelta(minutes=ago), "x") for ago in (300, 290, 280, 0)]
-        assert Listened(log(lines)).recency(2) == 0
+        assert IndexedLog(log(lines)).recency(2) == 0
 
     def test_a_line_of_a_stack_trace_has_the_time_of_its_record(self) -> None:
         trace = [stamped(NOW - timedelta(minutes=15), "ERROR no"), "java.net.ConnectException: refused", "\tat a.B(C)"]
         lines = [stamped(NOW - timedelta(hours=3), "INFO up"), *trace, stamped(NOW, "INFO served")]
-        assert Listened(log(lines)).recency(3) == pytest.approx(0.5)
+        assert IndexedLog(log(lines)).recency(3) == pytest.approx(0.5)
 
     def test_what_was_said_before_a_given_time_is_over_though_nothing_followed(self) -> None:
         lines = [stamped(NOW - timedelta(days=3), "refused")]
-        assert Listened(log(lines), NOW - timedelta(days=1)).recency(0) == 0
-        assert Listened(log(lines)).recency(0) == 1
+        assert IndexedLog(log(lines), NOW - timedelta(days=1)).recency(0) == 0
+        assert IndexedLog(log(lines)).recency(0) == 1
 
     def test_times_that_lie_make_no_number_outside_of_the_scale(self) -> None:
         lines = [stamped(NOW - timedelta(hours=n), "x") for n in (2, -5, 0, 9)]
-        found = Listened(log(lines))
+        found = IndexedLog(log(lines))
         assert all(0 <= found.recency(n) <= 1 for n in range(4))
 
 

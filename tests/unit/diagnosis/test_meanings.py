@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.reasons.meanings import with_meaning
+from incident_agents.diagnosis.reasons.meanings import append_explanation
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import ended, log
 from tests.unit.diagnosis.shop import shop
@@ -29,7 +29,7 @@ def test_the_verdict_says_what_the_last_words_of_a_program_mean() -> None:
     ids=["what to do", "said already", "a field", "none"],
 )
 def test_nothing_is_added_that_is_no_meaning_or_no_news(remedy: str) -> None:
-    assert with_meaning("its volume is filled", remedy) == "its volume is filled"
+    assert append_explanation("its volume is filled", remedy) == "its volume is filled"
 
 
 def test_of_a_long_summary_the_innermost_error_at_its_end_is_kept() -> None:

@@ -7,9 +7,9 @@ import pytest
 
 from incident_agents.diagnosis.analysers.running.memory import suggested_limit
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Evidence, Measured
+from incident_commander.evidence.evidence import Evidence, QueryResult
 from tests.unit.diagnosis.builders import (
     NOW,
     container,
@@ -69,7 +69,7 @@ def test_the_lives_of_a_container_are_series_of_their_own_in_no_order(first: str
     lives = [*ended_life.series, *new_life.series]
     if first == "the one that has begun":
         lives.reverse()
-    both = Measured(new_life.query, tuple(lives))
+    both = QueryResult(new_life.query, tuple(lives))
     found = diagnose(evidence(web, rs, sick, metrics={name: both}), incident(), NOW)
     top = found.hypotheses[0]
     assert (top.cause, top.confidence >= 75) == (Cause.MEMORY_LEAK, True), told(found)
@@ -116,7 +116,10 @@ def test_too_few_points_lower_the_confidence_and_are_named() -> None:
 
 def test_long_lives_that_all_end_at_the_limit_are_a_leak_though_nothing_was_measured() -> None:
     found = diagnose(killed(lived=10000, working_set=None, restarts=8), incident(), NOW)
-    assert (found.hypotheses[0].cause, found.hypotheses[0].confidence >= BAR) == (Cause.MEMORY_LEAK, True), told(found)
+    assert (found.hypotheses[0].cause, found.hypotheses[0].confidence >= CONFIDENCE_THRESHOLD) == (
+        Cause.MEMORY_LEAK,
+        True,
+    ), told(found)
 
 
 @pytest.mark.parametrize(
@@ -188,14 +191,14 @@ def test_what_was_recorded_of_a_workload_with_one_replica_is_that_replicas() -> 
     found = diagnose(recorded("service_mem", [100 * MIB + n * 2 * MIB for n in range(66)]), incident(), NOW)
     assert (found.hypotheses[0].cause, found.hypotheses[0].confidence >= 60) == (Cause.MEMORY_LEAK, True), told(found)
     part = diagnose(recorded("jvm_memory_used_bytes", [100 * MIB + n * 2 * MIB for n in range(66)]), incident(), NOW)
-    assert all(h.confidence < BAR for h in part.hypotheses), told(part)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in part.hypotheses), told(part)
 
 
 def test_the_last_minutes_before_the_limit_are_enough() -> None:
     last = diagnose(recorded("service_mem", [LIMIT * (0.92 + n * 0.0008) for n in range(50)]), incident(), NOW)
     assert (last.hypotheses[0].cause, last.hypotheses[0].confidence >= 60) == (Cause.MEMORY_LEAK, True), told(last)
     slow = diagnose(recorded("service_mem", [LIMIT * (0.92 + n * 0.00001) for n in range(50)]), incident(), NOW)
-    assert all(h.confidence < BAR for h in slow.hypotheses), told(slow)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in slow.hypotheses), told(slow)
 
 
 def test_a_container_that_lives_flat_near_its_limit_is_suspected_and_no_more_unless_somebody_was_called() -> None:
@@ -205,7 +208,7 @@ def test_a_container_that_lives_flat_near_its_limit_is_suspected_and_no_more_unl
     name = "container_memory_working_set"
     flat = series(name, [250 * MIB] * 60, pod=well["metadata"]["name"], container="web")
     whole = evidence(web, rs, well, metrics={name: flat})
-    assert all(h.confidence < BAR for h in diagnose(whole, incident("HighLatency"), NOW).hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in diagnose(whole, incident("HighLatency"), NOW).hypotheses)
     assert diagnose(whole, incident("ContainerMemoryNearLimit"), NOW).hypotheses[0].cause is Cause.MEMORY_LIMIT_TOO_LOW
 
 

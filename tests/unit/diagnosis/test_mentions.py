@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import container, crash_looping, log, meta, told
 from tests.unit.diagnosis.custom_resources import resource, says
@@ -40,7 +40,7 @@ def test_a_resource_that_a_program_misses_is_why_it_ends(said: str, kind: str, n
     made.more.append(failing(kind, name, **spec))
     found = made.diagnose()
     assert str(found.hypotheses[0].object) == f"{kind}/shop/{name}", told(found)
-    assert all(h.confidence < BAR for h in found.hypotheses[1:])
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses[1:])
 
 
 def test_one_of_which_nobody_speaks_is_not_blamed() -> None:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind, Diagnosis
 from incident_commander.evidence import citing
@@ -48,7 +48,7 @@ def load(made: Shop, name: str, **levels: tuple[float, float]) -> Load:
 
 def top(found: Diagnosis) -> tuple[Cause, str]:
     best = found.hypotheses[0]
-    assert best.confidence >= BAR, told(found)
+    assert best.confidence >= CONFIDENCE_THRESHOLD, told(found)
     return best.cause, str(best.object)
 
 
@@ -103,7 +103,7 @@ def test_more_cpu_that_no_caller_notices_is_no_trouble(waited: float) -> None:
     of_java = replace(made, pods={name: pod for name, pod in made.pods.items() if name != "db"})
     waits = recorded(of_java, exporters.micrometer, orders=loads["orders"])
     found = made.diagnose(series=together(waits, recorded(made, cadvisor, **loads)))
-    short = [h.confidence >= BAR for h in found.hypotheses if h.cause is Cause.CPU_SATURATED]
+    short = [h.confidence >= CONFIDENCE_THRESHOLD for h in found.hypotheses if h.cause is Cause.CPU_SATURATED]
     assert short == [waited > 12], told(found)
 
 
@@ -144,7 +144,7 @@ def test_node_exporter_alone_shows_a_node_that_is_busy(levels: dict[str, tuple[f
 def test_steady_metrics_of_any_exporter_are_no_finding(exporter: Exporter) -> None:
     made = larger()
     found = made.diagnose(series=recorded(made, exporter))
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 @by_requests

@@ -4,7 +4,7 @@ import pytest
 
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.report.next_step import next_step
-from incident_agents.diagnosis.report.people import avoided
+from incident_agents.diagnosis.report.people import get_avoid_advice
 from tests.unit.diagnosis.builders import NOW, container, crash_looping, ended, evidence, incident, log, meta
 from tests.unit.diagnosis.test_crashes import rolled_out
 
@@ -42,7 +42,7 @@ def test_nobody_is_told_to_roll_it_back(line):
     assert found.facts["migrated"]
     assert found.evidence[0].value == line.strip()
     assert "rollout undo" not in next_step(found).command
-    assert avoided(found).startswith("a rollback")
+    assert get_avoid_advice(found).startswith("a rollback")
 
 
 @pytest.mark.parametrize(

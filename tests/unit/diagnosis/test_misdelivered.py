@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import told
 from tests.unit.diagnosis.fleet import GATEWAY, at, fleet, has_env, routed_by, speaks
@@ -27,7 +27,7 @@ def _routing(to: str) -> Shop:
 
 def _nobody_is_blamed(made: Shop) -> None:
     found = made.diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 @pytest.mark.parametrize(
@@ -117,4 +117,4 @@ def test_a_route_into_another_namespace_is_wrong_where_the_name_does_not_resolve
     top = found.hypotheses[0]
     assert (top.cause, top.object.name if top.object else "") == (Cause.GATEWAY_MISROUTED, GATEWAY), told(found)
     assert top.facts["expected"].startswith("fleet-wallet.")
-    assert all(h.confidence < BAR for h in found.hypotheses[1:]), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses[1:]), told(found)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.mixed_builds import _FIXED, mixed_builds
+from incident_agents.diagnosis.analysers.running.mixed_builds import _IMMUTABLE_REFERENCE, mixed_builds
 from incident_agents.diagnosis.case import Case
 from tests.unit.diagnosis.builders import NOW, crash_looping, merged
 from tests.unit.diagnosis.shop import shop
@@ -43,7 +43,7 @@ def test_where_only_those_of_one_build_fail_it_is_the_cause() -> None:
 
 @pytest.mark.parametrize("tag", ["18.0-20250819", "2026.01.31", "main-3f9a1c27"])
 def test_a_date_or_a_commit_is_no_tag_that_moves(tag: str) -> None:
-    assert _FIXED.search(f"registry.example.com/web:{tag}")
+    assert _IMMUTABLE_REFERENCE.search(f"registry.example.com/web:{tag}")
 
 
 def test_even_a_whole_version_was_built_twice_where_the_pods_of_one_build_fail_and_the_others_serve() -> None:

@@ -2,8 +2,8 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.report.people import avoided
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.report.people import get_avoid_advice
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import Note
 from incident_commander.ports import Object
@@ -116,7 +116,7 @@ def test_a_kubelet_that_only_waits_for_a_volume_says_so_after_a_while() -> None:
     said = "Unable to attach or mount volumes: unmounted volumes=[data], unattached volumes=[data]: timed out waiting"
     made = meets("FailedMount", said)
     made.pods["orders"]["metadata"]["creationTimestamp"] = ago(seconds=90)
-    assert made.diagnose().hypotheses[0].confidence < BAR
+    assert made.diagnose().hypotheses[0].confidence < CONFIDENCE_THRESHOLD
     made.pods["orders"]["metadata"]["creationTimestamp"] = ago(minutes=10)
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts["claim"]) == (Cause.VOLUME_MOUNT_FAILED, "data")
@@ -250,7 +250,7 @@ def test_a_node_whose_name_is_not_known_is_called_its_node() -> None:
     ],
 )
 def test_two_writers_are_warned_of_only_where_another_node_may_have_the_volume(said: str, warned: bool) -> None:
-    assert ("two nodes" in avoided(meets("FailedMount", said).diagnose().hypotheses[0])) is warned
+    assert ("two nodes" in get_avoid_advice(meets("FailedMount", said).diagnose().hypotheses[0])) is warned
 
 
 def test_a_driver_that_the_kubelet_does_not_know_may_run_and_register_elsewhere() -> None:

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.ports import Object
@@ -45,14 +45,14 @@ def test_one_that_is_there_to_stay_is_no_finding() -> None:
     made = shop()
     made.more.append(namespace("Active"))
     found = made.diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_asked_about_it_is_the_answer_although_its_workloads_have_gone_already() -> None:
     gone = {"namespaces": (namespace("Terminating", STUCK),), "pods": (), "deployments.apps": ()}
     found = diagnose(Evidence(target=None, captured_at=NOW, objects=gone, namespace=NS), None, NOW)
     assert found.hypotheses[0].cause is Cause.NAMESPACE_TERMINATING
-    assert found.hypotheses[0].confidence >= BAR
+    assert found.hypotheses[0].confidence >= CONFIDENCE_THRESHOLD
 
 
 def test_one_that_nobody_asked_about_is_none_of_his_business() -> None:

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import CitationKind, Diagnosis
@@ -43,7 +43,7 @@ def test_a_cited_series_is_told_in_the_unit_of_its_name() -> None:
 def test_a_little_throttling_that_slows_nothing_is_everyday_life() -> None:
     late = {"web": (30.0, 30.0), "orders": (5.0, 5.0)}
     found = measured(larger(), service_cpu_throttled={"orders": (0.02, 0.18)}, service_p95_latency=late)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
     late["orders"] = (5.0, 60.0)
     found = measured(larger(), service_cpu_throttled={"orders": (0.02, 0.18)}, service_p95_latency=late)
     assert found.hypotheses[0].cause is Cause.CPU_SATURATED, told(found)
@@ -79,7 +79,7 @@ def test_a_new_pod_that_gets_its_share_of_requests_is_no_surge() -> None:
     assert found.hypotheses[0].cause is Cause.CPU_SATURATED, told(found)
     little = {"web": (0.05, 0.05), "orders": (0.05, 0.4)}
     well = measured(made, service_cpu=little, service_rps=rates, service_p95_latency={"web": (30, 30)})
-    assert all(h.confidence < BAR for h in well.hypotheses), told(well)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in well.hypotheses), told(well)
 
 
 def test_delay_at_a_workload_slows_it_and_its_callers() -> None:
@@ -165,7 +165,7 @@ def test_retransmissions_that_slow_nobody_are_a_suspicion() -> None:
     for timed, sure in ((slow, True), (well, False), ({}, True)):
         found = made.diagnose(series={**timed, "node_tcp_retransmissions": again})
         blamed = [h for h in found.hypotheses if h.cause is Cause.PACKET_LOSS]
-        assert (blamed[0].confidence >= BAR) is sure, told(found)
+        assert (blamed[0].confidence >= CONFIDENCE_THRESHOLD) is sure, told(found)
 
 
 def test_delay_that_is_going_back_is_over_unless_somebody_is_still_called() -> None:
@@ -177,7 +177,7 @@ def test_delay_that_is_going_back_is_over_unless_somebody_is_still_called() -> N
         ends = [(t, max(usual, value)) for (t, _), value in zip(points[-6:], back, strict=True)]
         series[who] = Series({"service": who}, (*points[:-6], *ends))
     found = larger().diagnose(series={"latency_p90": list(series.values())})
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
     called = replace(
         larger().evidence(series={"latency_p90": list(series.values())}), alerts=alerts("HighLatency", "web")
     )
@@ -186,7 +186,7 @@ def test_delay_that_is_going_back_is_over_unless_somebody_is_still_called() -> N
 
 def test_a_steady_application_is_well() -> None:
     found = measured(larger(), latency_p90={"web": (30, 32), "orders": (5, 6)}, service_cpu={"web": (0.2, 0.21)})
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_delay_at_the_entry_slows_all_that_it_calls() -> None:
@@ -216,7 +216,7 @@ def alerts(name: str, *services: str, **annotations: str) -> tuple[Alert, ...]:
 def test_an_alert_about_a_little_delay_names_nobody(after: str, blamed: bool) -> None:
     told_ = alerts("HighLatency", "orders", description=f"p95 26.0ms -> {after}ms")
     found = diagnose(replace(larger().evidence(), alerts=told_), None, NOW)
-    assert (found.hypotheses[0].confidence >= BAR) is blamed, told(found)
+    assert (found.hypotheses[0].confidence >= CONFIDENCE_THRESHOLD) is blamed, told(found)
 
 
 class TestWhatAlertsAloneTell:
@@ -234,7 +234,7 @@ class TestWhatAlertsAloneTell:
     def test_one_is_a_suspicion(self) -> None:
         found = self.told_by(larger(), alerts("LatencySLOBurn", "orders"))
         assert Cause.NETWORK_LATENCY in {h.cause for h in found.hypotheses}, told(found)
-        assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+        assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
     def test_one_that_says_from_what_to_what_it_rose_has_measured_it(self) -> None:
         found = self.told_by(larger(), alerts("LatencyHigh", "web", "orders", description="p90 30ms -> 900ms"))
@@ -333,11 +333,13 @@ class TestWhatExplainsTheSlowness:
         found = larger().diagnose(series=series)
         top = found.hypotheses[0]
         assert (top.cause, str(top.object)) == (Cause.CPU_SATURATED, "Node/node-b"), told(found)
-        assert all(h.confidence < BAR for h in found.hypotheses if h.cause is Cause.NETWORK_LATENCY), told(found)
+        assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses if h.cause is Cause.NETWORK_LATENCY), (
+            told(found)
+        )
 
     def test_a_node_at_one_per_cent_is_not_busy(self) -> None:
         found = larger().diagnose(series={"node_cpu_percent": [stepped(0.3, 0.99, node="node-b")]})
-        assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+        assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
     def test_a_disk_that_is_busy(self) -> None:
         series: dict[str, Sequence[Series]] = {
@@ -346,7 +348,9 @@ class TestWhatExplainsTheSlowness:
         }
         found = larger().diagnose(series=series)
         assert found.hypotheses[0].cause is Cause.DISK_SATURATED, told(found)
-        assert all(h.confidence < BAR for h in found.hypotheses if h.cause is Cause.NETWORK_LATENCY), told(found)
+        assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses if h.cause is Cause.NETWORK_LATENCY), (
+            told(found)
+        )
 
 
 @pytest.mark.parametrize(("used", "sure"), [(0.33, False), (0.49, True)])
@@ -356,7 +360,7 @@ def test_more_cpu_is_no_want_of_it_while_the_limit_is_far(used: float, sure: boo
     made.pods["orders"]["spec"]["containers"][0].update(limits)
     found = measured(made, service_cpu={"orders": (0.1, used)})
     said = [h for h in found.hypotheses if h.cause is Cause.CPU_SATURATED]
-    assert [h.confidence >= BAR for h in said] == [sure], told(found)
+    assert [h.confidence >= CONFIDENCE_THRESHOLD for h in said] == [sure], told(found)
 
 
 def _with_cache() -> Shop:
@@ -416,5 +420,5 @@ def test_a_batch_job_may_use_all_the_cpu_that_it_is_given_unless_it_is_asked_abo
     series = {"service_cpu": [stepped(0.01, 0.5, pod="report-1-abcde")]}
     for target, told_of in ((None, False), (made, True)):
         found = replace(evidence(target, made, working), series=series)
-        sure = [h.cause for h in diagnose(found, None, NOW).hypotheses if h.confidence >= BAR]
+        sure = [h.cause for h in diagnose(found, None, NOW).hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
         assert (Cause.CPU_SATURATED in sure) is told_of

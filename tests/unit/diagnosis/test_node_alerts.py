@@ -8,7 +8,7 @@ from datetime import timedelta
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Hypothesis
@@ -41,12 +41,12 @@ def test_an_alert_that_names_what_ails_a_node_is_the_cause(name: str, summary: s
     first = found(name, summary)[0]
     assert (first.cause, str(first.object)) == (cause, "Node/node-b")
     assert words in first.summary
-    assert first.confidence >= BAR
+    assert first.confidence >= CONFIDENCE_THRESHOLD
 
 
 def test_what_only_fills_up_is_a_suspicion() -> None:
     told = found("NodeHighNumberConntrackEntriesUsed", "", "node-b 80.1% of conntrack entries are used.")
-    assert [h.confidence < BAR for h in told if "is close to" in h.summary] == [True]
+    assert [h.confidence < CONFIDENCE_THRESHOLD for h in told if "is close to" in h.summary] == [True]
 
 
 def test_an_alert_about_a_node_that_is_not_there_names_no_cause() -> None:

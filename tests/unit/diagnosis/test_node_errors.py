@@ -7,10 +7,14 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.analysers.infrastructure.node_words import known, remedy_on, told
+from incident_agents.diagnosis.analysers.infrastructure.node_signatures import (
+    load_node_errors,
+    match_node_error,
+    remedy_on,
+)
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.finding import LONGEST
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import Note
 from incident_commander.ports import Series
@@ -34,18 +38,18 @@ LATE = 'Get "http://orders:8080/": dial tcp 10.96.0.2:8080: i/o timeout'
 
 
 def test_an_example_tells_of_its_error_and_a_line_about_the_same_subject_does_not() -> None:
-    heard = {error.name: told(error.example) for error in known()}
+    heard = {error.name: match_node_error(error.example) for error in load_node_errors()}
     assert {name: error.name if error else "" for name, error in heard.items()} == {name: name for name in heard}
-    assert [error.name for error in known() if told(error.unlike)] == []
+    assert [error.name for error in load_node_errors() if match_node_error(error.unlike)] == []
 
 
 def test_an_advice_is_not_cut_where_it_is_shown() -> None:
     node = "ip-10-12-130-241.eu-central-1.compute.internal"
-    assert [error.name for error in known() if len(remedy_on(error, node)) > LONGEST] == []
+    assert [error.name for error in load_node_errors() if len(remedy_on(error, node)) > MAX_FACT_LENGTH] == []
 
 
 def test_a_command_for_a_node_that_nobody_names_has_a_placeholder_and_no_prose() -> None:
-    remedies = [remedy_on(error, "") for error in known()]
+    remedies = [remedy_on(error, "") for error in load_node_errors()]
     assert [one for one in remedies if re.search(r"(kubectl( [a-z]+){1,2} |:)that node|\{(node|NODE)\}", one)] == []
     assert any("kubectl drain NODE" in one for one in remedies)
 
@@ -74,7 +78,7 @@ def test_what_nobody_suffers_from_is_a_suspicion() -> None:
     made = shop()
     made.more.append(event(made.nodes[0], "TaskHung", "INFO: task mysqld:2113 blocked for more than 120 seconds."))
     found = [h for h in made.diagnose().hypotheses if h.cause is Cause.NODE_FAULTY]
-    assert [h.confidence < BAR for h in found] == [True]
+    assert [h.confidence < CONFIDENCE_THRESHOLD for h in found] == [True]
 
 
 def figure(name: str, **values: float) -> dict[str, list[Series]]:
@@ -208,7 +212,9 @@ def test_what_a_node_says_of_one_trouble_is_told_together() -> None:
 
 
 def test_a_kubelet_that_cannot_write_its_own_folder_tells_of_its_node() -> None:
-    error = told("error making pod data directories: mkdir /var/lib/kubelet/pods/0a1b: read-only file system")
+    error = match_node_error(
+        "error making pod data directories: mkdir /var/lib/kubelet/pods/0a1b: read-only file system"
+    )
     assert error is not None
     assert error.name == "DiskReadOnly"
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Object
@@ -55,7 +55,7 @@ def test_a_pod_on_a_node_that_is_the_target_has_troubles_of_its_own() -> None:
     crashing = pod(rs, "abcde", crash_looping(restarts=9, last=ended(1, "Error")), nodeName="node-a")
     found = diagnose(evidence(node("node-a"), web, rs, crashing), incident(), NOW)
     assert found.hypotheses[0].summary.startswith("Node/node-a: healthy"), told(found)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_a_cordoned_node_that_is_the_target_can_be_uncordoned() -> None:
@@ -98,7 +98,7 @@ def test_a_node_that_is_gone_explains_the_volumes_that_are_still_attached_to_it(
         found = made.diagnose()
     assert str(found.hypotheses[0].object) == "Node/node-y", told(found)
     mount = next(h for h in found.hypotheses if h.cause is Cause.VOLUME_MOUNT_FAILED)
-    assert mount.confidence < BAR
+    assert mount.confidence < CONFIDENCE_THRESHOLD
 
 
 def killed_pods(reason: str) -> tuple[Object, list[Object]]:

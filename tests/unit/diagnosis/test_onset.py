@@ -10,7 +10,7 @@ from incident_agents.diagnosis.onset import add_onset
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import Onset
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import Measured, target_of
+from incident_commander.evidence.evidence import QueryResult, target_of
 from incident_commander.ports import Query, Series
 from tests.unit.diagnosis.builders import NOW, deployment, evidence, incident, pod, replica_set, template
 
@@ -38,7 +38,7 @@ def find_onset(*, unready_for, restarts, pod_age=RELEASE_AGE, measured_for=None,
     gathered = replace(evidence(None, web, old, new, crashing), target=target_of(web))
     if measured_for is not None:
         points = tuple((NOW.timestamp() - age, float(age <= measured_for)) for age in range(3600, 0, -15))
-        unready = Measured(Query("pods_not_ready", "", {}, "pods"), (Series({}, points),))
+        unready = QueryResult(Query("pods_not_ready", "", {}, "pods"), (Series({}, points),))
         gathered = replace(gathered, metrics={"pods_not_ready": unready})
     hypothesis = Hypothesis(cause=cause, object=target_of(web), confidence=90, summary="exits")
     return add_onset(case_of(gathered, incident(), NOW), hypothesis).facts.get("failureOnset")

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
@@ -45,5 +45,7 @@ def test_both_wait_for_ever_and_the_way_out_keeps_the_data(status: dict[str, Any
 )
 def test_else_it_waits_for_nobody(change: dict[str, Any]) -> None:
     found = first_of_three(**change)
-    stuck = [one for one in found.hypotheses if one.cause is Cause.ROLLOUT_STUCK and one.confidence >= BAR]
+    stuck = [
+        one for one in found.hypotheses if one.cause is Cause.ROLLOUT_STUCK and one.confidence >= CONFIDENCE_THRESHOLD
+    ]
     assert stuck == []

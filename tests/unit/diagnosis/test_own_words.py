@@ -1,6 +1,6 @@
 """Who does not answer, or does not work, is asked why."""
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import event, log, told
 from tests.unit.diagnosis.shop import shop
@@ -32,6 +32,6 @@ def test_a_network_plugin_that_is_not_ready_says_whom_it_does_not_reach() -> Non
     made.more.append(event(plugin, "Unhealthy", words))
     found = made.diagnose()
     top = next(one for one in found.hypotheses if one.cause is Cause.NETWORK_PLUGIN_DOWN)
-    assert top.confidence >= BAR, told(found)
+    assert top.confidence >= CONFIDENCE_THRESHOLD, told(found)
     assert "BGP not established with 10.0.0.7" in top.summary
     assert "IP_AUTODETECTION_METHOD" in top.facts["remedy"]

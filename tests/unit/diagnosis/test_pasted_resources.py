@@ -258,7 +258,7 @@ def test_what_vault_says_of_a_refused_login_counts_more_than_its_status() -> Non
 
 @pytest.mark.parametrize("kind", ["Rollout", "AnalysisRun"])
 def test_a_query_without_data_is_checked_before_that_is_accepted(kind: str) -> None:
-    remedy = tools.remedy(tools.typed(kind), "slice index out of range", final=True)["remedy"]
+    remedy = tools.remedy(tools.get_type_meta(kind), "slice index out of range", final=True)["remedy"]
     assert remedy.index("Test the query") < remedy.index("len(result) == 0")
 
 

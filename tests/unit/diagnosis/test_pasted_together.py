@@ -3,7 +3,7 @@
 import pytest
 
 from incident_agents.diagnosis.report.next_step import next_step
-from incident_agents.diagnosis.report.people import avoided
+from incident_agents.diagnosis.report.people import get_avoid_advice
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.test_pasted_troubles import first
 
@@ -29,7 +29,7 @@ def test_the_ages_of_replica_sets_tell_a_release():
 def test_without_them_nothing_is_said_against_a_rollback():
     found = first(f"{PODS}{WELL}{ENDS}{LOG}FATAL the pricing engine gave up\n")
     assert "rollout" not in found.summary
-    assert "rollback" not in avoided(found)
+    assert "rollback" not in get_avoid_advice(found)
 
 
 def test_the_error_counts_that_the_last_one_refers_to():

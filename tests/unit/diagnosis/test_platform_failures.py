@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
+from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import event, told
 from tests.unit.diagnosis.shop import shop
@@ -13,8 +13,8 @@ SANDBOX = 'Failed to create pod sandbox: rpc error: code = Unknown desc = failed
 
 def test_the_first_that_fits_decides_and_brings_what_its_phrase_names() -> None:
     failures = (Failure("RuntimeMissing", "no {handler}"), Failure("SandboxNameTaken", ""))
-    assert recognised('no runtime for "gvisor" is configured', failures) == (failures[0], {"handler": "gvisor"})
-    assert recognised("something else", failures) is None
+    assert match_failure_mode('no runtime for "gvisor" is configured', failures) == (failures[0], {"handler": "gvisor"})
+    assert match_failure_mode("something else", failures) is None
 
 
 @pytest.mark.parametrize(

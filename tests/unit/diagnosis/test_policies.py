@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.addresses import hosts
 from incident_commander.ports import Object
@@ -138,7 +138,7 @@ def test_an_autoscaler_without_metrics_says_so() -> None:
     )
     found = made.diagnose()
     top = found.hypotheses[0]
-    assert (top.cause, top.confidence >= BAR) == (Cause.HPA_CANNOT_SCALE, True), told(found)
+    assert (top.cause, top.confidence >= CONFIDENCE_THRESHOLD) == (Cause.HPA_CANNOT_SCALE, True), told(found)
     assert "remedy" not in top.facts
 
     condition = made.more[-1]["status"]["conditions"][0]
@@ -212,7 +212,7 @@ def test_an_ingress_whose_certificate_is_not_there_is_named() -> None:
         "spec": {"tls": [{"hosts": ["shop.example.com"], "secretName": "web-tls"}], "rules": []},
     }
     made.more.append(ingress)
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses), "no Secret at all was recorded"
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses), "no Secret at all was recorded"
     made.has_secret("another")
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts["problem"], str(top.object)) == (
@@ -229,7 +229,7 @@ def test_an_ingress_whose_certificate_is_not_there_is_named() -> None:
     assert made.diagnose().hypotheses[0].cause is Cause.APPLICATION_ERROR, "a program says what ails it"
     made.logs = []
     made.has_secret("web-tls")
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
 
 
 def test_neither_the_resolvers_address_nor_a_word_of_the_sentence_is_taken_for_a_name() -> None:

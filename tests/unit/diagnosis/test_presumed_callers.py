@@ -9,7 +9,7 @@ from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import target_of
-from incident_commander.evidence.relevance import concern
+from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.evidence.trim import LAST_APPLIED, trim
 from tests.unit.diagnosis.builders import NOW, ago, event, log, replica_set, running, template
 from tests.unit.diagnosis.shop import shop
@@ -64,7 +64,7 @@ def test_who_stopped_being_ready_right_after_is_taken_to_miss_it(cut):
     held = seen(made, CUT - 20)
     top = diagnose(held, None, NOW).hypotheses[0]
     assert (top.cause, top.object.name, top.confidence >= 75) == (cause, "orders", True), top
-    assert concern(held, top.object).concerned
+    assert assess_relevance(held, top.object).concerned
     assert "calls it" not in top.summary
 
 
@@ -91,7 +91,7 @@ def test_an_address_anywhere_in_a_script_shows_whom_it_calls(cut, mark, calls):
 @pytest.mark.parametrize("kind", ["services", "deployments"])
 def test_what_serves_and_is_called_by_nobody_known_stays_a_bystander(kind):
     made = shop()
-    assert concern(seen(made, CUT - 20), target_of(getattr(made, kind)["orders"])).concerned is False
+    assert assess_relevance(seen(made, CUT - 20), target_of(getattr(made, kind)["orders"])).concerned is False
 
 
 @pytest.mark.parametrize(

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.complaints.generic import completed
+from incident_agents.diagnosis.complaints.generic import add_error_detail
 from incident_agents.diagnosis.engine import case_of, diagnose
-from incident_agents.diagnosis.finding import of_workload
+from incident_agents.diagnosis.finding import build_workload_finding
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -428,8 +428,10 @@ def test_the_line_that_an_advice_rests_on_stands_in_the_summary() -> None:
     seen = not_ready("HTTP probe failed with statuscode: 500", HTTP, lines=lines)
     case = case_of(seen, incident(), NOW)
     cited = citing.of_log(seen.logs[0], lines[0])
-    bare = of_workload(Cause.APP_NOT_ANSWERING, case.workloads[0], confidence=70, summary="it fails", evidence=[cited])
-    assert "LockObtainFailedException" in completed(case, bare).summary
+    bare = build_workload_finding(
+        Cause.APP_NOT_ANSWERING, case.workloads[0], confidence=70, summary="it fails", evidence=[cited]
+    )
+    assert "LockObtainFailedException" in add_error_detail(case, bare).summary
 
 
 def test_of_two_probes_that_time_out_the_one_that_ends_the_container_comes_first() -> None:

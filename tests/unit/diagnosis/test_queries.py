@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
 from tests.unit.diagnosis.builders import log, told
@@ -60,7 +60,11 @@ def logged(line: str) -> list[str]:
 
 
 def confident(found: Diagnosis) -> list[tuple[Cause, str]]:
-    return [(h.cause, h.object.name) for h in found.hypotheses if h.confidence >= BAR and h.object is not None]
+    return [
+        (h.cause, h.object.name)
+        for h in found.hypotheses
+        if h.confidence >= CONFIDENCE_THRESHOLD and h.object is not None
+    ]
 
 
 class TestSlowQueries:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.addresses import Address, addresses
 from tests.unit.diagnosis.builders import log, told
@@ -18,7 +18,7 @@ def best(made: Shop) -> tuple[Cause, str]:
     """The first hypothesis, which is confident: its cause and object."""
     found = made.diagnose()
     top = found.hypotheses[0]
-    assert top.confidence >= BAR, told(found)
+    assert top.confidence >= CONFIDENCE_THRESHOLD, told(found)
     return top.cause, top.object.name if top.object else ""
 
 
@@ -75,7 +75,9 @@ class TestPorts:
             spec["containers"][0]["ports"] = listening
         made.services[TICKET]["spec"]["ports"] = [{"protocol": "TCP", **port} for port in ports]
         found = made.diagnose()
-        blamed = [h.object.name for h in found.hypotheses if h.confidence >= BAR and h.object is not None]
+        blamed = [
+            h.object.name for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD and h.object is not None
+        ]
         assert blamed == ([TICKET] if wrong else []), told(found)
 
     @pytest.mark.parametrize("probed", [False, True])
@@ -93,7 +95,7 @@ class TestPorts:
         made.services[STORE]["spec"]["ports"].append({"name": "x", "port": 33060, "protocol": "TCP"})
         for name, port in ((TICKET, 33060), (SEAT, 3306), ("fleet-wallet", 3306)):
             has_env(made, name, DATASOURCE_URL=f"jdbc:mysql://{STORE}:{port}/app")
-        assert all(h.confidence < BAR for h in made.diagnose().hypotheses), "nobody complains"
+        assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses), "nobody complains"
         speaks(made, TICKET, at("SQLNonTransientConnectionException: Unsupported protocol version: 11."), times=3)
         crashes(made, TICKET)
         assert best(made) == (Cause.DEPENDENCY_ADDRESS_WRONG, TICKET)
@@ -137,7 +139,7 @@ class TestItself:
         made = fleet()
         speaks(made, TICKET, at(f"Connection refused: {line.format(port)}"))
         if port == 8080:  # which it listens on itself, as all the others do
-            assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+            assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
         else:
             assert best(made) == (Cause.DEPENDENCY_ADDRESS_WRONG, TICKET)
 

@@ -1,7 +1,7 @@
 """Pods that a quota refuses."""
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, deployment, event, evidence, incident, log, meta, pod, replica_set, told
@@ -74,7 +74,7 @@ def test_a_quota_of_services_explains_a_second_service_of_a_store_that_several_c
         speaks(made, name, at(f"java.net.UnknownHostException: {STORE}-standby"))
     found = made.diagnose()
     assert found.hypotheses[0].cause is Cause.QUOTA_EXCEEDED, told(found)
-    assert all(h.confidence < BAR for h in found.hypotheses[1:]), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses[1:]), told(found)
 
 
 def test_a_quota_of_services_that_is_used_up_does_not_explain_one_callers_wrong_host() -> None:

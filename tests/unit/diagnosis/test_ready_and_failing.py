@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import ago, event, log
 from tests.unit.diagnosis.shop import shop, tier
@@ -21,7 +21,11 @@ def scaled(made, name, way, before, after):
 
 
 def confident(made):
-    return [one for one in made.diagnose().hypotheses if one.confidence >= BAR and one.cause is not Cause.UNKNOWN]
+    return [
+        one
+        for one in made.diagnose().hypotheses
+        if one.confidence >= CONFIDENCE_THRESHOLD and one.cause is not Cause.UNKNOWN
+    ]
 
 
 def test_an_edit_of_the_one_whom_the_errors_name_goes_before_what_they_usually_mean():

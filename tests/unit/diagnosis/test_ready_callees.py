@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose, work_up
-from incident_agents.diagnosis.ranking import BAR, EQUAL
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import target_of
-from incident_commander.evidence.query_selection import released_beside, worth_asking
+from incident_commander.evidence.query_selection import find_other_recent_rollouts, select_queries
 from tests.unit.diagnosis.builders import (
     NOW,
     ago,
@@ -55,7 +55,7 @@ def test_the_release_is_the_cause_where_the_caller_names_who_got_it():
     found = released("ERROR cannot read the answer of orders: KeyError: 'total'")
     top = found.hypotheses[0]
     assert (top.cause, top.object.name, top.facts["servedRevision"]) == (Cause.CRASH_AFTER_ROLLOUT, "orders", "1")
-    assert found.hypotheses[1].confidence < BAR, told(found)
+    assert found.hypotheses[1].confidence < CONFIDENCE_THRESHOLD, told(found)
 
 
 def test_words_of_the_callee_are_not_put_into_the_mouth_of_its_caller():
@@ -80,11 +80,14 @@ def test_an_edit_is_suspected_also_where_no_revision_of_the_callee_is_known():
 def test_who_reads_no_logs_holds_both_possible():
     found = released()
     assert {one.object.name for one in found.hypotheses[:2]} == {"web", "orders"}
-    assert found.hypotheses[0].confidence - found.hypotheses[1].confidence <= EQUAL
+    assert found.hypotheses[0].confidence - found.hypotheses[1].confidence <= TIE_MARGIN
 
 
 def test_it_is_a_mere_suspicion_where_the_caller_tells_of_something_else():
-    assert of_release(released("ERROR all 8 workers wait for the lock of the session table")).confidence < BAR
+    assert (
+        of_release(released("ERROR all 8 workers wait for the lock of the session table")).confidence
+        < CONFIDENCE_THRESHOLD
+    )
 
 
 @pytest.mark.parametrize("seconds", [60, 3000], ids=["after it", "long before"])
@@ -96,7 +99,9 @@ def test_how_earlier_revisions_did_is_asked_of_neighbours_that_were_released_lat
     made = shop()
     made.more.append(replica_set(made.deployments["orders"], "7f9c8d5b44", revision=2, age=400))
     web = target_of(made.deployments["web"])
-    _, instants = worth_asking(web, "shop", "shop", False, [], released_beside(web, made.evidence().objects, NOW))
+    _, instants = select_queries(
+        web, "shop", "shop", False, [], find_other_recent_rollouts(web, made.evidence().objects, NOW)
+    )
     assert [key for key in instants if key.startswith("pods_ready")] == ["pods_ready", "pods_ready:orders"]
 
 
@@ -114,12 +119,16 @@ def unchanged(*said, made=None):
 
 
 def restarted(diagnosis):
-    return [h.object.name for h in diagnosis.hypotheses if h.cause is Cause.APP_NOT_ANSWERING and h.confidence >= BAR]
+    return [
+        h.object.name
+        for h in diagnosis.hypotheses
+        if h.cause is Cause.APP_NOT_ANSWERING and h.confidence >= CONFIDENCE_THRESHOLD
+    ]
 
 
 def test_who_has_used_up_his_pool_is_the_one_to_restart():
     top = unchanged(EMPTY).hypotheses[0]
-    assert (top.object.name, top.facts["ownPool"], top.confidence >= BAR) == ("orders", "true", True)
+    assert (top.object.name, top.facts["ownPool"], top.confidence >= CONFIDENCE_THRESHOLD) == ("orders", "true", True)
 
 
 def test_he_is_not_suspected_while_his_database_is_down():
@@ -131,7 +140,7 @@ def test_he_is_not_suspected_while_his_database_is_down():
 def test_who_reads_no_logs_holds_both_possible_and_the_caller_first():
     diagnosis = unchanged()
     assert restarted(diagnosis) == ["web", "orders"]
-    assert diagnosis.hypotheses[0].confidence - diagnosis.hypotheses[1].confidence <= EQUAL
+    assert diagnosis.hypotheses[0].confidence - diagnosis.hypotheses[1].confidence <= TIE_MARGIN
 
 
 def test_other_errors_of_his_are_quoted_and_nobody_is_restarted():
@@ -190,7 +199,11 @@ def with_edit(made, kind, *readers):
 
 def test_a_release_after_which_a_ready_caller_fails_is_named_and_left_to_people():
     (found,) = serving(with_release())
-    assert (found.object.name, found.confidence, "servedRevision" in found.facts) == ("orders", BAR, False)
+    assert (found.object.name, found.confidence, "servedRevision" in found.facts) == (
+        "orders",
+        CONFIDENCE_THRESHOLD,
+        False,
+    )
     assert "kubectl rollout undo Deployment/orders" in found.facts["remedy"]
 
 
@@ -218,7 +231,7 @@ def test_it_steps_back_for_any_cause_that_has_more_for_it_than_the_time():
     made.services["db"]["spec"]["selector"] = {"app": "nobody"}
     made.without_endpoints("db")
     (found,) = serving(made)
-    assert found.confidence < BAR
+    assert found.confidence < CONFIDENCE_THRESHOLD
 
 
 def test_who_fails_since_a_restart_with_an_edited_config_map_is_not_said_to_be_released():
@@ -247,7 +260,7 @@ def test_a_recording_of_the_namespace_tells_which_revision_has_served(place, ser
     made = with_release()
     not_ready(made)
     ready = series("pods_ready", [1.0], pod="orders-5c9d8f7b66-abcde", namespace=place).series
-    assert "pods_ready" in worth_asking(None, "shop", "shop", False, [])[1]
+    assert "pods_ready" in select_queries(None, "shop", "shop", False, [])[1]
     assert of_release(made.diagnose(series={"pods_ready": ready})).facts.get("servedRevision") == served
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.reconcile_errors import logged_about, subject
+from incident_agents.diagnosis.analysers.custom.reconcile_errors import find_reconcile_errors, subject
 from incident_agents.diagnosis.case import Case
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
@@ -21,7 +21,7 @@ def heard(obj: Object, line: str) -> list[str]:
     made = shop()
     made.more.append(obj)
     made.logs = [log(made.pods["web"], "up", line, container="web")]
-    return [one.error for one in logged_about(Case(made.evidence(), None, NOW), obj)]
+    return [one.error for one in find_reconcile_errors(Case(made.evidence(), None, NOW), obj)]
 
 
 @pytest.mark.parametrize(

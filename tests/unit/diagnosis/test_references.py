@@ -4,7 +4,7 @@ import pytest
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.topology.calls import calls
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -84,7 +84,11 @@ def test_a_rollout_that_took_the_right_address_away_is_blamed_though_nobody_comp
     made.more += [newest, *([older] if known else [])]
     says(made, "web", "ready")
     found = made.diagnose()
-    blamed = [h for h in found.hypotheses if h.confidence >= BAR and h.cause is Cause.DEPENDENCY_ADDRESS_WRONG]
+    blamed = [
+        h
+        for h in found.hypotheses
+        if h.confidence >= CONFIDENCE_THRESHOLD and h.cause is Cause.DEPENDENCY_ADDRESS_WRONG
+    ]
     assert bool(blamed) is known, told(found)
 
 
@@ -173,7 +177,7 @@ def test_an_ingress_to_a_service_that_does_not_exist_misroutes() -> None:
 def test_an_ingress_that_leads_somewhere_is_well() -> None:
     made = shop()
     made.more.append(ingress("orders", 8080))
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
 
 
 def ingress(name: str, port: int) -> Object:
@@ -222,7 +226,7 @@ def test_a_workload_at_zero_that_nobody_calls_is_a_decision() -> None:
     made = shop()
     made.deployments["web"]["spec"]["replicas"] = 0
     del made.pods["web"], made.services["web"]
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
 
 
 def test_a_workload_at_zero_that_an_alert_is_about_is_the_cause() -> None:
@@ -252,7 +256,7 @@ def test_a_route_of_a_gateway_is_judged_by_what_stands_beside_its_address() -> N
     made.add("front-gateway", {"name": "gateway", "image": "registry.example.com/front:1", "env": routes}, 80)
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts["backend"], top.facts["expected"]) == (Cause.GATEWAY_MISROUTED, "web:80", "orders")
-    assert top.confidence >= BAR
+    assert top.confidence >= CONFIDENCE_THRESHOLD
 
 
 @pytest.mark.parametrize(
@@ -289,7 +293,7 @@ def test_a_gateways_own_configuration_is_read(text: str) -> None:
         found = made.diagnose().hypotheses
         wrong = [h for h in found if h.cause is Cause.GATEWAY_MISROUTED]
         cited.extend((c.ref, c.path, c.value, c.resource_version) for h in wrong for c in h.evidence)
-        return [(h.cause, h.facts.get("expected", "")) for h in found if h.confidence >= BAR]
+        return [(h.cause, h.facts.get("expected", "")) for h in found if h.confidence >= CONFIDENCE_THRESHOLD]
 
     cited: list[tuple[str, str, str, str | None]] = []
     assert told_of(text) == [(Cause.GATEWAY_MISROUTED, "orders")]

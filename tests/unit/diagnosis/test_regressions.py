@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.report.next_step import next_step
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
@@ -83,7 +83,9 @@ def believed(
     found = evidence(None, web, retired, current, own, store, kept, behind, *services, *slices, node())
     found = replace(found, series={query: series}, alerts=alerts)
     told = diagnose(found, None, NOW).hypotheses
-    return next((h for h in told if h.cause is Cause.CRASH_AFTER_ROLLOUT and h.confidence >= BAR), None)
+    return next(
+        (h for h in told if h.cause is Cause.CRASH_AFTER_ROLLOUT and h.confidence >= CONFIDENCE_THRESHOLD), None
+    )
 
 
 def test_a_revision_since_which_requests_take_longer_is_why_however_long_ago_it_came() -> None:
@@ -258,7 +260,7 @@ def test_a_pause_between_requests_does_not_end_the_failures_of_a_young_pod(pause
 def test_who_cannot_read_its_messages_since_a_neighbours_release_points_to_that(words, first, blamed):
     top = with_release(web=[at(20, "INFO up"), *failures(words, first)])
     named = (top.cause, top.object and top.object.name) == (Cause.CRASH_AFTER_ROLLOUT, "orders")
-    assert (named and top.confidence > BAR) is blamed, top
+    assert (named and top.confidence > CONFIDENCE_THRESHOLD) is blamed, top
 
 
 @pytest.mark.parametrize(("refused", "explains"), [(4.6, True), (15, False)])

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.reigns import reigned_well
-from incident_commander.evidence.evidence import Measured
+from incident_agents.diagnosis.revision_health import was_revision_healthy
+from incident_commander.evidence.evidence import QueryResult
 from incident_commander.evidence.revisions import Revision
 from incident_commander.ports import Query, Series
 from tests.unit.diagnosis.builders import NOW
@@ -19,9 +19,9 @@ OLD, NEW = (Revision(n, f"edge-{n}", NOW - timedelta(minutes=ago), {}, {}) for n
 def well(*unready: tuple[float, float], strategy: dict[str, Any] | None = None) -> bool:
     """``unready``: minutes ago, and how many pods were not ready."""
     points = [(NOW.timestamp() - ago * 60, count) for ago, count in unready]
-    measured = Measured(Query("pods_not_ready", "", {}, "pods"), (Series({}, points),))
+    measured = QueryResult(Query("pods_not_ready", "", {}, "pods"), (Series({}, points),))
     workload = {"kind": "DaemonSet", "spec": {"updateStrategy": strategy or {}}}
-    return reigned_well(workload, OLD, [NEW, OLD], measured)
+    return was_revision_healthy(workload, OLD, [NEW, OLD], measured)
 
 
 CALM = [(ago, 0.0) for ago in range(12, 0, -1)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.remarks import innermost, remarks
+from incident_agents.diagnosis.analysers.custom.status_problems import find_status_problems, unwrap_error
 from tests.unit.diagnosis.custom_resources import resource, says
 
 
@@ -27,7 +27,7 @@ from tests.unit.diagnosis.custom_resources import resource, says
     ],
 )
 def test_the_innermost_words_are_told_without_their_wrappers(message: str, inner: str) -> None:
-    assert innermost(message).startswith(inner)
+    assert unwrap_error(message).startswith(inner)
 
 
 def test_the_polarity_of_a_condition_is_told_by_its_type() -> None:
@@ -39,7 +39,7 @@ def test_the_polarity_of_a_condition_is_told_by_its_type() -> None:
         says("Active", "False", "NoTraffic"),
         says("ResolvedRefs", "False", "Info", severity="Info"),
     ]
-    found = remarks(resource("a.example/v1", "Thing", "x", status={"conditions": conditions}))
+    found = find_status_problems(resource("a.example/v1", "Thing", "x", status={"conditions": conditions}))
     assert {one.reason for one in found} == {"Lost", "OneReplicaLost"}
 
 
@@ -47,23 +47,23 @@ def test_the_polarity_of_a_condition_is_told_by_its_type() -> None:
     "status", [{}, None, {"conditions": "none"}, {"conditions": [None, {"type": 3}]}, {"phase": 7}]
 )
 def test_a_strange_status_says_nothing(status: object) -> None:
-    assert remarks(resource("a.example/v1", "Thing", "x", status=status)) == []
+    assert find_status_problems(resource("a.example/v1", "Thing", "x", status=status)) == []
 
 
 def test_what_is_being_deleted_says_nothing() -> None:
     gone = resource("a.example/v1", "Thing", "x", status={"phase": "Failed"}, deletionTimestamp="2026-03-03T11:00:00Z")
-    assert remarks(gone) == []
+    assert find_status_problems(gone) == []
 
 
 def test_a_timeout_that_names_whom_it_waits_for_is_no_mere_summary() -> None:
     said = [says("Ready", "False", "Failed", words) for words in ("dial tcp 192.0.2.5:53: i/o timeout", "timed out")]
     for condition, summary in zip(said, (False, True), strict=True):
-        (found,) = remarks(resource("a.example/v1", "Thing", "x", status={"conditions": [condition]}))
+        (found,) = find_status_problems(resource("a.example/v1", "Thing", "x", status={"conditions": [condition]}))
         assert found.summary is summary
 
 
 def test_that_something_is_in_a_state_says_nothing_of_why() -> None:
-    (remark,) = remarks(resource("acme.cert-manager.io/v1", "Order", "web", status={"state": "invalid"}))
+    (remark,) = find_status_problems(resource("acme.cert-manager.io/v1", "Order", "web", status={"state": "invalid"}))
     assert remark.summary
 
 
@@ -72,5 +72,5 @@ def test_conditions_of_the_parts_of_a_status_are_heard_as_well(key: str, heard: 
     parts = [
         {"conditions": [says("Accepted", holds, "Invalid", "its issuer is no URL")]} for holds in ("True", "False")
     ]
-    found = remarks(resource("a.example/v1", "Thing", "x", status={key: parts}))
+    found = find_status_problems(resource("a.example/v1", "Thing", "x", status={key: parts}))
     assert [one.path for one in found] == [f"status.{key}[1].conditions[0].message"] * heard

@@ -8,8 +8,8 @@ import pytest
 
 from incident_agents.diagnosis.engine import Workup, work_up
 from incident_agents.diagnosis.finding import Finding, truncate_fact
-from incident_agents.diagnosis.reasons.meanings import with_meaning
-from incident_agents.diagnosis.reasons.settings import complained_of
+from incident_agents.diagnosis.reasons.meanings import append_explanation
+from incident_agents.diagnosis.reasons.settings import explain_rejected_config
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.report.next_step import next_step
 from incident_agents.diagnosis.report.report import report_of
@@ -62,7 +62,7 @@ def test_fields_survive_formatting_and_truncation() -> None:
 
 def test_the_summary_repeats_an_explanation_that_starts_with_any_word() -> None:
     remedy = Remedy("Expand the volume.", explanation="Redis cannot save snapshots.")
-    assert with_meaning("writes fail", remedy).endswith(" Redis cannot save snapshots")
+    assert append_explanation("writes fail", remedy).endswith(" Redis cannot save snapshots")
 
 
 def test_a_rejected_config_file_targets_its_config_map() -> None:
@@ -72,6 +72,6 @@ def test_a_rejected_config_file_targets_its_config_map() -> None:
     config_map = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"app.yaml": "a: b"}}
     line = Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1/web", value="app.yaml: syntax error")
     finding = Finding(Cause.CRASH_LOOP, target_of(web), 80, "it fails", (line,), analyser="crashes")
-    reason = complained_of(case(web, config_map), finding)
+    reason = explain_rejected_config(case(web, config_map), finding)
     assert reason is not None
     assert Remedy.of(reason.remedy).target == "ConfigMap main"

@@ -7,12 +7,12 @@ from datetime import timedelta
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import EQUAL
+from incident_agents.diagnosis.ranking import TIE_MARGIN
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.content import content
 from incident_commander.evidence.evidence import target_of
-from incident_commander.evidence.relevance import concern
+from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.ports import Version
 from tests.unit.diagnosis.builders import NOW, NS, ago, incident, log, meta, pod, running, template
 from tests.unit.diagnosis.shop import shop, tier
@@ -100,9 +100,9 @@ def test_more_pods_of_a_callee_are_not():
 def test_a_rival_is_no_bystander_only_while_it_was_scaled_lately():
     made = with_rival()
     held = scaled(made, "mailer", 1, 1)
-    assert concern(held, target_of(made.deployments["mailer"])).concerned is False
+    assert assess_relevance(held, target_of(made.deployments["mailer"])).concerned is False
     held = scaled(made, "mailer", 3, 1)
-    assert concern(held, target_of(made.deployments["mailer"])).concerned is True
+    assert assess_relevance(held, target_of(made.deployments["mailer"])).concerned is True
 
 
 @pytest.mark.parametrize(("minutes", "suspected"), [(7, True), (3, False), (120, False)])
@@ -116,6 +116,6 @@ def test_without_logs_a_job_that_began_right_before_is_nearly_as_likely_as_a_fau
     made.more += [job, pod(job, "abcde", running("export"))]
     held = replace(made.evidence(), target=target_of(made.deployments["web"]))
     top, *others = diagnose(held, incident(), NOW).hypotheses
-    close = [one.object.name for one in others if one.confidence >= top.confidence - EQUAL]
+    close = [one.object.name for one in others if one.confidence >= top.confidence - TIE_MARGIN]
     assert (top.object.name, "export" in close) == ("web", suspected)
-    assert concern(held, target_of(job)).concerned is (minutes < 60)
+    assert assess_relevance(held, target_of(job)).concerned is (minutes < 60)

@@ -6,10 +6,10 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.addresses import addresses
-from incident_commander.evidence.logs.matcher import own_words
+from incident_commander.evidence.logs.matcher import strip_quoted_text
 from tests.unit.diagnosis.builders import (
     NOW,
     container,
@@ -38,7 +38,7 @@ def test_what_several_cannot_resolve_has_one_cause(line: str) -> None:
     made = shop()
     made.logs += [log(made.pods[who], *[line] * 4, container=who) for who in ("web", "db")]
     found = made.diagnose()
-    confident = [h.cause for h in found.hypotheses if h.confidence >= BAR]
+    confident = [h.cause for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
     assert confident == [Cause.DNS_RESOLUTION_FAILURE], told(found)
     assert str(found.hypotheses[0].object) == "Service/kube-system/kube-dns"
 
@@ -129,7 +129,9 @@ def test_on_the_nodes_network_a_pod_asks_the_nodes_resolver_unless_told_otherwis
     quiet = [f"2026-03-03T11:{n}:00Z INFO served / in 3 ms" for n in range(41, 60)]
     made.logs.append(log(made.pods["web"], "2026-03-03T11:30:00Z INFO up", *lost, *quiet, container="web"))
     found = made.diagnose()
-    blamed = [h for h in found.hypotheses if h.cause is Cause.DNS_RESOLUTION_FAILURE and h.confidence >= BAR]
+    blamed = [
+        h for h in found.hypotheses if h.cause is Cause.DNS_RESOLUTION_FAILURE and h.confidence >= CONFIDENCE_THRESHOLD
+    ]
     assert bool(blamed) is (policy == "ClusterFirst"), told(found)
 
 
@@ -161,7 +163,7 @@ class TestQuotations:
         made = shop()
         made.logs.append(log(made.pods["web"], *[line] * 4, container="web"))
         found = made.diagnose()
-        assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+        assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
     def test_nor_about_a_store(self) -> None:
         made = shop()
@@ -182,7 +184,7 @@ class TestQuotations:
         assert [a.host for a in addresses(line)] == ["orders"]
 
     def test_only_quotations_are_left_out(self) -> None:
-        assert own_words('INFO said "too many clients" twice').split() == ["INFO", "said", "twice"]
+        assert strip_quoted_text('INFO said "too many clients" twice').split() == ["INFO", "said", "twice"]
 
 
 class TestSearchDomains:
@@ -214,7 +216,7 @@ class TestSearchDomains:
         made = shop()
         made.logs.append(log(made.pods["web"], *[line] * 4, container="web"))
         found = made.diagnose().hypotheses
-        assert "SearchDomains" not in {h.facts.get("reason") for h in found if h.confidence >= BAR}
+        assert "SearchDomains" not in {h.facts.get("reason") for h in found if h.confidence >= CONFIDENCE_THRESHOLD}
 
 
 def test_the_clusters_own_dns_asks_another_resolver_by_its_nature() -> None:

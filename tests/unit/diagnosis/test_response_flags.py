@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.analysers.routing.response_flags import noted
+from incident_agents.diagnosis.analysers.routing.response_flags import find_response_flag_errors
 from incident_agents.diagnosis.case import Case
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import NOW, log
@@ -31,6 +31,6 @@ LINE = (
 def test_each_note_has_its_meaning(flag: str, cause: Cause | None, advice: str) -> None:
     made = shop()
     made.logs = [log(made.pods["web"], *(LINE.format(n, flag) for n in range(20)), container="web")]
-    found = list(noted(Case(made.evidence(), None, NOW)))
+    found = list(find_response_flag_errors(Case(made.evidence(), None, NOW)))
     assert [one.cause for one in found] == ([cause] if cause is not None else [])
     assert all(one.object and one.object.name == "orders" and advice in one.facts["remedy"] for one in found)

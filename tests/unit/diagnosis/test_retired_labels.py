@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.analysers.custom.retired_labels import lost_nodes
+from incident_agents.diagnosis.analysers.custom.retired_labels import find_retired_label_selectors
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from tests.unit.diagnosis.builders import NOW, merged, node
@@ -16,7 +16,7 @@ def found(*labels: str) -> list[Finding]:
     made = shop()
     peer = resource("crd.projectcalico.org/v1", "BGPPeer", "reflectors", spec={"peerSelector": f"has({OLD})"})
     made.more += [peer, merged(node("cp-1"), {"metadata": {"labels": dict.fromkeys(labels, "")}})]
-    return list(lost_nodes(Case(made.evidence(), None, NOW)))
+    return list(find_retired_label_selectors(Case(made.evidence(), None, NOW)))
 
 
 def test_the_resource_is_named_with_the_label_that_nodes_have_now() -> None:

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Diagnosis
@@ -48,7 +48,7 @@ def not_arriving(**labels: str) -> Alert:
 
 
 def confident(found: Diagnosis) -> list[Cause]:
-    return [h.cause for h in found.hypotheses if h.confidence >= BAR]
+    return [h.cause for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD]
 
 
 def stateful_set(status: dict[str, Any], *, hashed: str = OLD, age: float = 900, **spec: Any) -> Evidence:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
 from tests.unit.diagnosis.builders import NS, log, node, told
@@ -47,7 +47,7 @@ def test_a_node_that_sends_much_more_again_than_all_others_loses_packets_whoever
 @pytest.mark.parametrize("again", [{WORST: (0.4, 5)}, dict.fromkeys(range(5), (0.4, 70))])
 def test_a_little_or_the_same_everywhere_names_nobody(again: dict[int, Levels]) -> None:
     found = placed().diagnose(series=segments(again))
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_a_node_that_answers_pings_late_is_held_up() -> None:
@@ -69,7 +69,7 @@ def test_what_programs_say_of_why_they_fail_explains_who_is_late() -> None:
     late = gauge((20, 900), namespace=NS, pod=made.pods["web"]["metadata"]["name"])
     found = made.diagnose(series={"request_latency_milliseconds": [late]})
     assert top(found)[:2] == (Cause.TLS_CERTIFICATE_INVALID, "web"), told(found)
-    assert all(h.confidence < BAR for h in found.hypotheses[1:]), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses[1:]), told(found)
 
 
 def test_somebody_outside_who_is_late_is_no_effect_of_the_network_inside() -> None:
@@ -86,7 +86,7 @@ def test_segments_that_are_counted_on_the_only_node_say_nothing() -> None:
     made = shop()
     made.nodes = [node("node-a")]
     series = {"node_tcp_retransmissions": [gauge((1, 9), node="node-a")]}
-    assert all(h.confidence < BAR for h in made.diagnose(series=series).hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose(series=series).hypotheses)
 
 
 def test_on_a_node_without_a_free_processor_the_network_is_only_suspected() -> None:
@@ -96,4 +96,4 @@ def test_on_a_node_without_a_free_processor_the_network_is_only_suspected() -> N
     free = made.diagnose(series={"request_latency_milliseconds": late}).hypotheses[0]
     full = made.diagnose(series={"request_latency_milliseconds": late, "node_cpu_percent": busy})
     assert free.cause is Cause.NETWORK_LATENCY
-    assert free.confidence >= BAR > max(h.confidence for h in full.hypotheses), told(full)
+    assert free.confidence >= CONFIDENCE_THRESHOLD > max(h.confidence for h in full.hypotheses), told(full)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import ago, pending
 from tests.unit.diagnosis.shop import shop
@@ -23,4 +23,4 @@ def test_the_gate_is_named_and_is_a_cause_only_where_waiting_is_not_usual(gate, 
     made.deployments["web"]["status"] |= {"readyReplicas": 0, "availableReplicas": 0}
     found = next(one for one in made.diagnose().hypotheses if one.cause is Cause.RECONCILIATION_PAUSED)
     assert gate in found.summary
-    assert (found.confidence >= BAR) is blamed
+    assert (found.confidence >= CONFIDENCE_THRESHOLD) is blamed

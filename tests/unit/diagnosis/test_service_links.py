@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import EQUAL
+from incident_agents.diagnosis.ranking import TIE_MARGIN
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.builders import (
@@ -86,7 +86,7 @@ def test_with_and_without_logs_the_same_port_is_to_be_set_where_it_listens_or_ca
     heard = after_new_service(selector, "ValueError: invalid literal for int() with base 10: 'tcp://10.96.0.7:80'")[0]
     first, presumed = after_new_service(selector)[:2]
     assert first.cause is Cause.CRASH_LOOP
-    assert first.confidence - EQUAL <= presumed.confidence < first.confidence
+    assert first.confidence - TIE_MARGIN <= presumed.confidence < first.confidence
     assert {(one.facts["variable"], one.facts["linkedPort"]) for one in (heard, presumed)} == {("LEDGER_PORT", port)}
 
 

@@ -1,7 +1,7 @@
 """Services that lead nowhere."""
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -51,7 +51,7 @@ def test_a_port_that_kubernetes_has_resolved_is_not_called_wrong() -> None:
     rs = replica_set(web, "6d4b75cb6d")
     svc = service("web", {"app": "web"}, target="http")
     found = diagnose(evidence(svc, web, rs, pod(rs, "a"), pod(rs, "b"), endpoint_slice(svc, True)), incident(), NOW)
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_an_undeclared_port_number_is_only_a_suspicion_until_callers_complain() -> None:
@@ -120,9 +120,10 @@ def test_the_only_port_of_a_service_that_is_not_declared_is_wrong() -> None:
     made = shop()
     made.services["orders"]["spec"]["ports"][0]["targetPort"] = 8008
     found = made.diagnose()
-    assert (found.hypotheses[0].cause, found.hypotheses[0].confidence >= BAR) == (Cause.SERVICE_WRONG_PORT, True), told(
-        found
-    )
+    assert (found.hypotheses[0].cause, found.hypotheses[0].confidence >= CONFIDENCE_THRESHOLD) == (
+        Cause.SERVICE_WRONG_PORT,
+        True,
+    ), told(found)
 
 
 def test_a_target_port_of_an_odd_type_is_passed_over() -> None:
@@ -139,14 +140,16 @@ def test_a_name_that_does_not_resolve_says_nothing_of_a_port() -> None:
     words = "Failed to send spans: db-metrics:9104: unknown host"
     made.logs.append(log(made.pods["orders"], *["INFO served"] * 40, *[words] * 6, container="orders"))
     found = made.diagnose()
-    assert all(h.cause is not Cause.SERVICE_WRONG_PORT or h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(
+        h.cause is not Cause.SERVICE_WRONG_PORT or h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses
+    ), told(found)
 
 
 def test_a_service_that_selects_nothing_and_that_nobody_misses_was_forgotten() -> None:
     made = shop()
     made.services["debug"] = service("debug-nodeport", {"run": "debug"})
     made.endpoints["debug"] = ()
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses), told(made.diagnose())
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses), told(made.diagnose())
 
 
 def test_a_complaint_about_one_port_says_nothing_of_another() -> None:
@@ -154,7 +157,9 @@ def test_a_complaint_about_one_port_says_nothing_of_another() -> None:
     made.services["db"]["spec"]["ports"].append({"name": "mgmt", "port": 33060, "protocol": "TCP", "targetPort": 33060})
     made.logs = [log(made.pods["orders"], *["cannot connect to db:3306: connection refused"] * 5, container="orders")]
     found = made.diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses if h.facts.get("port") == "33060"), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses if h.facts.get("port") == "33060"), told(
+        found
+    )
 
 
 def test_a_service_that_leads_to_what_measures_the_application_is_wrong() -> None:
@@ -169,7 +174,7 @@ def test_a_service_that_leads_to_what_measures_the_application_is_wrong() -> Non
         "9104",
     )
     helper["ports"][0]["name"] = "proxy"
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
 
 
 def test_a_port_that_is_offered_by_both_protocols_needs_no_second_declaration() -> None:

@@ -7,7 +7,7 @@ import pytest
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import target_of
-from incident_commander.evidence.relevance import concern
+from incident_commander.evidence.relevance import assess_relevance
 from tests.unit.diagnosis.builders import NOW, deployment, incident, log, series
 from tests.unit.diagnosis.shop import shop, tier
 
@@ -88,7 +88,7 @@ def test_a_leak_is_seen_without_logs_once_the_database_is_nearly_full():
 
 @pytest.mark.parametrize(("told", "concerned"), [({}, True), ({"state": "idle"}, False), ({"until": 600}, False)])
 def test_who_is_well_and_shares_a_database_is_a_bystander_unless_it_leaks(told, concerned):
-    assert concern(seen(**told), target_of(deployment("sales-reports"))).concerned is concerned
+    assert assess_relevance(seen(**told), target_of(deployment("sales-reports"))).concerned is concerned
 
 
 @pytest.mark.parametrize(

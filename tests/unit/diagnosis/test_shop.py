@@ -1,12 +1,12 @@
 """A healthy application, and one that is only starting: nothing confident is said about either."""
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from tests.unit.diagnosis.builders import event, log, told
 from tests.unit.diagnosis.shop import shop
 
 
 def test_a_healthy_application_has_no_confident_hypothesis() -> None:
-    assert all(h.confidence < BAR for h in shop().diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in shop().diagnose().hypotheses)
 
 
 def test_the_noise_of_a_start_is_no_cause() -> None:
@@ -25,11 +25,11 @@ def test_the_noise_of_a_start_is_no_cause() -> None:
     lines = ["dial tcp: lookup db on 10.96.0.10:53: no such host"] * 4 + ["GET /orders 200"] * 60
     made.logs = [log(made.pods["orders"], *lines, container="orders")]
     found = made.diagnose()
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_an_optional_dependency_that_is_not_installed_is_nobodys_trouble() -> None:
     made = shop()
     env = made.pods["web"]["spec"]["containers"][0]["env"]
     env.append({"name": "TRACING_ENDPOINT", "value": "http://collector:4318"})
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)

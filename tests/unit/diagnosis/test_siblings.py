@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
 from tests.unit.diagnosis.builders import told
@@ -39,7 +39,9 @@ def test_a_node_whose_pods_alone_became_slow_holds_packets_up() -> None:
 def test_but_not_when_it_has_no_processor_left() -> None:
     busy = node_exporter("node-b", cpu=(30.0, 99.0))
     found = measured({"node-b": (20.0, 200.0)}, busy)
-    assert all(h.cause is not Cause.NETWORK_LATENCY or h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.cause is not Cause.NETWORK_LATENCY or h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), (
+        told(found)
+    )
 
 
 @pytest.mark.parametrize("slow", [("node-b web",), ("node-b web", "node-a orders")])

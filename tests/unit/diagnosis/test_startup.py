@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import container, crash_looping, event, log, told
 from tests.unit.diagnosis.shop import Shop, shop
@@ -107,13 +107,13 @@ def test_what_a_workload_may_not_do_and_can_do_without_is_a_suspicion() -> None:
         made = shop()
         lines = ["INFO served"] * 20 + [refused] * times + ["INFO served"] * 10
         made.logs = [log(made.pods["orders"], *lines, container="orders")]
-        assert any(h.confidence >= BAR for h in made.diagnose().hypotheses) is confident
+        assert any(h.confidence >= CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses) is confident
 
 
 def test_a_container_that_got_over_it_is_well() -> None:
     made = shop()
     made.logs = [log(made.pods["orders"], "bind: address already in use, trying again", "up", container="orders")]
-    assert all(h.confidence < BAR for h in made.diagnose().hypotheses)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in made.diagnose().hypotheses)
 
 
 KILLED = (

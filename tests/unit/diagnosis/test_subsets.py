@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.custom_resources import resource
@@ -41,4 +41,4 @@ def test_a_subset_that_nobody_defines_is_a_matter_of_the_route() -> None:
 @pytest.mark.parametrize("more", [{"version": "stable"}, {"version": "7.0.0", "weight": 0}])
 def test_a_subset_with_pods_or_without_requests_is_no_trouble(more: dict[str, object]) -> None:
     top = verdict(**more)  # type: ignore[arg-type]
-    assert top.cause is not Cause.GATEWAY_MISROUTED or top.confidence < BAR
+    assert top.cause is not Cause.GATEWAY_MISROUTED or top.confidence < CONFIDENCE_THRESHOLD

@@ -1,6 +1,6 @@
 """More requests than before: where they come in, and whether anybody notices."""
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Series
 from tests.unit.diagnosis.builders import told
@@ -16,7 +16,7 @@ def test_requests_that_are_passed_on_are_too_many_where_they_come_in() -> None:
         service_rps={"web": (20, 45), "orders": (18, 41), "search": (5, 5)},
         service_p95_latency={"web": (30, 120), "orders": (9, 70), "search": (4, 4)},
     )
-    assert [(h.cause, str(h.object)) for h in found.hypotheses if h.confidence >= BAR] == [
+    assert [(h.cause, str(h.object)) for h in found.hypotheses if h.confidence >= CONFIDENCE_THRESHOLD] == [
         (Cause.TRAFFIC_SURGE, "Deployment/shop/web")
     ], told(found)
 
@@ -28,7 +28,7 @@ def test_more_requests_that_nobody_notices_are_no_trouble() -> None:
         service_rps={"web": (20, 45), "orders": (18, 41)},
         service_p95_latency={"web": (30, 33), "orders": (9, 9)},
     )
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_who_is_asked_more_often_though_his_callers_are_not_suffers_from_what_ails_them() -> None:
@@ -65,4 +65,6 @@ def test_who_is_asked_again_by_those_who_wait_is_not_flooded() -> None:
         service_rps={"web": (20, 20), "orders": (18, 50)},
         latency_p50={"web": (30, 3000), "orders": (9, 1500), "search": (4, 4), "cart": (3, 3)},
     )
-    assert all(h.confidence < BAR for h in found.hypotheses if h.cause is Cause.TRAFFIC_SURGE), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses if h.cause is Cause.TRAFFIC_SURGE), told(
+        found
+    )

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, fatal, last_words, quote
+from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, cite_last_lines, is_fatal_line, quote
 from incident_commander.evidence.evidence import Log
 from tests.unit.diagnosis.builders import NOW, crash_looping, deployment, evidence, log, pod, replica_set, running
 
@@ -36,12 +36,12 @@ def test_of_exceptions_that_led_to_each_other_the_first_is_quoted_as_well() -> N
 
 def test_the_last_words_are_text() -> None:
     case = Case(evidence(WEB, RS, SICK, logs=(log(SICK, "loading rates", "+\ufffdy"),)), None, NOW)
-    assert [cited.value for cited in last_words(case, SICK)] == ["loading rates"]
+    assert [cited.value for cited in cite_last_lines(case, SICK)] == ["loading rates"]
 
 
 def test_what_a_shell_says_are_last_words_though_a_line_of_the_other_stream_follows() -> None:
     said = log(SICK, "INFO loading", "sh: SMTP_HOST: parameter not set", "INFO mailer 2.3 starting")
-    assert [cited.value for cited in last_words(Case(evidence(WEB, RS, SICK, logs=(said,)), None, NOW), SICK)] == [
+    assert [cited.value for cited in cite_last_lines(Case(evidence(WEB, RS, SICK, logs=(said,)), None, NOW), SICK)] == [
         "sh: SMTP_HOST: parameter not set"
     ]
 
@@ -83,5 +83,5 @@ def test_a_warning_is_no_complaint() -> None:
 
 
 def test_an_exception_is_fatal_and_a_warning_is_not() -> None:
-    assert fatal("panic: no rate")
-    assert not fatal("WARN retrying")
+    assert is_fatal_line("panic: no rate")
+    assert not is_fatal_line("WARN retrying")

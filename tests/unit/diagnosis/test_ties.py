@@ -6,7 +6,7 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.ties import naming, ties
+from incident_agents.diagnosis.analysers.custom.relations import find_alert_for, find_relations
 from incident_agents.diagnosis.case import Case
 from incident_commander.api.incident import Alert, AlertStatus
 from tests.unit.diagnosis.builders import NOW, NS, evidence, service
@@ -29,7 +29,7 @@ from tests.unit.diagnosis.custom_resources import mounting, resource, web
 def test_a_reference_of_any_shape_leads_to_the_workload(parts: dict[str, object]) -> None:
     obj = resource("a.example/v1", "Thing", "x", **parts)
     case = Case(evidence(None, *mounting("web-db"), service("web", {"app": "web"}), obj), None, NOW)
-    assert [w.ref for w in ties(case, obj).workloads] == [f"Deployment/{NS}/web"]
+    assert [w.ref for w in find_relations(case, obj).workloads] == [f"Deployment/{NS}/web"]
 
 
 def test_a_label_of_its_controller_tells_what_it_made() -> None:
@@ -38,8 +38,8 @@ def test_a_label_of_its_controller_tells_what_it_made() -> None:
     mine = resource("things.example.com/v1", "Thing", "x")
     other = resource("things.example.com/v1", "Thing", "y")
     case = Case(evidence(None, *made, mine, other), None, NOW)
-    assert [w.ref for w in ties(case, mine).makes] == [f"Deployment/{NS}/web"]
-    assert not ties(case, other).workloads
+    assert [w.ref for w in find_relations(case, mine).makes] == [f"Deployment/{NS}/web"]
+    assert not find_relations(case, other).workloads
 
 
 @pytest.mark.parametrize(
@@ -63,7 +63,7 @@ def test_an_alert_is_about_what_it_names(labels: dict[str, str], named: bool) ->
     )
     found = evidence(None, obj)
     case = Case(type(found)(None, NOW, found.objects, alerts=(alert,)), None, NOW)
-    assert (naming(case, obj) is not None) is named
+    assert (find_alert_for(case, obj) is not None) is named
 
 
 def test_an_alert_about_what_runs_again_and_again_is_about_its_last_run() -> None:
@@ -71,4 +71,4 @@ def test_an_alert_about_what_runs_again_and_again_is_about_its_last_run() -> Non
     labels = {"alertname": "A", "namespace": NS, "schedule": "nightly"}
     alert = Alert(fingerprint="f", status=AlertStatus.FIRING, labels=labels, starts_at=NOW - timedelta(minutes=5))
     found = evidence(None, run)
-    assert naming(Case(type(found)(None, NOW, found.objects, alerts=(alert,)), None, NOW), run) is alert
+    assert find_alert_for(Case(type(found)(None, NOW, found.objects, alerts=(alert,)), None, NOW), run) is alert

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.batch.time_zones import by_another_clock
+from incident_agents.diagnosis.analysers.batch.time_zones import check_time_zone
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import meta
 
@@ -19,7 +19,7 @@ def cron_job(schedule: str = "0 6 * * *", zone: str = "Europe/Madrid", **spec: A
 
 
 def test_the_zone_of_the_container_does_not_count_for_the_schedule() -> None:
-    found = by_another_clock(cron_job())
+    found = check_time_zone(cron_job())
     assert found is not None
     assert "timeZone: Europe/Madrid" in found.facts["remedy"]
 
@@ -35,4 +35,4 @@ def test_the_zone_of_the_container_does_not_count_for_the_schedule() -> None:
     ids=["it is set", "it is in the schedule", "it is the same in each", "it is that of the control plane"],
 )
 def test_else_both_clocks_agree(other: Object) -> None:
-    assert by_another_clock(other) is None
+    assert check_time_zone(other) is None

@@ -6,19 +6,19 @@ import re
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.tools import known, remedy, resumption
+from incident_agents.diagnosis.analysers.custom.tools import get_resume_command, load_tool_entries, remedy
 from incident_agents.diagnosis.remedy import Remedy
 from tests.unit.diagnosis.custom_resources import resource
 
 SHOWN = 256
 
 
-@pytest.mark.parametrize("kind", known())
+@pytest.mark.parametrize("kind", load_tool_entries())
 def test_each_entry_names_its_source_and_fits_where_it_is_shown(kind: str) -> None:
-    entry = known()[kind]
+    entry = load_tool_entries()[kind]
     assert entry["source"].startswith("https://")
     obj = resource(f"x.{entry.get('group', 'example')}/v1", kind, "checkout-frontend")
-    assert len(resumption(obj)) < SHOWN
+    assert len(get_resume_command(obj)) < SHOWN
     for final in (True, False):
         assert len(remedy(obj, "", final=final).get("remedy", "")) < SHOWN
     for one in entry.get("when", ()):

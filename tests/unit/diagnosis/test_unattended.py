@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.unattended import unattended
+from incident_agents.diagnosis.analysers.custom.unreconciled import find_unreconciled
 from incident_agents.diagnosis.case import Case
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, ago, container, deployment, log, merged, pod, replica_set, template
@@ -33,7 +33,7 @@ def told(*more: Object, minutes: float = 30, **status: Any) -> list[tuple[int, s
     new["metadata"]["creationTimestamp"] = ago(minutes=minutes)
     elsewhere = merged(made.pods["web"], {"metadata": {"namespace": "other", "name": "x"}})
     made.more += [new, elsewhere, *more]
-    return [(one.confidence, one.facts["remedy"]) for one in unattended(Case(made.evidence(), None, NOW))]
+    return [(one.confidence, one.facts["remedy"]) for one in find_unreconciled(Case(made.evidence(), None, NOW))]
 
 
 @pytest.mark.parametrize(
@@ -72,7 +72,7 @@ def test_one_that_waits_for_the_lead_of_another_looks_at_nothing_for_ever() -> N
     made.more += [new, *own, other[0], {**lease, "spec": spec}]
     made.logs.append(replace(log(own[-1], "starting manager", waits, container="x"), namespace="cert-manager"))
     ((confidence, remedy),) = [
-        (one.confidence, one.facts["remedy"]) for one in unattended(Case(made.evidence(), None, NOW))
+        (one.confidence, one.facts["remedy"]) for one in find_unreconciled(Case(made.evidence(), None, NOW))
     ]
     assert confidence > 80
     assert "Give Deployment/cert-manager its own lease" in remedy

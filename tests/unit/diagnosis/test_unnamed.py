@@ -1,6 +1,6 @@
 """Names that lead nowhere because the objects behind them say so; the cluster's DNS is not at fault."""
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.builders import log, told
@@ -9,7 +9,7 @@ from tests.unit.diagnosis.shop import Shop, shop
 
 def _top(made: Shop) -> Hypothesis:
     found = made.diagnose()
-    assert found.hypotheses[0].confidence >= BAR, told(found)
+    assert found.hypotheses[0].confidence >= CONFIDENCE_THRESHOLD, told(found)
     assert found.hypotheses[0].cause is Cause.DNS_RESOLUTION_FAILURE, told(found)
     return found.hypotheses[0]
 

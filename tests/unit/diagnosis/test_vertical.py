@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
@@ -81,7 +81,7 @@ def test_one_that_cannot_recommend_is_named_with_its_reason(condition: dict[str,
 def test_one_at_work_calls_nobody() -> None:
     good = {"type": "RecommendationProvided", "status": "True"}
     found = asked(vpa(good, wish=needs("100Mi", "200Mi")))
-    assert all(h.confidence < BAR for h in found.hypotheses), told(found)
+    assert all(h.confidence < CONFIDENCE_THRESHOLD for h in found.hypotheses), told(found)
 
 
 def test_a_container_that_was_killed_below_what_it_needs_has_too_low_a_limit() -> None:

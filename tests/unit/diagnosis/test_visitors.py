@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from tests.unit.diagnosis.builders import container, meta
@@ -43,4 +43,4 @@ def test_a_clean_up_of_another_namespace_that_empties_our_database_is_found_whil
 )
 def test_who_only_reads_or_empties_his_own_is_left_alone(more: dict[str, str]) -> None:
     top = verdict(**more)
-    assert top.object is None or top.object.name != "reset" or top.confidence < BAR
+    assert top.object is None or top.object.name != "reset" or top.confidence < CONFIDENCE_THRESHOLD

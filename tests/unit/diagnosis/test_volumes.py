@@ -8,7 +8,7 @@ from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.symptoms.known_errors import ALL
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import Measured, Note
+from incident_commander.evidence.evidence import Note, QueryResult
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -48,7 +48,7 @@ def storage_class(name: str = "standard", *, expandable: bool = True) -> Object:
     }
 
 
-def usage(used: float) -> dict[str, Measured]:
+def usage(used: float) -> dict[str, QueryResult]:
     return {
         "volume_used": series("volume_used", [used * GIB] * 4, persistentvolumeclaim="data"),
         "volume_capacity": series("volume_capacity", [10.0 * GIB] * 4, persistentvolumeclaim="data"),

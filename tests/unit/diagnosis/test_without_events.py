@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.startup.image_reference import parsed
+from incident_agents.diagnosis.analysers.startup.image_reference import parse_image
 from incident_agents.diagnosis.engine import diagnose
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Diagnosis
@@ -64,7 +64,7 @@ def test_the_images_that_run_tell_why_one_cannot_be_pulled(image: str, spec: dic
     found = pulling(image, **spec)
     top = found.hypotheses[0]
     assert top.cause is cause, told(found)
-    assert BAR <= top.confidence < 80
+    assert CONFIDENCE_THRESHOLD <= top.confidence < 80
 
 
 def test_a_pull_secret_that_exists_is_no_reason() -> None:
@@ -90,7 +90,7 @@ def test_nor_is_one_that_somebody_who_runs_names_as_well() -> None:
     ],
 )
 def test_a_reference_is_read_as_container_runtimes_do(image: str, parts: tuple[str, str, str]) -> None:
-    found = parsed(image)
+    found = parse_image(image)
     assert (found.host, found.repository, found.tag) == parts
 
 

@@ -37,8 +37,8 @@ def reached(function: object, seen: set[object]) -> Iterator[str]:
 
 def following() -> dict[str, set[str]]:
     """What the code lets follow each phase by itself."""
-    overtaken = set(reached(decide._overtaken, set()))
-    found = {phase: set(reached(handler, set())) for phase, handler in decide._PHASES.items()}
+    overtaken = set(reached(decide._finish_if_obsolete, set()))
+    found = {phase: set(reached(handler, set())) for phase, handler in decide._PHASE_HANDLERS.items()}
     return {phase: (then if phase is Phase.PENDING else then | overtaken) - {phase} for phase, then in found.items()}
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import yaml
 
 from incident_commander.adapters.destinations import DRIVERS
-from incident_commander.runtime.destinations import parsed
+from incident_commander.runtime.destinations import parse_destinations
 
 PAGE = (Path(__file__).parents[3] / "docs/destinations.md").read_text()
 KEYS = {"secretFile": "whsec_" + "A" * 32, "urlFile": "https://chat.example/abc"}
@@ -24,7 +24,7 @@ def test_the_examples_work(tmp_path: Path) -> None:
                 secret = tmp_path / name
                 secret.write_text(KEYS.get(name, "secret"))
                 options[name] = str(secret)
-        for one in parsed(yaml.safe_dump(destinations)).values():
+        for one in parse_destinations(yaml.safe_dump(destinations)).values():
             one.make()
             shown.add(one.driver.name)
     assert shown == DRIVERS.keys() - {"webhook"}, "notifications.md has that one"

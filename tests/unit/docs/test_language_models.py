@@ -11,7 +11,7 @@ import yaml
 from incident_commander.adapters.llm import DRIVERS
 from incident_commander.errors import ConfigurationError
 from incident_commander.llm.budget import DEFAULT
-from incident_commander.runtime.language_models import parsed
+from incident_commander.runtime.language_models import parse_model_config
 
 PAGE = (Path(__file__).parents[3] / "docs/language-models.md").read_text()
 
@@ -28,16 +28,18 @@ def shown() -> dict[str, dict[str, dict[str, object]]]:
 def test_what_a_type_needs_and_nothing_else_is_missed() -> None:
     for name, one in shown()["models"].items():
         needs = DRIVERS[str(one["type"])].needs
-        parsed(yaml.safe_dump({"models": {name: {key: one[key] for key in ("type", *needs)}}}))
+        parse_model_config(yaml.safe_dump({"models": {name: {key: one[key] for key in ("type", *needs)}}}))
         for key in needs:
             with pytest.raises(ConfigurationError, match=f"{key} is missing"):
-                parsed(yaml.safe_dump({"models": {name: {other: one[other] for other in one if other != key}}}))
+                parse_model_config(
+                    yaml.safe_dump({"models": {name: {other: one[other] for other in one if other != key}}})
+                )
 
 
 def test_the_examples_work_together() -> None:
     told = shown()
     assert {one["type"] for one in told["models"].values()} == DRIVERS.keys()
-    found = parsed(yaml.safe_dump(told))
+    found = parse_model_config(yaml.safe_dump(told))
     assert set(found.routes["explain"]) == set(found.models) - {"aws-micro", "near", "titan"}
     assert found.routes["compare"] == ["near", "titan"]
     assert (found.limits.caps, found.limits.reserve) == (DEFAULT.caps, DEFAULT.reserve)

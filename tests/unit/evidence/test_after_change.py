@@ -6,7 +6,7 @@ from datetime import timedelta
 import pytest
 
 from incident_commander.evidence import queries
-from incident_commander.evidence.after_change import seen_since
+from incident_commander.evidence.after_change import filter_evidence_since
 from incident_commander.evidence.evidence import target_of
 from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, log, pod, replica_set, running, series
 
@@ -22,7 +22,9 @@ from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, log, p
 )
 def test_only_samples_that_know_nothing_of_the_time_before_are_kept(query, minutes, ages):
     measured = replace(series("asked", [0.8] * minutes, step=60), query=query(target_of(deployment())))
-    after = seen_since(replace(evidence(deployment()), metrics={"asked": measured}), NOW - timedelta(minutes=7))
+    after = filter_evidence_since(
+        replace(evidence(deployment()), metrics={"asked": measured}), NOW - timedelta(minutes=7)
+    )
     (kept,) = after.metrics["asked"].series
     assert [NOW.timestamp() - at for at, _ in kept.points] == ages
 
@@ -32,5 +34,5 @@ def test_what_was_said_until_a_change_arrived_counts_only_while_the_pod_is_not_w
     web = pod(replica_set(deployment(), "6d4b75cb6d"), "aaaaa", running(age=3600))
     web["status"]["conditions"] = [{"type": "Ready", "status": ready, "lastTransitionTime": ago(seconds=60)}]
     said = log(web, f"{ago(seconds=200)} before", f"{ago(seconds=90)} meanwhile", f"{ago(seconds=30)} since")
-    (after,) = seen_since(evidence(deployment(), web, logs=[said]), NOW - timedelta(seconds=120)).logs
+    (after,) = filter_evidence_since(evidence(deployment(), web, logs=[said]), NOW - timedelta(seconds=120)).logs
     assert [line.split()[1] for line in after.lines] == kept

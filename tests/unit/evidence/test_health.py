@@ -7,10 +7,10 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.evidence.evidence import Evidence, target_of
 from incident_commander.evidence.health import WorkloadHealth, workload_health
-from incident_commander.evidence.health.course import Course, course
-from incident_commander.evidence.health.crashing import held_up, keeps_failing
+from incident_commander.evidence.health.course import RolloutProgress, course
+from incident_commander.evidence.health.crashing import describe_blocked_rollout, keeps_failing
 from incident_commander.evidence.health.state import describe
-from incident_commander.evidence.pods import Trouble
+from incident_commander.evidence.pods import ContainerProblem
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -142,14 +142,14 @@ def test_a_new_pod_that_fails_for_a_minute_and_a_half_fails_plainly(status: Obje
 @pytest.mark.parametrize(
     ("serving", "youngest", "age", "found"),
     [
-        (running(), running(ready=False), 20, Course.ADVANCING),
-        (running(), running(ready=False), 400, Course.WAITING),
-        (running(ready=False), running(ready=False), 20, Course.WAITING),
-        (running(), crash_looping(restarts=3), 20, Course.FAILING),
+        (running(), running(ready=False), 20, RolloutProgress.ADVANCING),
+        (running(), running(ready=False), 400, RolloutProgress.WAITING),
+        (running(ready=False), running(ready=False), 20, RolloutProgress.WAITING),
+        (running(), crash_looping(restarts=3), 20, RolloutProgress.FAILING),
     ],
 )
 def test_a_rollout_advances_while_new_pods_come_and_serve(
-    serving: Object, youngest: Object, age: float, found: Course
+    serving: Object, youngest: Object, age: float, found: RolloutProgress
 ) -> None:
     web = deployment(revision=2)
     new = replica_set(web, "7f9c8d5b44", revision=2, age=600)
@@ -173,7 +173,7 @@ def test_a_stateful_set_keeps_a_change_from_its_pods_while_one_fails(
     db = stateful_set(ready=2, updated=0, podManagementPolicy=order)
     member = pod(db, "0", crash_looping(restarts=5))
     member["metadata"]["labels"]["controller-revision-hash"] = revision
-    said = held_up(db, evidence(db, member).objects, NOW - timedelta(seconds=seconds), NOW)
+    said = describe_blocked_rollout(db, evidence(db, member).objects, NOW - timedelta(seconds=seconds), NOW)
     assert ("rollout is blocked" in said) is held
 
 
@@ -389,8 +389,8 @@ def test_a_budget_is_well_unless_a_drain_waits_for_it(allowed: int | None, cordo
 
 
 def test_what_befell_several_containers_is_said_once_and_without_their_names_again() -> None:
-    def trouble(pod: str, message: str) -> Trouble:
-        return Trouble(pod, "web", False, "CrashLoopBackOff", message, 3, 1)
+    def trouble(pod: str, message: str) -> ContainerProblem:
+        return ContainerProblem(pod, "web", False, "CrashLoopBackOff", message, 3, 1)
 
     kubelet = "back-off 20s restarting failed container=web pod=web-{0}_shop(5f2c-{0})"
     same = [trouble(f"web-{n}", kubelet.format(n)) for n in range(5)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.evidence.log_refusals import in_words, nothing_written
+from incident_commander.evidence.log_refusals import normalise_log_error, nothing_written
 
 POD = "web-6d4b75cb6d-abcde"
 ASKED = f"no log of shop/{POD}/web: GET /api/v1/namespaces/shop/pods/{POD}/log: "
@@ -27,7 +27,7 @@ URL = f'Get "https://10.0.0.5:10250/containerLogs/shop/{POD}/web?limitBytes=9&ta
     ],
 )
 def test_it_is_said_without_addresses(refusal: str, words: str) -> None:
-    assert in_words(refusal) == words
+    assert normalise_log_error(refusal) == words
 
 
 @pytest.mark.parametrize(

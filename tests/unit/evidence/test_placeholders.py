@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.placeholders import filled, uniform, variable
+from incident_commander.evidence.placeholders import expand_placeholders, uniform, variable
 
 
 @pytest.mark.parametrize(
@@ -16,12 +16,12 @@ from incident_commander.evidence.placeholders import filled, uniform, variable
     ],
 )
 def test_a_default_counts_until_the_variable_is_set(written: str) -> None:
-    assert filled(uniform(written), {}) == "http://orders:8080"
-    assert filled(uniform(written), {"ORDERS_URL": "http://orders-2:80"}) == "http://orders-2:80"
+    assert expand_placeholders(uniform(written), {}) == "http://orders:8080"
+    assert expand_placeholders(uniform(written), {"ORDERS_URL": "http://orders-2:80"}) == "http://orders-2:80"
 
 
 def test_what_nobody_fills_stays_open() -> None:
-    assert filled("${ORDERS_URL}", {}) == "${ORDERS_URL}"
+    assert expand_placeholders("${ORDERS_URL}", {}) == "${ORDERS_URL}"
 
 
 def test_a_property_is_set_by_the_variable_that_spring_binds_to_it() -> None:

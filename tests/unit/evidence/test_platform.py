@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.evidence.evidence import target_of
 from incident_commander.evidence.gatherer import gather
-from incident_commander.evidence.platform import is_of_platform, waits_for_platform
+from incident_commander.evidence.platform import is_platform_controller, waits_for_platform
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NS, deployment, merged, node, pending, pod, replica_set
 from tests.unit.evidence.fakes import FakeClock, FakeCluster
@@ -39,5 +39,5 @@ def test_a_volume_is_waited_for_as_well_and_an_image_is_not() -> None:
 
 def test_what_runs_on_each_node_is_none_of_them() -> None:
     own = merged(RS, {"kind": "DaemonSet", "metadata": {"name": "csi-controller"}})
-    assert not is_of_platform(pod(own, "abcde"))
-    assert is_of_platform(pod(merged(RS, {"metadata": {"name": "ebs-csi-controller"}}), "abcde"))
+    assert not is_platform_controller(pod(own, "abcde"))
+    assert is_platform_controller(pod(merged(RS, {"metadata": {"name": "ebs-csi-controller"}}), "abcde"))

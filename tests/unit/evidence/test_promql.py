@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander.errors import QueryRefused
-from incident_commander.evidence.promql import Matcher, Selector, narrowed, selectors
+from incident_commander.evidence.promql import Matcher, Selector, inject_label_matchers, selectors
 
 EAST = {"cluster": "east"}
 
@@ -44,17 +44,20 @@ EAST = {"cluster": "east"}
     ],
 )  # fmt: skip
 def test_every_selector_gets_the_labels_and_nothing_else_changes(asked: str, expected: str) -> None:
-    assert narrowed(asked, EAST) == expected
-    assert narrowed(expected, EAST) == expected
-    assert narrowed(asked, {}) == asked
+    assert inject_label_matchers(asked, EAST) == expected
+    assert inject_label_matchers(expected, EAST) == expected
+    assert inject_label_matchers(asked, {}) == asked
 
 
 def test_names_and_values_are_written_so_that_they_stay_text() -> None:
-    assert narrowed("up", {"k8s.cluster": 'a"b\\', "region": "eu"}) == r'up{"k8s.cluster"="a\"b\\",region="eu"}'
+    assert (
+        inject_label_matchers("up", {"k8s.cluster": 'a"b\\', "region": "eu"})
+        == r'up{"k8s.cluster"="a\"b\\",region="eu"}'
+    )
 
 
 def test_another_value_of_the_same_label_is_left_to_find_nothing() -> None:
-    assert narrowed('up{cluster="west"}', EAST) == 'up{cluster="west",cluster="east"}'
+    assert inject_label_matchers('up{cluster="west"}', EAST) == 'up{cluster="west",cluster="east"}'
 
 
 def test_a_selector_is_its_matchers_and_the_metric_one_of_them() -> None:
@@ -91,14 +94,14 @@ def test_strings_are_read_with_the_escapes_of_go(written: str, text: str) -> Non
 )  # fmt: skip
 def test_what_cannot_be_read_with_certainty_is_refused_with_its_place(wrong: str) -> None:
     with pytest.raises(QueryRefused, match=r"cannot parse PromQL at .*(character \d+|end of input)"):
-        narrowed(wrong, EAST)
+        inject_label_matchers(wrong, EAST)
 
 
 def test_a_function_that_reads_series_of_its_own_is_refused_where_they_cannot_be_narrowed() -> None:
-    assert narrowed("info(up)", {}) == "info(up)"
-    assert narrowed("info + up", EAST) == 'info{cluster="east"} + up{cluster="east"}'
+    assert inject_label_matchers("info(up)", {}) == "info(up)"
+    assert inject_label_matchers("info + up", EAST) == 'info{cluster="east"} + up{cluster="east"}'
     with pytest.raises(QueryRefused, match="target_info of other clusters"):
-        narrowed("info(rate(up[5m]))", EAST)
+        inject_label_matchers("info(rate(up[5m]))", EAST)
 
 
 _NAMES = st.sampled_from(["up", "sum", "by", "offset", "or", "and", "a:b", "start", "rate", "fill", "limit", "default"])
@@ -138,5 +141,5 @@ def _larger(smaller: st.SearchStrategy[tuple[str, str]]) -> st.SearchStrategy[tu
 @given(st.recursive(_selector(), _larger, max_leaves=6))
 def test_no_selector_of_any_expression_is_overlooked(pair: tuple[str, str]) -> None:
     asked, expected = pair
-    assert narrowed(asked, EAST) == expected
+    assert inject_label_matchers(asked, EAST) == expected
     assert len(selectors(asked)) == expected.count('cluster="east"')

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.evidence.revisions import releases, revisions, served
+from incident_commander.evidence.revisions import has_served_traffic, releases, revisions
 from incident_commander.ports import Object
 from tests.unit.actions.workloads import container, pod, replica_set, template, workload
 
@@ -19,7 +19,7 @@ def history(target: Object, *templates: dict[str, Any]) -> dict[str, list[Object
 
 def has_served(number: int, target: Object, objects: dict[str, list[Object]]) -> bool | None:
     known = revisions(target, objects)
-    return served(next(r for r in known if r.number == number), target, known, objects["pods"])
+    return has_served_traffic(next(r for r in known if r.number == number), target, known, objects["pods"])
 
 
 def available(target: Object, status: str, since: str) -> Object:

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from incident_commander.evidence.citing import MAX_VALUE, of_log, spoken
+from incident_commander.evidence.citing import MAX_VALUE, of_log, redact_and_truncate
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.lines import MAX_LINE, clean_line, numbered_lines
-from incident_commander.evidence.logs import Level, Room, excerpt
+from incident_commander.evidence.logs import ExcerptLimits, Level, excerpt
 from incident_commander.evidence.logs.heads import head_of
-from incident_commander.evidence.structured import abridged, message_of, shortened
+from incident_commander.evidence.structured import message_of, shorten_json_record, truncate_middle
 
 REASON = 'password authentication failed for user "orders"'
 REQUEST = {"method": "POST", "url": "/orders", "headers": {f"x-header-{n}": "v" * 40 for n in range(60)}}
@@ -76,13 +76,13 @@ def test_a_citation_shows_the_reason(name: str) -> None:
 
 def test_a_record_of_twenty_thousand_characters_keeps_its_reason_in_what_is_kept_of_a_log() -> None:
     record = {"level": "ERROR", "stack_trace": STACK * 4, "message": REASON}
-    kept = excerpt([json.dumps(record).encode()], Room(100, 100_000))
+    kept = excerpt([json.dumps(record).encode()], ExcerptLimits(100, 100_000))
     assert message_of(kept.lines[0]).startswith(REASON)
 
 
 def test_what_is_dropped_is_the_longest_first_and_only_as_much_as_must() -> None:
     line = json.dumps({"a": "x" * 300, "b": "y" * 100, "msg": "it failed"})
-    short = abridged(line, 300)
+    short = shorten_json_record(line, 300)
     assert short is not None
     kept = json.loads(short)
     assert kept["msg"] == "it failed"
@@ -96,7 +96,7 @@ def test_what_is_dropped_is_the_longest_first_and_only_as_much_as_must() -> None
     ids=lambda line: line[:12],
 )
 def test_what_is_no_record_is_left_as_it_is(line: str) -> None:
-    assert abridged(line, 10) is None
+    assert shorten_json_record(line, 10) is None
     assert message_of(line, 100_000) == line
 
 
@@ -112,14 +112,14 @@ def test_a_record_without_a_message_is_shown_as_it_is() -> None:
 
 
 def test_a_long_message_is_shortened_in_the_middle() -> None:
-    assert shortened("a" * 50 + "b" * 50, 21) == "a" * 13 + "…" + "b" * 7
+    assert truncate_middle("a" * 50 + "b" * 50, 21) == "a" * 13 + "…" + "b" * 7
 
 
 def test_no_half_of_a_secret_is_left_where_a_value_is_shortened() -> None:
     key = "-----BEGIN PRIVATE KEY-----" + "MIIEvQIBADANBgkqhkiG9w0BAQEFAASC" * 60 + "-----END PRIVATE KEY-----"
     for place in ("body", "payload"):
         line = clean_line(json.dumps({"msg": "sent", place: f"{'x ' * 200}{key} done", "user": "u" * 400}))
-        assert "MIIE" not in spoken(line)
+        assert "MIIE" not in redact_and_truncate(line)
     assert "MIIE" not in message_of(json.dumps({"msg": f"{'x ' * 200}{key} done"}))
 
 
@@ -148,5 +148,5 @@ def test_ids_and_times_stay_whole_where_a_long_message_can_give_the_room():
         "time": "2026-01-10T09:20:28.480945153Z",
         "msg": "no " * 900,
     }
-    short = json.loads(abridged(json.dumps(record), 2000))
+    short = json.loads(shorten_json_record(json.dumps(record), 2000))
     assert (short["id"], short["time"]) == (record["id"], record["time"])

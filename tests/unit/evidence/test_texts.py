@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander.api.pattern import Pattern
-from incident_commander.evidence.terms import terms, wanted
-from incident_commander.evidence.texts import near
+from incident_commander.evidence.terms import build_search_query, terms
+from incident_commander.evidence.texts import find_similar_texts
 
 DISK = "The volume of PostgreSQL had no space left, since nobody deleted the old backups"
 TLS = "The certificate of the payment provider expired at midnight and all orders failed"
@@ -21,19 +21,19 @@ def written(*texts: str) -> list[Pattern]:
 
 
 def test_rare_terms_find_it_and_are_told() -> None:
-    [found] = near("PANIC: could not write: No space left on device", written(DISK, TLS))
+    [found] = find_similar_texts("PANIC: could not write: No space left on device", written(DISK, TLS))
     assert found.pattern.says == DISK
     assert found.common == ["space", "left"]
 
 
 @pytest.mark.parametrize("text", ["", "the and of with that", "dial tcp 10.0.0.7:443: i/o timeout"])
 def test_what_has_nothing_in_common_finds_nothing(text: str) -> None:
-    assert not [*near(text, written(DISK, TLS))]
+    assert not [*find_similar_texts(text, written(DISK, TLS))]
 
 
 def test_nothing_is_found_among_nothing() -> None:
-    assert not [*near("no space left", [])]
-    assert not [*near("no space left", written(""))]
+    assert not [*find_similar_texts("no space left", [])]
+    assert not [*find_similar_texts("no space left", written(""))]
 
 
 def test_terms_are_words_of_people_and_of_programs() -> None:
@@ -44,7 +44,7 @@ def test_terms_are_words_of_people_and_of_programs() -> None:
 
 
 def test_a_service_is_asked_for_words_as_older_versions_wrote_them_too() -> None:
-    assert wanted("Pods and a pod find no nodes") == "pod find node pods nodes"
+    assert build_search_query("Pods and a pod find no nodes") == "pod find node pods nodes"
 
 
 SAFE = "bcdfghjklmnpqrstvwxz2456789"
@@ -82,7 +82,7 @@ def test_a_handful_of_texts_is_searched_as_well_as_hundreds(others: int, name: s
     past = written(NO_NODE, *(HANDFUL[number % 7] for number in range(others)))
     says = f"pod {name} finds no node: Insufficient cpu on 1 node (requested: 300), more than any node has in all"
     asked = f"KubePodNotReady\nDeployment/{name.split('-')[0]}\nUnschedulableResources\n{says}"
-    found = sorted(near(asked, past), key=lambda one: one.share, reverse=True)
+    found = sorted(find_similar_texts(asked, past), key=lambda one: one.share, reverse=True)
     assert found[0].pattern.says == NO_NODE
     assert {one.pattern.says for one in found} <= {NO_NODE, *HANDFUL[:2]}
 
@@ -104,5 +104,5 @@ STALE = (
 @pytest.mark.parametrize("times", [1, 2, 3, 10, 50])
 def test_what_happened_often_is_found_as_surely_as_what_happened_once(times: int, others: int) -> None:
     past = written(*(AGAIN[number % 3] for number in range(times)), *(HANDFUL[number % 7] for number in range(others)))
-    assert {one.pattern.says for one in near(STALE, past)} == {*AGAIN[:times]}
-    assert not [*near("dial tcp 10.0.0.7:443: i/o timeout", past)]
+    assert {one.pattern.says for one in find_similar_texts(STALE, past)} == {*AGAIN[:times]}
+    assert not [*find_similar_texts("dial tcp 10.0.0.7:443: i/o timeout", past)]

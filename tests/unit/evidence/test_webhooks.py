@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.evidence.webhooks import failed_call, places
+from incident_commander.evidence.webhooks import failed_call, find_webhook_namespaces
 from tests.unit.diagnosis.builders import NS, deployment, event
 
 CALL = 'failed calling webhook "a.guard": failed to call webhook: Post "https://{}/a?timeout=10s": {}'
@@ -25,4 +25,4 @@ def test_a_webhook_that_answered_or_runs_outside_is_none() -> None:
 def test_only_other_namespaces_are_named_and_few() -> None:
     hosts = [f"guard.{place}.svc:443" for place in (NS, "a", "b", "a", "c")]
     heard = [event(deployment(), "FailedCreate", CALL.format(host, "EOF")) for host in hosts]
-    assert places(heard, NS) == ["a", "b"]
+    assert find_webhook_namespaces(heard, NS) == ["a", "b"]

@@ -6,7 +6,13 @@ from datetime import timedelta
 import pytest
 
 from incident_commander.api.incident import StepOutcome
-from incident_commander.executor.breaker import BreakerRule, find_trips, lately, once_undone, should_trip
+from incident_commander.executor.breaker import (
+    BreakerRule,
+    find_trips,
+    select_recent_attempts,
+    should_trip,
+    simulate_undo,
+)
 from incident_commander.guards.breaker import parse_breaker
 from tests.unit.guards.scene import NOW, past
 
@@ -30,9 +36,9 @@ def test_three_of_five_within_the_hour_trip_it_and_the_reason_names_who_took_the
 def test_what_is_about_to_be_undone_is_foreseen() -> None:
     stands = past(uid="a", minutes_ago=50)
     history = [stands, past(StepOutcome.UNDONE, uid="b", minutes_ago=20)]
-    assert len(lately(history, now=NOW, reset_at=None, rule=RULE).bad) == 1
-    after = once_undone(history, stands, NOW)
-    assert [p.incident_uid for p in lately(after, now=NOW, reset_at=None, rule=RULE).bad] == ["b", "a"]
+    assert len(select_recent_attempts(history, now=NOW, reset_at=None, rule=RULE).bad) == 1
+    after = simulate_undo(history, stands, NOW)
+    assert [p.incident_uid for p in select_recent_attempts(after, now=NOW, reset_at=None, rule=RULE).bad] == ["b", "a"]
 
 
 @pytest.mark.parametrize(

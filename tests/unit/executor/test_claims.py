@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.executor.claims import WORKING, Claims
+from incident_commander.executor.claims import CLAIM_GRACE_PERIOD, Claims
 from incident_rehearsal.objects import kube_time
 from tests.unit.executor.stage import Stage
 from tests.unit.executor.test_executor import carry_out
@@ -62,7 +62,7 @@ def test_it_counts_while_somebody_may_be_at_it(phase: str, firing: bool, at_once
     claims.saw("ADDED", other(stage, "u", phase, firing=firing))
     now = stage.world.clock.now()
     assert bool(claims.standing(now)) == at_once
-    assert bool(claims.standing(now + WORKING + timedelta(seconds=1))) == later
+    assert bool(claims.standing(now + CLAIM_GRACE_PERIOD + timedelta(seconds=1))) == later
 
 
 def test_what_is_gone_is_forgotten() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from incident_commander.api.incident import Approval, ApprovalState, Incident
-from incident_commander.guards.approval import approved
+from incident_commander.guards.approval import check_approval
 from incident_commander.guards.guard import GuardInput
 from tests.unit.guards.scene import NOW, incident, policy, scene
 
@@ -41,22 +41,22 @@ def with_approval(base: Incident, said: Approval | None) -> Incident:
     ],
 )
 def test_only_a_fresh_approval_of_this_very_plan_counts(changes: dict[str, Any], reason: str) -> None:
-    verdict = approved(decided(**changes))
+    verdict = check_approval(decided(**changes))
     assert (verdict.reason, verdict.allowed) == (reason, reason == "Approved")
     assert verdict.retry_at is None
 
 
 def test_no_approval_is_no() -> None:
     given = decided()
-    assert approved(replace(given, incident=with_approval(given.incident, None))).reason == "NotApproved"
+    assert check_approval(replace(given, incident=with_approval(given.incident, None))).reason == "NotApproved"
 
 
 def test_a_plan_without_a_digest_cannot_be_approved() -> None:
     given = decided()
     blank = given.plan.model_copy(update={"digest": ""})
-    assert approved(replace(given, plan=blank)).reason == "ApprovalForOtherPlan"
+    assert check_approval(replace(given, plan=blank)).reason == "ApprovalForOtherPlan"
 
 
 def test_mode_auto_needs_none_and_no_policy_allows_nothing() -> None:
-    assert approved(scene()).allowed
-    assert not approved(scene(policy=None)).allowed
+    assert check_approval(scene()).allowed
+    assert not check_approval(scene(policy=None)).allowed

@@ -10,7 +10,7 @@ import pytest
 
 from incident_commander.api.incident import StepOutcome
 from incident_commander.guards import attempt_record as memory
-from incident_commander.guards.attempt_record import from_text, matters, past_attempts, to_text
+from incident_commander.guards.attempt_record import from_text, is_relevant_attempt, past_attempts, to_text
 from incident_commander.guards.chain import evaluate
 from incident_commander.ports import Object
 from tests.unit.guards.scene import NOW, past, scene
@@ -71,14 +71,14 @@ def test_every_guard_says_the_same_after_it_was_stored() -> None:
 def test_an_attempt_matters_for_a_week_while_its_incident_is_open_or_when_a_person_took_it_back(
     entry: memory.PastAttempt, kept: bool
 ) -> None:
-    assert matters(entry, NOW) is kept
+    assert is_relevant_attempt(entry, NOW) is kept
     assert bool(from_text(to_text([entry], NOW))) is kept
 
 
 def test_at_the_bound_the_oldest_make_room_and_neither_locks_nor_what_people_decided(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(memory, "MOST_BYTES", 3000)
+    monkeypatch.setattr(memory, "MAX_HISTORY_BYTES", 3000)
     ended = [past(uid=f"e{n}", minutes_ago=n) for n in range(1, 50)]
     lock = past(uid="lock", minutes_ago=5000, terminal=False)
     final = replace(past(StepOutcome.UNDONE, uid="final", minutes_ago=9000), undone_by="alice")

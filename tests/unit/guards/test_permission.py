@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
-from incident_commander.guards.permission import allowing, covers, settled
+from incident_commander.guards.permission import covers, format_allow_command, is_allowed_again
 from tests.unit.actions.workloads import workload
 from tests.unit.guards.scene import past, scene
 
@@ -23,13 +23,15 @@ def test_what_was_over_by_the_second_that_they_name_is_covered(said: str, allowe
 
 def test_it_settles_what_was_done_before_and_nothing_after() -> None:
     given = scene(target=workload(annotations={ANNOTATION_ALLOWED_SINCE: "2026-03-04T11:00:00Z"}))
-    assert settled(given, past(minutes_ago=60))
-    assert not settled(given, past(minutes_ago=59))
+    assert is_allowed_again(given, past(minutes_ago=60))
+    assert not is_allowed_again(given, past(minutes_ago=59))
 
 
 def test_the_command_names_the_object_as_kubectl_does() -> None:
     node = TargetRef(api_version="v1", kind="Node", name="n1")
-    assert allowing(node).startswith("kubectl annotate nodes n1 --overwrite incidentcommander.io/allowed-since=")
+    assert format_allow_command(node).startswith(
+        "kubectl annotate nodes n1 --overwrite incidentcommander.io/allowed-since="
+    )
 
 
 def test_the_command_writes_a_time_that_counts() -> None:

@@ -8,8 +8,8 @@ import pytest
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.evidence.edited import Edited
-from incident_commander.guards.undone_changes import attributed
+from incident_commander.evidence.edited import ObjectChange
+from incident_commander.guards.undone_changes import attribute_undos
 from incident_commander.ports import Version
 from tests.unit.guards.scene import NOW, past
 
@@ -22,9 +22,9 @@ def written(minutes_ago: float, by: str = FIELD_MANAGER_EXECUTOR, name: str = "w
 
 
 def test_the_undo_and_not_the_fix_is_for_a_person() -> None:
-    undo, fix = attributed([written(9.99), written(10.2)], [UNDONE])
-    assert Edited(undo, None).said == "reverted for ann by Incident Commander"
-    assert Edited(fix, None).said == "changed by Incident Commander"
+    undo, fix = attribute_undos([written(9.99), written(10.2)], [UNDONE])
+    assert ObjectChange(undo, None).said == "reverted for ann by Incident Commander"
+    assert ObjectChange(fix, None).said == "changed by Incident Commander"
 
 
 @pytest.mark.parametrize(
@@ -33,13 +33,13 @@ def test_the_undo_and_not_the_fix_is_for_a_person() -> None:
     ids=["by another", "elsewhere", "before"],
 )
 def test_nothing_else_is(other: Version) -> None:
-    assert attributed([other], [UNDONE]) == [other]
+    assert attribute_undos([other], [UNDONE]) == [other]
 
 
 def test_an_undo_that_nobody_asked_for_names_nobody() -> None:
-    assert attributed([written(10)], [replace(UNDONE, undone_by="")]) == [written(10)]
+    assert attribute_undos([written(10)], [replace(UNDONE, undone_by="")]) == [written(10)]
 
 
 def test_who_only_took_a_field_away_is_known_by_the_time() -> None:
-    (undo,) = attributed([written(10, by="")], [UNDONE])
+    (undo,) = attribute_undos([written(10, by="")], [UNDONE])
     assert (undo.by, undo.undone_for) == (FIELD_MANAGER_EXECUTOR, "ann")

@@ -18,8 +18,8 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.pattern import Pattern, Trial
 from incident_commander.api.statement import Hypothesis
-from incident_commander.history.memory import pattern_of, question_of, similar
-from incident_commander.history.words.seen_before import successes, trial_in_words
+from incident_commander.history.memory import build_search_pattern, pattern_of, similar
+from incident_commander.history.words.seen_before import describe_trial, successes
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW
 
@@ -85,7 +85,9 @@ def test_without_a_cause_what_the_program_said_finds_it() -> None:
 def test_without_a_cause_it_is_asked_for_by_what_its_alert_says() -> None:
     of = ended(StepOutcome.APPLIED, None, description="No space left on device")
     unknown = [Hypothesis(cause=Cause.UNKNOWN, confidence=10, summary="the evidence names no cause")]
-    question = question_of(of.model_copy(update={"status": of.status.model_copy(update={"hypotheses": unknown})}))
+    question = build_search_pattern(
+        of.model_copy(update={"status": of.status.model_copy(update={"hypotheses": unknown})})
+    )
     assert question is not None
     assert ("No space left" in question.text, "evidence" in question.text) == (True, False)
 
@@ -124,4 +126,4 @@ def test_what_a_person_took_back_is_told_and_is_no_success() -> None:
     undone = Trial(action="RollbackRollout", change="image 2 → 1", taken_back=True)
     found = similar(past("now", 0, cause="MemoryLeak"), [past("a", 1, cause="MemoryLeak", tried=[undone])])
     assert successes(found) == "users undid RollbackRollout once"
-    assert trial_in_words(undone) == "RollbackRollout (image 2 → 1): undone by a user"
+    assert describe_trial(undone) == "RollbackRollout (image 2 → 1): undone by a user"

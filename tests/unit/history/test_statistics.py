@@ -8,7 +8,13 @@ from hypothesis import strategies as st
 
 from incident_commander.api.pattern import Trial
 from incident_commander.history.record import Record
-from incident_commander.history.statistics import Standing, doubted, of_agents, of_runbooks, wilson
+from incident_commander.history.statistics import (
+    Standing,
+    find_unreliable_runbooks,
+    score_agents,
+    score_runbooks,
+    wilson,
+)
 from tests.unit.consensus.council import NOW
 
 
@@ -34,7 +40,7 @@ def test_the_interval_holds_the_share_and_lies_between_0_and_1(good: int, bad: i
 
 
 def test_a_runbook_is_judged_by_what_was_measured_and_by_what_people_did() -> None:
-    found = of_runbooks(
+    found = score_runbooks(
         [
             record(trial(good=True)),
             record(trial(good=False), outcome="RolledBack"),
@@ -50,7 +56,7 @@ def test_a_runbook_is_judged_by_what_was_measured_and_by_what_people_did() -> No
 
 def test_an_agent_is_right_that_was_against_what_did_not_help() -> None:
     votes = {"agreed": ["detection"], "objected": ["prediction"]}
-    found = of_agents(
+    found = score_agents(
         [
             record(trial(good=False), outcome="RolledBack", **votes),
             record(trial(good=True), **votes),
@@ -63,6 +69,6 @@ def test_an_agent_is_right_that_was_against_what_did_not_help() -> None:
 @pytest.mark.parametrize(("good", "bad", "surely"), [(0, 4, True), (0, 3, False), (1, 7, True), (4, 4, False)])
 def test_a_runbook_is_doubted_that_surely_failed_more_often_than_it_helped(good: int, bad: int, surely: bool) -> None:
     past = [record(trial(good=True), cause="MemoryLeak")] * good + [record(trial(good=False), cause="MemoryLeak")] * bad
-    assert doubted([*past, record(trial(good=False), cause="BadCommand")]) == (
+    assert find_unreliable_runbooks([*past, record(trial(good=False), cause="BadCommand")]) == (
         {"MemoryLeak": frozenset({"rollback"})} if surely else {}
     )

@@ -5,8 +5,8 @@ from itertools import pairwise
 
 from incident_commander.api.incident import IncidentStatus, TimelineEntry
 from incident_commander.consensus.canonical import digest
-from incident_commander.history.feed import recorded
-from incident_commander.history.timeline import BOUND, extended, last_serial
+from incident_commander.history.feed import list_new_entries
+from incident_commander.history.timeline import MAX_TIMELINE_ENTRIES, append_entry, last_serial
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
 
@@ -18,13 +18,13 @@ def entry(message: str) -> TimelineEntry:
 def story(entries: int) -> list[TimelineEntry]:
     timeline: list[TimelineEntry] = []
     for number in range(1, entries + 1):
-        timeline = extended(timeline, entry(f"entry {number}"))
+        timeline = append_entry(timeline, entry(f"entry {number}"))
     return timeline
 
 
 def test_the_number_of_an_entry_stays_when_others_are_dropped() -> None:
     timeline = story(100)
-    assert len(timeline) == BOUND
+    assert len(timeline) == MAX_TIMELINE_ENTRIES
     assert [one.message for one in timeline] == [f"entry {one.serial}" for one in timeline]
     assert (timeline[15].serial, timeline[16].serial, timeline[-1].serial) == (16, 53, 100)
 
@@ -32,19 +32,19 @@ def test_the_number_of_an_entry_stays_when_others_are_dropped() -> None:
 def test_each_entry_has_the_digest_of_the_one_before_as_it_is_stored() -> None:
     stored = [TimelineEntry.model_validate(one.to_json()) for one in story(100)]
     follows = [(a, b) for a, b in pairwise(stored) if b.serial == (a.serial or 0) + 1]
-    assert len(follows) == BOUND - 2, "all but where entries are missing"
+    assert len(follows) == MAX_TIMELINE_ENTRIES - 2, "all but where entries are missing"
     assert all(b.previous_digest == digest(a.to_json()) for a, b in follows)
     assert stored[0].previous_digest is None
 
 
 def test_a_story_that_an_earlier_release_began_goes_on_counting() -> None:
-    timeline = extended([entry("one"), entry("two")], entry("three"))
+    timeline = append_entry([entry("one"), entry("two")], entry("three"))
     assert [one.serial for one in timeline] == [None, None, 3]
     assert last_serial([entry("one"), entry("two")]) == 2
 
 
 def test_what_a_write_adds_to_a_full_timeline_is_news() -> None:
-    before = IncidentStatus(timeline=story(BOUND))
-    after = IncidentStatus(timeline=extended(before.timeline, entry("the end")))
-    assert [one.message for one in recorded(before, after)] == ["the end"]
-    assert recorded(after, after) == []
+    before = IncidentStatus(timeline=story(MAX_TIMELINE_ENTRIES))
+    after = IncidentStatus(timeline=append_entry(before.timeline, entry("the end")))
+    assert [one.message for one in list_new_entries(before, after)] == ["the end"]
+    assert list_new_entries(after, after) == []

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from bench.correlation import adjusted_rand, measure
 from incident_commander.evidence.dependencies import Link, Relation
-from incident_commander.intake.cascade import CAUSE_TOLD_BEFORE, CAUSE_TOLD_LATER, Member, effect_of
+from incident_commander.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Member, effect_of
 
 NOON = datetime(2026, 1, 31, 12, tzinfo=UTC)
 
@@ -50,10 +50,10 @@ def test_without_a_link_nothing_is_an_effect() -> None:
 @pytest.mark.parametrize(
     ("apart", "joined"),
     [
-        (CAUSE_TOLD_BEFORE, True),
-        (CAUSE_TOLD_BEFORE + timedelta(seconds=1), False),
-        (-CAUSE_TOLD_LATER, True),
-        (-CAUSE_TOLD_LATER - timedelta(seconds=1), False),
+        (MAX_CAUSE_LEAD, True),
+        (MAX_CAUSE_LEAD + timedelta(seconds=1), False),
+        (-MAX_CAUSE_LAG, True),
+        (-MAX_CAUSE_LAG - timedelta(seconds=1), False),
     ],
 )
 def test_both_must_have_begun_at_about_the_same_time(apart: timedelta, joined: bool) -> None:

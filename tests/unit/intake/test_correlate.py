@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.api.evaluation import proves_end
+from incident_commander.api.evaluation import confirms_recovery
 from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.names import LABEL_STORM, LABEL_TARGET_HASH
 from incident_commander.api.statement import Severity
@@ -337,7 +337,7 @@ class TestAResolvedAlert:
         assert board.send(edited) == [Fate.RESOLVED]
         [stored] = board.specs[0].spec.alerts
         assert stored.annotations == {"d0": "d" * 10, "grafana_state_reason": "Updated"}
-        assert not proves_end(stored)
+        assert not confirms_recovery(stored)
 
 
 class TestMoreThanAnIncidentHolds:

@@ -11,13 +11,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.api.evaluation import measured
+from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import AlertStatus
 from incident_commander.errors import InvalidPayload
 from incident_commander.intake.bounds import OMITTED_KEY
 from incident_commander.intake.fingerprint import fingerprint
 from incident_commander.intake.payload import parse_notification
-from incident_commander.intake.skew import said_of, sent_start
+from incident_commander.intake.skew import describe_skew, sent_start
 
 NOW = datetime(2026, 12, 1, tzinfo=UTC)
 
@@ -155,8 +155,8 @@ class TestAnOddAlert:
 
     def test_whose_start_has_no_zone_says_that_it_was_guessed(self) -> None:
         [taken] = parse_notification(webhook(alert(startsAt="2026-11-30T12:00:00")), NOW).alerts
-        assert "without a zone" in said_of(taken)
-        assert said_of(parse_notification(webhook(alert()), NOW).alerts[0]) == ""
+        assert "without a zone" in describe_skew(taken)
+        assert describe_skew(parse_notification(webhook(alert()), NOW).alerts[0]) == ""
 
     @pytest.mark.parametrize("written", ["yesterday", "0001-01-01T00:00:00Z", None, {}, True, 10**30])
     def test_whose_start_tells_no_time_counts_from_when_it_came_and_is_the_same_again(self, written: object) -> None:
@@ -166,7 +166,7 @@ class TestAnOddAlert:
         )
         assert (first.starts_at, again.starts_at) == (NOW, NOW + timedelta(minutes=7))
         assert sent_start(first) == sent_start(again)
-        assert "is not a valid time" in said_of(first)
+        assert "is not a valid time" in describe_skew(first)
 
     def test_without_a_status_is_what_the_notification_is_or_what_its_end_says(self) -> None:
         past, ahead = "2026-11-30T12:00:00Z", "2026-12-01T12:00:00Z"
@@ -183,8 +183,8 @@ class TestAnOddAlert:
         blind, judged = parse_notification(
             webhook(alert(values=None, valueString=""), alert(values={"B": 0}, valueString="[ var='B' value=0 ]")), NOW
         ).alerts
-        assert not measured(blind)
-        assert measured(judged)
+        assert not is_measured(blind)
+        assert is_measured(judged)
 
     def test_has_texts_for_labels_whatever_they_were(self) -> None:
         [taken] = parse_notification(webhook(alert(labels={"code": 503, "up": False, "none": None})), NOW).alerts

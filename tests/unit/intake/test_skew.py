@@ -9,21 +9,28 @@ from hypothesis import strategies as st
 
 from incident_commander.api.incident import Alert
 from incident_commander.intake.correlate import Fate
-from incident_commander.intake.skew import SENT_END, SENT_START, believable, said_of, sent_start, skewed_fields
+from incident_commander.intake.skew import (
+    SENT_END,
+    SENT_START,
+    correct_timestamps,
+    describe_skew,
+    sent_start,
+    skewed_fields,
+)
 from tests.unit.intake.board import NOW, Board, alert
 
 DAY = 24 * 3600
 
 
 def received(one: Alert, *, after: float = 0) -> Alert:
-    return believable(one, NOW + timedelta(seconds=after))
+    return correct_timestamps(one, NOW + timedelta(seconds=after))
 
 
 class TestAStartInTheFuture:
     def test_within_what_clocks_differ_by_is_left_alone(self) -> None:
         one = alert(at=300)
         assert received(one) is one
-        assert said_of(one) == ""
+        assert describe_skew(one) == ""
 
     def test_beyond_it_counts_from_when_it_came_and_says_so(self) -> None:
         one = received(alert(at=301))

@@ -8,7 +8,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import Condition
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
-from incident_commander.llm.inquiry import Around, Inquiry, Taken
+from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse
 from tests.unit.cli.stage import incident
 from tests.unit.consensus.council import NOW
 
@@ -23,6 +23,11 @@ def ended(reason: str = "CauseUnknown", phase: Phase = Phase.ESCALATED, **status
     return incident(phase, **{**fields, "plan": None, **status})
 
 
-def taken(inquiry: Inquiry[Any], answer: str, of: Incident, around: Around = Around()) -> Taken:  # noqa: B008 - frozen
+def taken(
+    inquiry: Inquiry[Any],
+    answer: str,
+    of: Incident,
+    around: InquiryContext = InquiryContext(),  # noqa: B008 - frozen
+) -> ValidatedResponse:
     """What of an answer counts."""
     return inquiry.take(inquiry.task.answer.model_validate_json(answer), "nova", of, around)

@@ -6,7 +6,17 @@ from decimal import Decimal
 
 import pytest
 
-from incident_commander.llm.budget import OTHERS, Amount, Limits, Period, Spent, counted, lasting, refusal, told
+from incident_commander.llm.budget import (
+    OTHERS,
+    Amount,
+    Limits,
+    Period,
+    Spent,
+    add_usage,
+    drop_expired_periods,
+    find_exceeded_cap,
+    mark_cap_reported,
+)
 
 AT = datetime(2026, 12, 31, 23, 30, tzinfo=UTC)
 CAPS = {
@@ -18,7 +28,7 @@ LIMITS = Limits(CAPS, reserve=20)
 
 
 def refused(spent: Mapping[Period, Spent], wanted: Amount, at: datetime, *, critical: bool) -> str:
-    found = refusal(LIMITS, spent, wanted, at, critical=critical)
+    found = find_exceeded_cap(LIMITS, spent, wanted, at, critical=critical)
     return found.why if found else ""
 
 
@@ -33,29 +43,31 @@ def refused(spent: Mapping[Period, Spent], wanted: Amount, at: datetime, *, crit
     ],
 )
 def test_a_question_is_paid_for_only_within_its_cap(spent: Amount, wanted: Amount, critical: bool, said: str) -> None:
-    assert refused(counted({}, spent, AT), wanted, AT, critical=critical).startswith(said)
-    assert bool(said) == bool(refused(counted({}, spent, AT), wanted, AT, critical=critical))
+    assert refused(add_usage({}, spent, AT), wanted, AT, critical=critical).startswith(said)
+    assert bool(said) == bool(refused(add_usage({}, spent, AT), wanted, AT, critical=critical))
 
 
 def test_a_new_hour_begins_at_nothing_while_the_day_goes_on() -> None:
-    known = counted({}, Amount(Decimal("1.5"), 100), AT - timedelta(hours=1))
+    known = add_usage({}, Amount(Decimal("1.5"), 100), AT - timedelta(hours=1))
     assert "this day" in refused(known, Amount(Decimal("0.6"), 1), AT, critical=True)
     assert refused(known, Amount(Decimal("0.8"), 1), AT + timedelta(hours=1), critical=False) == ""
 
 
 def test_what_is_settled_late_changes_only_periods_that_go_on() -> None:
     aside = Amount(Decimal("0.5"), 500)
-    known = counted(counted({}, aside, AT), Amount(Decimal("0.1"), 10), AT + timedelta(hours=1))
-    assert counted(known, Amount() - aside, AT) == known
+    known = add_usage(add_usage({}, aside, AT), Amount(Decimal("0.1"), 10), AT + timedelta(hours=1))
+    assert add_usage(known, Amount() - aside, AT) == known
 
 
 def test_people_who_know_of_a_cap_are_told_again_in_the_next_period_only() -> None:
-    known = counted(told({}, Period.HOUR, AT), Amount(Decimal(1), 1), AT)
-    at_cap = refusal(LIMITS, known, Amount(Decimal(1), 1), AT, critical=True)
+    known = add_usage(mark_cap_reported({}, Period.HOUR, AT), Amount(Decimal(1), 1), AT)
+    at_cap = find_exceeded_cap(LIMITS, known, Amount(Decimal(1), 1), AT, critical=True)
     assert at_cap is not None
     assert (at_cap.period, at_cap.told) == (Period.HOUR, True)
     later = AT + timedelta(hours=1)
-    again = refusal(LIMITS, counted(known, Amount(Decimal(1), 1), later), Amount(Decimal(1), 1), later, critical=True)
+    again = find_exceeded_cap(
+        LIMITS, add_usage(known, Amount(Decimal(1), 1), later), Amount(Decimal(1), 1), later, critical=True
+    )
     assert again is not None
     assert not again.told
 
@@ -69,6 +81,6 @@ def test_a_namespace_has_its_own_caps_or_those_of_the_others_or_none() -> None:
 
 
 def test_a_period_that_is_over_is_forgotten() -> None:
-    known = counted({}, Amount(Decimal(1), 1), AT)
-    assert lasting(known, AT) == known
-    assert lasting(known, AT + timedelta(hours=1)) == {}  # of the year, too
+    known = add_usage({}, Amount(Decimal(1), 1), AT)
+    assert drop_expired_periods(known, AT) == known
+    assert drop_expired_periods(known, AT + timedelta(hours=1)) == {}  # of the year, too

@@ -5,12 +5,12 @@ import json
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.api.explanation import MOST_CHOICES
+from incident_commander.api.explanation import MAX_CHOICES
 from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence.health import WorkloadHealth
 from incident_commander.llm.classification import CLASSIFICATION, confirmed, likeliest, workload_of
-from incident_commander.llm.inquiry import Around
+from incident_commander.llm.inquiry import InquiryContext
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended, taken
 
@@ -25,28 +25,28 @@ def nameless() -> Incident:
 
 
 def test_only_an_incident_that_nobody_knows_a_target_of_is_asked_about() -> None:
-    assert CLASSIFICATION.fits(nameless(), Around())
-    assert not CLASSIFICATION.fits(ended(), Around())
+    assert CLASSIFICATION.fits(nameless(), InquiryContext())
+    assert not CLASSIFICATION.fits(ended(), InquiryContext())
 
 
 def test_the_list_is_numbered_and_has_no_secrets() -> None:
-    sent = CLASSIFICATION.evidence(nameless(), Around(workloads=CHOICES))
+    sent = CLASSIFICATION.evidence(nameless(), InquiryContext(workloads=CHOICES))
     assert json.loads(sent)["workloads"][1] == {"number": 2, "workload": "Deployment/shop/checkout"}
     assert "CheckoutIsSlow" in sent
     assert "hunter2" not in sent
-    assert CLASSIFICATION.evidence(nameless(), Around()) == ""
+    assert CLASSIFICATION.evidence(nameless(), InquiryContext()) == ""
 
 
 @given(st.integers())
 def test_nothing_but_the_list_can_be_picked(number: int) -> None:
-    found = taken(CLASSIFICATION, json.dumps({"workload": number}), nameless(), Around(workloads=CHOICES))
+    found = taken(CLASSIFICATION, json.dumps({"workload": number}), nameless(), InquiryContext(workloads=CHOICES))
     picked = {1: CHOICES[0], 2: CHOICES[1]}.get(number)
     assert [guess.target for guess in found.fields.values()] == ([picked] if picked else [])
     assert bool(found.dropped) == (number not in (0, 1, 2))
 
 
 def test_a_pick_counts_only_where_the_rules_find_it_unwell() -> None:
-    guess = taken(CLASSIFICATION, '{"workload": 2}', nameless(), Around(workloads=CHOICES)).fields["guess"]
+    guess = taken(CLASSIFICATION, '{"workload": 2}', nameless(), InquiryContext(workloads=CHOICES)).fields["guess"]
     for healthy in (True, None, False):
         found = confirmed(guess, WorkloadHealth(guess.target, True, healthy, "PodsNotReady", "0 of 2 are ready"))
         kept = found.fields.get("guess")
@@ -57,4 +57,4 @@ def test_a_pick_counts_only_where_the_rules_find_it_unwell() -> None:
 def test_of_many_those_are_listed_that_the_alert_speaks_of() -> None:
     many = [TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name=f"a{n}") for n in range(100)]
     found = likeliest(nameless(), [*many, CHOICES[1]])
-    assert (found[0], len(found)) == (CHOICES[1], MOST_CHOICES)
+    assert (found[0], len(found)) == (CHOICES[1], MAX_CHOICES)

@@ -8,20 +8,24 @@ import pytest
 from incident_commander.api.incident import Phase
 from incident_commander.api.pattern import Pattern
 from incident_commander.llm.comparison import COMPARISON
-from incident_commander.llm.inquiry import Around
+from incident_commander.llm.inquiry import InquiryContext
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended, taken
 
 
-def remembered(*texts: str) -> Around:
+def remembered(*texts: str) -> InquiryContext:
     """The first one is the Incident's own."""
     began = NOW - timedelta(days=9)
-    return Around(patterns=[Pattern(uid=text[:3], namespace="", name="", began=began, says=text) for text in texts])
+    return InquiryContext(
+        patterns=[Pattern(uid=text[:3], namespace="", name="", began=began, says=text) for text in texts]
+    )
 
 
 def test_texts_are_sent_without_secrets_and_not_whole() -> None:
     now, *past = remembered("now", "one password=hunter2", "two").patterns
-    sent = COMPARISON.evidence(ended(), Around(patterns=[now.model_copy(update={"story": "long " * 200}), *past]))
+    sent = COMPARISON.evidence(
+        ended(), InquiryContext(patterns=[now.model_copy(update={"story": "long " * 200}), *past])
+    )
     assert len(texts := json.loads(sent)) == 3
     assert len(texts[0]) == 1000
     assert "hunter2" not in sent
@@ -29,8 +33,8 @@ def test_texts_are_sent_without_secrets_and_not_whole() -> None:
 
 def test_fewer_than_two_need_no_order_and_no_model() -> None:
     assert COMPARISON.evidence(ended(), remembered("now", "one")) == ""
-    assert COMPARISON.evidence(ended(), Around()) == ""
-    assert not COMPARISON.fits(ended(phase=Phase.DIAGNOSING), Around())
+    assert COMPARISON.evidence(ended(), InquiryContext()) == ""
+    assert not COMPARISON.fits(ended(phase=Phase.DIAGNOSING), InquiryContext())
 
 
 def test_each_text_gets_its_likeness_in_percent() -> None:

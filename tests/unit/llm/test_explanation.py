@@ -2,7 +2,7 @@
 
 from incident_commander.api.incident import Phase
 from incident_commander.llm.explanation import EXPLANATION
-from incident_commander.llm.inquiry import Around
+from incident_commander.llm.inquiry import InquiryContext
 from tests.unit.llm.ended import LOG, ended, taken
 
 
@@ -19,5 +19,5 @@ def test_only_those_that_cite_evidence_count() -> None:
 
 
 def test_nobody_is_asked_where_the_rules_know_a_cause() -> None:
-    assert EXPLANATION.fits(ended(), Around())
-    assert not EXPLANATION.fits(ended("Diagnosed", Phase.RESOLVED), Around())
+    assert EXPLANATION.fits(ended(), InquiryContext())
+    assert not EXPLANATION.fits(ended("Diagnosed", Phase.RESOLVED), InquiryContext())

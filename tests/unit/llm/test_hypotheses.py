@@ -3,10 +3,10 @@
 import json
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.explanation import MOST_SURE, Suggestion
+from incident_commander.api.explanation import MAX_SUGGESTION_CONFIDENCE, Suggestion
 from incident_commander.api.statement import Hypothesis
-from incident_commander.llm.hypotheses import HYPOTHESES, standing
-from incident_commander.planning.stakes import LEAST
+from incident_commander.llm.hypotheses import HYPOTHESES, get_suggestion_confidence
+from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from tests.unit.llm.ended import LOG, ended, taken
 
 
@@ -20,9 +20,9 @@ def test_no_conviction_reaches_the_bar_of_a_plan() -> None:
     found = taken(HYPOTHESES, json.dumps({"hypotheses": answer}), ended())
     kept = [(one.cause, one.confidence, one.model, one.evidence) for one in found.fields["hypotheses"]]
     assert kept == [
-        (Cause.MEMORY_LEAK, MOST_SURE, "nova", [LOG]),
+        (Cause.MEMORY_LEAK, MAX_SUGGESTION_CONFIDENCE, "nova", [LOG]),
         (Cause.NODE_PRESSURE, 0, "nova", [LOG]),
-        (Cause.VOLUME_FULL, MOST_SURE, "nova", [LOG]),
+        (Cause.VOLUME_FULL, MAX_SUGGESTION_CONFIDENCE, "nova", [LOG]),
     ]
     assert [why.partition(":")[0] for why in found.dropped] == [
         "names a cause twice",
@@ -30,7 +30,7 @@ def test_no_conviction_reaches_the_bar_of_a_plan() -> None:
         "cites an unknown fact",
         "exceeds the sentence limit",
     ]
-    assert MOST_SURE < LEAST
+    assert MAX_SUGGESTION_CONFIDENCE < MIN_ACTION_CONFIDENCE
 
 
 def test_a_cause_that_the_rules_do_not_know_costs_no_other_its_place() -> None:
@@ -46,4 +46,4 @@ def test_only_what_the_rules_find_lifts_it() -> None:
         Hypothesis(cause=cause, confidence=confidence, summary="")
         for cause, confidence in ((Cause.VOLUME_FULL, 90), (Cause.MEMORY_LEAK, 55))
     ]
-    assert [standing(one, rules[:1]), standing(one, rules)] == [30, 55]
+    assert [get_suggestion_confidence(one, rules[:1]), get_suggestion_confidence(one, rules)] == [30, 55]

@@ -8,7 +8,7 @@ import pytest
 from incident_commander.errors import NotAnswered
 from incident_commander.llm.budget import Amount, Limits, Period
 from incident_commander.llm.comparison import COMPARE
-from incident_commander.llm.models import Models, NobodyAnswered
+from incident_commander.llm.models import AllModelsFailed, Models
 from incident_commander.ports import Telemetry
 from tests.unit.llm.scripted import SAY, Scripted, ledger
 
@@ -103,7 +103,7 @@ async def test_the_guardrail_is_not_paid_for_what_the_budget_refuses() -> None:
 
     guardrail, models = Paid("attack"), {"one": Scripted(GOOD), "other": Scripted(GOOD)}
     nothing = Limits({Period.HOUR: Amount(Decimal(0), 0)}, reserve=0)
-    with pytest.raises(NobodyAnswered) as refused:
+    with pytest.raises(AllModelsFailed) as refused:
         await Models(models, {}, ledger(nothing), guardrail).ask(SAY, "[]", critical=False)
     assert ([one.result for one in refused.value.calls], guardrail.read) == (["NotPaid", "NotPaid"], 0)
     await Models(models, {}, ledger(), guardrail).ask(SAY, "[]", critical=False)

@@ -4,8 +4,8 @@ from datetime import timedelta
 from decimal import Decimal
 
 from incident_commander.llm.explanation import EXPLANATION
-from incident_commander.llm.inquiry import Around, Taken
-from incident_commander.llm.record import Exchange, digest, open_to, recorded
+from incident_commander.llm.inquiry import InquiryContext, ValidatedResponse
+from incident_commander.llm.record import Exchange, digest, is_inquiry_pending, record_exchange
 from incident_commander.llm.summary import SUMMARY
 from incident_commander.ports import Reply
 from tests.unit.consensus.council import NOW
@@ -18,18 +18,20 @@ def test_costs_add_up_and_the_first_answer_stands_in_front() -> None:
     assert found is not None
     assert (found.model, found.prompt, found.cost) == ("model-explain", "explain/3", "0.012000")
     assert [answer.cost for answer in found.answers] == ["0.002000"] * 6
-    assert found.answers[0].evidence == digest(EXPLANATION.evidence(ended(), Around()))
+    assert found.answers[0].evidence == digest(EXPLANATION.evidence(ended(), InquiryContext()))
     assert found.answers[0].dropped == ["cites nothing: Mars!"]
 
 
 def test_what_was_answered_is_asked_again_only_after_another_end() -> None:
     once = explained()
-    assert not open_to(once, SUMMARY)
+    assert not is_inquiry_pending(once, SUMMARY)
     later = once.status.model_copy(update={"finished_at": NOW + timedelta(hours=1)})
     again = once.model_copy(update={"status": later})
-    assert open_to(again, SUMMARY)
+    assert is_inquiry_pending(again, SUMMARY)
     reply = Reply("{}", "nova", 1, 1, Decimal(0), 1.0)
-    found = recorded(again, Exchange(SUMMARY, "", reply, Decimal(1), NOW + timedelta(hours=2)), Taken(), Around())
+    found = record_exchange(
+        again, Exchange(SUMMARY, "", reply, Decimal(1), NOW + timedelta(hours=2)), ValidatedResponse(), InquiryContext()
+    )
     assert ([answer.model for answer in found.answers], found.claims, found.cost) == (["nova"], [], "1.012000")
 
 
@@ -38,18 +40,26 @@ def test_an_explanation_of_a_version_without_records_counts() -> None:
     assert once.status.explanation is not None
     older = once.status.explanation.model_copy(update={"answers": []})
     before = once.model_copy(update={"status": once.status.model_copy(update={"explanation": older})})
-    assert (open_to(before, EXPLANATION), open_to(before, SUMMARY)) == (False, True)
+    assert (is_inquiry_pending(before, EXPLANATION), is_inquiry_pending(before, SUMMARY)) == (False, True)
 
 
 def test_a_secret_that_a_model_makes_up_is_not_kept() -> None:
     reply = Reply('{"claims": [{"sentence": "password=hunter2hunter2"}]}', "nova", 1, 1, Decimal(0), 1.0)
-    found = recorded(ended(), Exchange(EXPLANATION, "", reply, Decimal(0), NOW), Taken(), Around())
+    found = record_exchange(
+        ended(), Exchange(EXPLANATION, "", reply, Decimal(0), NOW), ValidatedResponse(), InquiryContext()
+    )
     assert "hunter2" not in found.answers[0].said
 
 
 def test_the_documents_that_a_product_names_are_kept_as_plain_text_without_secrets() -> None:
     sources = ("https://wiki.example/checkout", "Runbook\x1b[2J 7", "password=hunter2hunter2", *"abcd")
     reply = Reply("{}", "q-business/a", 1, 1, Decimal(0), 1.0, sources)
-    kept = recorded(ended(), Exchange(EXPLANATION, "", reply, Decimal(0), NOW), Taken(), Around()).answers[0].sources
+    kept = (
+        record_exchange(
+            ended(), Exchange(EXPLANATION, "", reply, Decimal(0), NOW), ValidatedResponse(), InquiryContext()
+        )
+        .answers[0]
+        .sources
+    )
     assert (len(kept), kept[0]) == (5, sources[0])
     assert not any("hunter2" in source or "\x1b" in source for source in kept)

@@ -8,12 +8,12 @@ import pytest
 from incident_commander.api.explanation import Part
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.llm.comparison import COMPARISON
-from incident_commander.llm.inquiry import Around, Inquiry
+from incident_commander.llm.inquiry import Inquiry, InquiryContext
 from incident_commander.llm.summary import SUMMARY
 from incident_commander.llm.translation import TRANSLATION
 from tests.unit.llm.ended import ended, taken
 
-GERMAN = Around("de")
+GERMAN = InquiryContext("de")
 
 
 def test_sentences_come_in_the_order_of_the_text_and_cite_what_happened() -> None:

@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.llm.inquiry import Around
+from incident_commander.llm.inquiry import InquiryContext
 from incident_commander.llm.translation import TRANSLATION, gapped
 from tests.unit.llm.ended import ended, taken
 
 NEWS = "Deployment/shop/web has 2 of 3 pods ready; `kubectl rollout undo deploy/web` helps, or scale web down"
-GERMAN = Around(language="de")
+GERMAN = InquiryContext(language="de")
 
 
 def translated(*sentences: str, message: str = NEWS) -> tuple[list[str], list[str]]:
@@ -68,4 +68,9 @@ def test_the_original_is_no_translation() -> None:
 
 
 def test_a_team_that_reads_english_needs_none() -> None:
-    assert [TRANSLATION.fits(ended(), Around(tag)) for tag in ("", "en", "en-GB", "de")] == [False, False, False, True]
+    assert [TRANSLATION.fits(ended(), InquiryContext(tag)) for tag in ("", "en", "en-GB", "de")] == [
+        False,
+        False,
+        False,
+        True,
+    ]

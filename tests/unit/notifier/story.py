@@ -20,7 +20,7 @@ from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
-from incident_commander.notifier.policies import otherwise
+from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.preview import preview
 from incident_commander.notifier.schedule import Rules
 
@@ -61,5 +61,5 @@ def play(
     policies: Sequence[NotificationPolicy], about: Incident, destination: str, start: datetime, end: datetime
 ) -> list[tuple[datetime, str, int]]:
     """What that destination hears from start to end, where nothing else happens."""
-    rules = Rules(tuple(policies), otherwise(["chat"]))
+    rules = Rules(tuple(policies), build_default_policy(["chat"]))
     return [(at, str(call.event), call.serial) for at, call in preview(rules, about, destination, start, end)]

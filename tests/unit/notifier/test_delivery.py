@@ -13,11 +13,11 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.policy import Mode
 from incident_commander.errors import NotDelivered, Unavailable
+from incident_commander.notifier.backoff import FAILURE_THRESHOLD, MAX_MESSAGE_AGE
 from incident_commander.notifier.delivery import Delivery
-from incident_commander.notifier.patience import PATIENCE, TRIES
-from incident_commander.notifier.policies import otherwise
+from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules
-from incident_commander.ports import Notice, Object, Uncounted
+from incident_commander.ports import Notice, NullTelemetry, Object
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.world import World
 from tests.unit.coordinator.board import NOW, Board
@@ -41,7 +41,7 @@ class Pager:
         return ""
 
 
-class Counted(Uncounted):
+class Counted(NullTelemetry):
     def __init__(self) -> None:
         self.results: list[str] = []
 
@@ -79,7 +79,7 @@ class Stage:
             cluster=self.world.cluster(COORDINATOR),
             clock=self.world.clock,
             telemetry=self.telemetry,
-            rules=lambda: Rules(self.policies, otherwise(["pager"])),
+            rules=lambda: Rules(self.policies, build_default_policy(["pager"])),
         )
 
     async def deliver(self, name: str = "web") -> list[float]:
@@ -111,7 +111,7 @@ async def test_a_message_is_sent_once_and_that_is_stored() -> None:
 
 
 async def test_a_receiver_that_is_busy_or_broken_for_a_moment_is_asked_again() -> None:
-    stage = Stage(Pager(*[NotDelivered("busy")] * (TRIES - 1)))
+    stage = Stage(Pager(*[NotDelivered("busy")] * (FAILURE_THRESHOLD - 1)))
     assert await stage.deliver() == [1, 2]
     assert stage.telemetry.results == ["Sent"], "that is no trouble"
 
@@ -123,7 +123,7 @@ async def test_one_that_stays_broken_counts_and_gets_everything_when_it_is_back(
     assert pauses[-1] == 60, "it is asked ever less often, and never given up for long"
     await stage.deliver("db")
     assert [message.split()[0] for message in stage.pager.got] == ["web", "db"]
-    assert stage.telemetry.results == ["Failed"] * (10 - TRIES + 1) + ["Sent"] * 2
+    assert stage.telemetry.results == ["Failed"] * (10 - FAILURE_THRESHOLD + 1) + ["Sent"] * 2
 
 
 async def test_who_asks_to_be_left_alone_is_left_alone_by_every_message() -> None:
@@ -144,7 +144,7 @@ async def test_what_nobody_takes_for_too_long_is_given_up() -> None:
     await stage.deliver()
     assert stage.telemetry.results[-1] == "Dropped"
     assert 50 < stage.pager.asked < 80
-    assert stage.world.clock.now() - stage.began < PATIENCE + timedelta(minutes=2)
+    assert stage.world.clock.now() - stage.began < MAX_MESSAGE_AGE + timedelta(minutes=2)
 
 
 @pytest.mark.parametrize("after", [False, True])

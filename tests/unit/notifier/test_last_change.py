@@ -9,9 +9,9 @@ from datetime import datetime, timedelta
 import pytest
 
 from incident_commander.api.kinds import DEPLOYMENT, Kind
-from incident_commander.evidence.edited import Edited
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.notifier import last_change as module
-from incident_commander.notifier.last_change import last_changes, told
+from incident_commander.notifier.last_change import describe_last_edits, last_changes
 from incident_commander.ports import Object, Version
 from tests.unit.notifier.story import NOON, OPENED, incident
 
@@ -29,17 +29,17 @@ def version(image: str, minutes: int, name: str = "web", **labels: str) -> Versi
 
 
 def test_the_change_of_the_target_is_told_first_in_the_words_of_a_plan() -> None:
-    other = Edited(version("db:2", 1, "db"), version("db:1", 90, "db"))
-    ours = Edited(version("web:1.5", 2), version("web:1.4", 90))
-    assert [*told([other, ours], REF, NOON)] == [
+    other = ObjectChange(version("db:2", 1, "db"), version("db:1", 90, "db"))
+    ours = ObjectChange(version("web:1.5", 2), version("web:1.4", 90))
+    assert [*describe_last_edits([other, ours], REF, NOON)] == [
         "image 1.4 → 1.5, by kubectl set 2 min before the first alert",
         "Deployment db: image 1 → 2, by kubectl set 1 min before the first alert",
     ]
 
 
 def test_a_new_label_is_no_new_program() -> None:
-    edit = Edited(version("web:1", 2, tier="1"), version("web:1", 90))
-    assert next(told([edit], REF, NOON)).startswith("its labels or annotations, ")
+    edit = ObjectChange(version("web:1", 2, tier="1"), version("web:1", 90))
+    assert next(describe_last_edits([edit], REF, NOON)).startswith("its labels or annotations, ")
 
 
 class Slow:
@@ -55,5 +55,5 @@ class Slow:
 
 
 async def test_no_message_waits_for_a_slow_journal(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "_SECONDS", 0.01)
+    monkeypatch.setattr(module, "_TIMEOUT_SECONDS", 0.01)
     assert await last_changes(Slow(), incident((NOON, OPENED))) == ()

@@ -10,7 +10,7 @@ from incident_commander.api.incident import Claim, Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
-from incident_commander.notifier.links import links_of, wrong_places
+from incident_commander.notifier.links import find_unknown_placeholders, links_of
 from incident_commander.notifier.messages import digest_of, notice_of
 from incident_commander.ports import Notice
 from tests.unit.coordinator.board import NOW, Board
@@ -138,7 +138,7 @@ def test_a_link_is_filled_in_and_text_of_others_stays_text_in_it(address: str, l
     status = about.status.model_copy(update={"target": "Deployment/a/b c", "alert": "Down"})
     found = links_of(about.model_copy(update={"status": status}), {"There": address})
     assert found == ((("There", leads_to),) if leads_to else ())
-    assert wrong_places("https://x.example/{pod}/{alert}") == ["pod"]
+    assert find_unknown_placeholders("https://x.example/{pod}/{alert}") == ["pod"]
 
 
 def test_evidence_that_is_entirely_redacted_is_omitted() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.errors import Forbidden
-from incident_commander.notifier.policies import Policies, mistakes, otherwise, understood
+from incident_commander.notifier.policies import Policies, build_default_policy, find_policy_errors, parse_policies
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.world import World
 from tests.unit.cli.stage import FakeCluster
@@ -29,13 +29,13 @@ ALWAYS = {"from": "00:00", "to": "24:00", "severities": []}
     ],
 )
 def test_what_the_api_server_cannot_check_is_told(spec: dict[str, Any], said: str) -> None:
-    found = "; ".join(mistakes(policy(**spec), ["chat"], NOON))
+    found = "; ".join(find_policy_errors(policy(**spec), ["chat"], NOON))
     assert (said in found) if said else found == ""
 
 
 def test_one_that_a_newer_version_wrote_takes_nothing_from_the_others() -> None:
     newer = {"metadata": {"name": "newer"}, "spec": {"notify": "everybody"}}
-    found, unread = understood([newer, policy(notify=[{"destination": "chat"}]).to_json()])
+    found, unread = parse_policies([newer, policy(notify=[{"destination": "chat"}]).to_json()])
     assert ([one.metadata.name for one in found], list(unread)) == (["shop"], ["newer"])
 
 
@@ -44,7 +44,7 @@ async def test_its_status_says_so_and_is_written_only_when_that_changes() -> Non
     world.apply(kinds.NOTIFICATION_POLICY, None, policy(notify=[{"destination": "chat"}]).to_json())
     problems = {"chat": ""}
     policies = Policies(
-        world.cluster(service_account("coordinator")), world.clock, otherwise(["chat"]), lambda: problems
+        world.cluster(service_account("coordinator")), world.clock, build_default_policy(["chat"]), lambda: problems
     )
 
     async def conditions() -> dict[str, str]:
@@ -66,7 +66,7 @@ async def test_its_status_says_so_and_is_written_only_when_that_changes() -> Non
 async def test_each_has_an_answer_also_where_nothing_is_set_up_and_where_it_is_not_understood() -> None:
     newer = {"kind": "NotificationPolicy", "metadata": {"name": "newer"}, "spec": {"notify": "everybody"}}
     cluster = FakeCluster(policy(notify=[{"destination": "chat"}]).to_json(), newer)
-    policies = Policies(cluster, World(1).clock, otherwise([]), dict)
+    policies = Policies(cluster, World(1).clock, build_default_policy([]), dict)
     await policies.read()
     said = {name: body["status"]["conditions"][0] for _, name, body in cluster.patches}
     assert {name: (found["status"], found["reason"]) for name, found in said.items()} == {
@@ -82,7 +82,9 @@ async def test_each_has_an_answer_also_where_nothing_is_set_up_and_where_it_is_n
 async def test_where_they_cannot_be_read_messages_go_on_as_without_any() -> None:
     world = World(1)
     world.faults.inject(lambda: Forbidden("cannot list resource"), writes=False)
-    policies = Policies(world.cluster(service_account("coordinator")), world.clock, otherwise(["chat"]), dict)
+    policies = Policies(
+        world.cluster(service_account("coordinator")), world.clock, build_default_policy(["chat"]), dict
+    )
     await policies.read()
     assert policies.rules is not None
     assert policies.rules.policies == ()

@@ -9,7 +9,7 @@ import pytest
 from incident_commander.api.meta import format_time
 from incident_commander.api.notification_policy import QuietHours
 from incident_commander.api.statement import Severity
-from incident_commander.notifier.quiet_hours import heard_at
+from incident_commander.notifier.quiet_hours import next_delivery_time
 
 NIGHT = {"timezone": "Europe/Vienna", "from": "22:00", "to": "07:00"}
 WEEKEND = {"timezone": "Europe/Vienna", "days": ["Saturday", "Sunday"], "from": "00:00", "to": "24:00"}
@@ -37,6 +37,6 @@ def test_what_happens_in_quiet_hours_is_heard_when_they_end(
     windows: list[dict[str, str]], moment: str, heard: str | None
 ) -> None:
     hours, at = [QuietHours.model_validate(window) for window in windows], datetime.fromisoformat(moment)
-    found = heard_at(hours, Severity.WARNING, at)
+    found = next_delivery_time(hours, Severity.WARNING, at)
     assert (found and format_time(found).replace(".000", "")) == heard
-    assert heard_at(hours, Severity.CRITICAL, at) == at
+    assert next_delivery_time(hours, Severity.CRITICAL, at) == at

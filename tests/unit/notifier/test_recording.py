@@ -12,9 +12,9 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
 from incident_commander.errors import NotDelivered
 from incident_commander.history.audit.check import Chains
-from incident_commander.history.audit.pending import SETTLES
+from incident_commander.history.audit.pending import SNAPSHOT_DELAY
 from incident_commander.notifier.recording import Recorder
-from incident_commander.ports import AuditEvent, KeptEvent, Object, Uncounted
+from incident_commander.ports import AuditEvent, NullTelemetry, Object, StoredEvent
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.world import World
 from tests.unit.history.audit.stories import Story
@@ -39,12 +39,12 @@ class Shelf:
             raise NotDelivered("no answer")
         return found
 
-    async def read(self) -> AsyncIterator[KeptEvent]:
+    async def read(self) -> AsyncIterator[StoredEvent]:
         for event in self.kept.values():
-            yield KeptEvent("shelf", event.text, event.incident, event.number)
+            yield StoredEvent("shelf", event.text, event.incident, event.number)
 
 
-class Counted(Uncounted):
+class Counted(NullTelemetry):
     def __init__(self) -> None:
         self.results = dict.fromkeys(("Taken", "Failed", "Lost"), 0)
 
@@ -113,7 +113,7 @@ async def test_a_whole_story_arrives_and_costs_one_write() -> None:
     stage.tell(times=3)
     assert await stage.deliver() < 1
     stage.tell(end=True)
-    assert await stage.deliver() == pytest.approx(SETTLES.total_seconds(), abs=8)
+    assert await stage.deliver() == pytest.approx(SNAPSHOT_DELAY.total_seconds(), abs=8)
     assert stage.types() == ["Entry"] * 4 + ["Record"]
     assert int(stage.stored()["metadata"]["resourceVersion"]) - version == 3, "two of them are the story's own"
     assert stage.recorder.interest(stage.stored()) is None

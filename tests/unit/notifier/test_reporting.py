@@ -6,10 +6,10 @@ import pytest
 
 from incident_commander.api import kinds
 from incident_commander.api.impact import Impact
-from incident_commander.api.incident import Incident, Told
+from incident_commander.api.incident import DestinationStatus, Incident
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.errors import NotDelivered
-from incident_commander.notifier.policies import otherwise
+from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.reporting import Reporting, report_interest
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import File, Notice
@@ -50,7 +50,7 @@ class Stage:
             "outcome": end[1],
             "finished_at": now,
             "impact": Impact(since=now, until=now),
-            "told": {"chat": Told(at=now, thread="C1:1")},
+            "told": {"chat": DestinationStatus(at=now, thread="C1:1")},
         }
         over = told.model_copy(update={"status": told.status.model_copy(update=status)})
         made = self.world.apply(kinds.INCIDENT, "shop", {"metadata": {"name": "web"}, "spec": over.spec.to_json()})
@@ -60,7 +60,7 @@ class Stage:
             self.chat,
             cluster=self.world.cluster(service_account("coordinator")),
             clock=self.world.clock,
-            rules=lambda: Rules(tuple(policies), otherwise(["chat"])),
+            rules=lambda: Rules(tuple(policies), build_default_policy(["chat"])),
             write=self._write,
         )
 

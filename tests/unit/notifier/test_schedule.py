@@ -11,13 +11,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander.api.impact import Impact
-from incident_commander.api.incident import Alert, AlertStatus, Claim, Phase, Snooze, Told
-from incident_commander.api.notification_policy import FOR_PEOPLE, Day, NotificationEvent
+from incident_commander.api.incident import Alert, AlertStatus, Claim, DestinationStatus, Phase, Snooze
+from incident_commander.api.notification_policy import ACTIONABLE_EVENTS, Day, NotificationEvent
 from incident_commander.api.statement import Severity
-from incident_commander.notifier.policies import otherwise
-from incident_commander.notifier.preview import just_now, preview
-from incident_commander.notifier.quiet_hours import heard_at
-from incident_commander.notifier.schedule import Rules, calls, interest, settled
+from incident_commander.notifier.policies import build_default_policy
+from incident_commander.notifier.preview import preview, replay_last_event
+from incident_commander.notifier.quiet_hours import next_delivery_time
+from incident_commander.notifier.schedule import Rules, find_idle_cursors, interest, list_pending_notifications
 from tests.unit.notifier.story import (
     ACTING,
     ASKED,
@@ -46,8 +46,8 @@ def test_without_a_policy_every_destination_hears_what_is_for_people_and_when_th
     story = incident((NOON, OPENED), (NOON, ASKED), (NOON, ACTING), (NOON, RESOLVED))
     assert heard(of=story) == [(0, "ApprovalRequired"), (0, "Ended")]
     assert heard(of=incident((NOON, OPENED), (NOON, ACTING), (NOON, RESOLVED))) == []
-    quiet = Rules((), otherwise(["chat"], ["chat"]))
-    assert [call.event for call in calls(quiet, story, "chat", NOON)] == ["ApprovalRequired"]
+    quiet = Rules((), build_default_policy(["chat"], ["chat"]))
+    assert [call.event for call in list_pending_notifications(quiet, story, "chat", NOON)] == ["ApprovalRequired"]
 
 
 def test_an_end_waits_a_moment_for_what_it_cost() -> None:
@@ -55,7 +55,9 @@ def test_an_end_waits_a_moment_for_what_it_cost() -> None:
     spec = policy(notify=[{"destination": "chat", "events": ["Ended"]}])
     for impact, seconds in ((None, 1), (Impact(since=NOON, until=NOON), 0)):
         status = story.status.model_copy(update={"phase": Phase.RESOLVED, "impact": impact})
-        (call,) = calls(Rules((spec,), spec), story.model_copy(update={"status": status}), "chat", NOON)
+        (call,) = list_pending_notifications(
+            Rules((spec,), spec), story.model_copy(update={"status": status}), "chat", NOON
+        )
         assert call.at == NOON + timedelta(seconds=seconds)
 
 
@@ -112,7 +114,7 @@ def test_telling_comes_to_an_end_whatever_the_clock_and_the_policy_say(microseco
     now = NOON + timedelta(microseconds=microseconds)
     step = {"after": "5m", "destinations": ["chat"]}
     spec = policy(notify=[{"destination": "chat", "remindEvery": every}], escalation=[step])
-    fresh = just_now(incident((NOON, ESCALATED)), ["chat"], now)
+    fresh = replay_last_event(incident((NOON, ESCALATED)), ["chat"], now)
     assert fresh is not None
     found = list(islice(preview(Rules((spec,), spec), fresh, "chat", now, now + HOUR), 100))
     assert len(found) < 100
@@ -131,11 +133,11 @@ def test_what_waited_through_the_night_is_told_in_the_morning_as_it_ended() -> N
 def test_what_one_destination_could_not_be_told_another_one_hears() -> None:
     rules = policy(**LADDER)
     story = incident((NOON, ESCALATED))
-    missed = story.status.model_copy(update={"told": {"chat": Told(missed=1)}})
+    missed = story.status.model_copy(update={"told": {"chat": DestinationStatus(missed=1)}})
     story = story.model_copy(update={"status": missed})
     assert heard(rules, of=story, by="lead") == [(0, "Escalated"), (5, "Reminder")]
     settled_before = missed.model_copy(update={"delivered": {"chat": 0, "lead": 1}})
-    woken = interest("lead", lambda: Rules((rules,), otherwise(["chat"])))
+    woken = interest("lead", lambda: Rules((rules,), build_default_policy(["chat"])))
     assert woken(story.model_copy(update={"status": settled_before}).to_json())
     both = policy(
         notify=[{"destination": "chat"}, {"destination": "log"}, {"destination": "lead", "events": ["Opened"]}]
@@ -145,7 +147,7 @@ def test_what_one_destination_could_not_be_told_another_one_hears() -> None:
 
 
 def test_a_queue_is_woken_for_what_its_destination_lacks_and_for_nothing_else() -> None:
-    rules = Rules((policy(**LADDER),), otherwise(["chat"]))
+    rules = Rules((policy(**LADDER),), build_default_policy(["chat"]))
     chat, lead = (interest(name, lambda: rules) for name in ("chat", "lead"))
     assert chat(incident((NOON, OPENED)).to_json()) is None
     assert chat(incident((NOON, ASKED)).to_json())
@@ -157,10 +159,12 @@ def test_a_queue_is_woken_for_what_its_destination_lacks_and_for_nothing_else() 
 
 
 def test_whoever_has_nothing_to_wait_for_is_done_with_the_write_that_says_so() -> None:
-    rules = Rules((policy(**LADDER),), otherwise(["chat"]))
-    assert settled(rules, incident((NOON, OPENED)), ["chat", "lead"], NOON) == {"chat": 1, "lead": 1}
-    assert settled(rules, incident((NOON, OPENED), (NOON, ASKED)), ["chat", "lead"], NOON) == {}
-    assert settled(rules, incident((NOON, ASKED), (NOON, RESOLVED), delivered=1), ["lead"], NOON) == {"lead": 2}
+    rules = Rules((policy(**LADDER),), build_default_policy(["chat"]))
+    assert find_idle_cursors(rules, incident((NOON, OPENED)), ["chat", "lead"], NOON) == {"chat": 1, "lead": 1}
+    assert find_idle_cursors(rules, incident((NOON, OPENED), (NOON, ASKED)), ["chat", "lead"], NOON) == {}
+    assert find_idle_cursors(rules, incident((NOON, ASKED), (NOON, RESOLVED), delivered=1), ["lead"], NOON) == {
+        "lead": 2
+    }
 
 
 STORIES = st.lists(
@@ -207,14 +211,14 @@ def test_nothing_is_told_twice_or_lost_and_quiet_hours_are_kept(
     assert news == sorted(set(news)), "each once, in order"
     assert len(found) - len(news) <= 210, "reminders end"
     for at, _, _ in found:
-        assert heard_at(rules.spec.quiet_hours, severity, at) == at
+        assert next_delivery_time(rules.spec.quiet_hours, severity, at) == at
     wanted = [
         serial
         for serial, (_, (phase, _, _)) in enumerate(happened, 1)
-        if {"AwaitingApproval": "ApprovalRequired"}.get(phase, phase) in {*wish["events"]} & {*FOR_PEOPLE}
+        if {"AwaitingApproval": "ApprovalRequired"}.get(phase, phase) in {*wish["events"]} & {*ACTIONABLE_EVENTS}
     ]
-    if any(heard_at(rules.spec.quiet_hours, severity, at) is None for at, _ in happened):
+    if any(next_delivery_time(rules.spec.quiet_hours, severity, at) is None for at, _ in happened):
         return  # hours that leave no minute of the week: `doctor` says so
-    waits = any(heard_at(rules.spec.quiet_hours, severity, at) != at for at, _ in happened)
+    waits = any(next_delivery_time(rules.spec.quiet_hours, severity, at) != at for at, _ in happened)
     lost = {serial for serial in wanted if serial not in news and not (waits and any(n > serial for n in news))}
     assert not lost

@@ -11,7 +11,7 @@ from incident_commander.actions.action import Situation
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName
 from incident_commander.api.statement import Hypothesis
-from incident_commander.guards.approval import approved
+from incident_commander.guards.approval import check_approval
 from incident_commander.planning.config_values import ValueChange
 from incident_commander.planning.invalid_edits import is_rejected
 from incident_commander.ports import Object
@@ -30,7 +30,7 @@ def is_automatic(action: ActionName, target: Object, related: Related, /, **para
     step = plan(action, target, related, bounds=None, resize=False, **parameters)
     given = scene()
     issued = given.plan.model_copy(update={"issued_at": NOW})
-    return approved(replace(given, plan=issued, step=step, target=target, related=related)).allowed
+    return check_approval(replace(given, plan=issued, step=step, target=target, related=related)).allowed
 
 
 def roll_out(old: Object, new: Object) -> tuple[Object, Related]:

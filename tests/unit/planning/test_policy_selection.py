@@ -24,7 +24,7 @@ from incident_commander.api.policy import (
 )
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
-from incident_commander.planning.policy import bounds_of, select_policy, understood
+from incident_commander.planning.policy import bounds_of, parse_stored_policy, select_policy
 
 ORDER = [Mode.OBSERVE, Mode.APPROVE, Mode.AUTO]
 specs = st.builds(
@@ -104,7 +104,7 @@ def stored(name: str, **spec: Any) -> dict[str, Any]:
 
 def test_a_policy_that_a_newer_version_wrote_forbids_what_it_is_about_and_nothing_else() -> None:
     acts = a_policy("acts", RemediationPolicySpec(mode=Mode.AUTO, actions=[ActionName.DELETE_POD]))
-    newer = understood(stored("newer", mode="Rehearse", match={"namespaces": ["shop"]}))
+    newer = parse_stored_policy(stored("newer", mode="Rehearse", match={"namespaces": ["shop"]}))
     ruled, other = select(acts, newer), select(acts, newer, namespace="billing")
     assert ruled is not None
     assert (ruled.metadata.name, ruled.spec.mode) == ("acts+newer", Mode.OBSERVE)
@@ -113,7 +113,7 @@ def test_a_policy_that_a_newer_version_wrote_forbids_what_it_is_about_and_nothin
 
 def test_what_cannot_be_read_of_whom_it_is_about_may_be_about_anybody() -> None:
     match = {"severities": ["Warning", "Nuisance"], "kinds": ["Deployment"]}
-    newer = understood(stored("newer", mode="Rehearse", match=match))
+    newer = parse_stored_policy(stored("newer", mode="Rehearse", match=match))
     assert newer.spec.match == PolicyMatch(kinds=["Deployment"])
     assert select(newer, severity=Severity.CRITICAL) == newer
     assert select(newer, target_kind="Node") is None

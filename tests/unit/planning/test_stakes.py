@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.api.statement import Severity
 from incident_commander.planning.policy import select_policy
-from incident_commander.planning.stakes import LEAST, MILD, OTHER, RELEASE, STATE, Stake
+from incident_commander.planning.stakes import MILD, MIN_ACTION_CONFIDENCE, OTHER, RELEASE, STATE, Stake
 from tests.unit.planning.case import (
     FACTS,
     deployment,
@@ -77,7 +77,7 @@ def test_people_are_asked_however_little_is_known() -> None:
 def test_a_policy_asks_for_more_and_never_for_less() -> None:
     assert not planned(RESTART, 89, policy=policy(minConfidence=90))
     assert planned(RESTART, 90, policy=policy(minConfidence=90))
-    assert not planned(RESTART, LEAST - 1, policy=policy(minConfidence=0))
+    assert not planned(RESTART, MIN_ACTION_CONFIDENCE - 1, policy=policy(minConfidence=0))
 
 
 def test_of_several_policies_the_one_that_asks_for_most_counts() -> None:

@@ -3,7 +3,7 @@
 import pytest
 
 from incident_commander.errors import Refusal
-from incident_commander.planning.template import expand, expand_for_people, references, values_of
+from incident_commander.planning.template import expand, expand_for_display, references, values_of
 from tests.unit.planning.case import hypothesis, incident
 
 VALUES = {"facts.container": "web", "object.name": "shop"}
@@ -38,8 +38,8 @@ def test_a_reference_that_can_never_be_resolved_is_a_mistake(text: str) -> None:
 
 
 def test_people_are_told_what_is_not_known() -> None:
-    assert expand_for_people("${facts.container}: ${facts.gone}", VALUES) == "web: (not known)"
-    assert expand_for_people("${facts.long}", {"facts.long": "x" * 300}) == "x" * 255 + "…"
+    assert expand_for_display("${facts.container}: ${facts.gone}", VALUES) == "web: (not known)"
+    assert expand_for_display("${facts.long}", {"facts.long": "x" * 300}) == "x" * 255 + "…"
 
 
 def test_what_can_be_referred_to() -> None:
@@ -51,4 +51,4 @@ def test_what_can_be_referred_to() -> None:
 
 
 def test_people_are_spared_a_sentence_with_gaps_where_another_one_is_whole() -> None:
-    assert expand_for_people("It ended with ${facts.gone}. Look at ${facts.container}.", VALUES) == "Look at web."
+    assert expand_for_display("It ended with ${facts.gone}. Look at ${facts.container}.", VALUES) == "Look at web."

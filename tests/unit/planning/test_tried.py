@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from incident_commander.api.incident import Attempt, PastRound, RoundDecision, StepOutcome
-from incident_commander.planning.tried import answered, tried_runbooks
+from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
 NOW = datetime(2026, 1, 1, 12, 0, tzinfo=UTC)
 
@@ -42,7 +42,7 @@ def test_a_plan_that_nobody_answered_twice_makes_room_for_the_next() -> None:
 
 
 def test_silence_about_one_plan_is_none_about_another() -> None:
-    assert answered([past("a", RoundDecision.EXPIRED), past("b", RoundDecision.EXPIRED)]) == []
+    assert list_final_rounds([past("a", RoundDecision.EXPIRED), past("b", RoundDecision.EXPIRED)]) == []
 
 
 def test_a_runbook_without_a_name_is_no_runbook() -> None:

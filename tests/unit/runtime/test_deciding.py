@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from incident_commander.errors import ConfigurationError, NotListening
-from incident_commander.ports import Answer, Press
+from incident_commander.ports import Press, PressHandler
 from incident_commander.runtime import deciding
 from incident_commander.settings import Settings
 
@@ -21,7 +21,7 @@ class Chat:
     def __init__(self, *troubles: Exception) -> None:
         self.troubles, self.listening, self.times = list(troubles), 0, 0
 
-    async def listen(self, answer: Answer) -> None:
+    async def listen(self, answer: PressHandler) -> None:
         self.times += 1
         if self.troubles:
             raise self.troubles.pop(0)
@@ -38,7 +38,7 @@ async def nothing(press: Press) -> str:
 
 @pytest.fixture(autouse=True)
 def at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(deciding, "_LOOK_SECONDS", 0.001)
+    monkeypatch.setattr(deciding, "_POLL_SECONDS", 0.001)
     monkeypatch.setattr(deciding, "_PAUSE_SECONDS", 0.001)
 
 
@@ -77,11 +77,11 @@ async def test_it_is_tried_again_whatever_went_wrong() -> None:
 
 
 def test_the_table_is_read_anew_each_time(tmp_path: Path) -> None:
-    assert deciding.people(Settings()) == {}
+    assert deciding.read_chat_users(Settings()) == {}
     file = tmp_path / "people.yaml"
     settings = Settings(notify_people_file=file)
     with pytest.raises(ConfigurationError, match="NOTIFY_PEOPLE_FILE"):
-        deciding.people(settings)
+        deciding.read_chat_users(settings)
     for user in ("ann", "bob"):
         file.write_text(f"[{{user: {user}, slack: T1/U1}}]")
-        assert deciding.people(settings) == {("slack", "T1/U1"): user}
+        assert deciding.read_chat_users(settings) == {("slack", "T1/U1"): user}

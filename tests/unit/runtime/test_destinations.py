@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from incident_commander.errors import ConfigurationError
-from incident_commander.runtime.destinations import configured, parsed
+from incident_commander.runtime.destinations import load_destinations, parse_destinations
 from incident_commander.runtime.notifying import destinations
 from incident_commander.settings import PREFIX, Settings
 
@@ -23,7 +23,7 @@ def settings(path: Path, text: str, **more: str) -> Settings:
 def test_the_file_and_the_webhook_of_old_are_destinations_side_by_side(tmp_path: Path) -> None:
     text = "chat: {type: slack, url: 'https://chat.example/x'}\naudit: {type: webhook, url: 'https://log.example/x'}"
     found = settings(tmp_path, text, NOTIFY_URL="https://old.example/x", NOTIFY_FORMAT="Slack")
-    assert {name: one.driver.name for name, one in configured(found).items()} == {
+    assert {name: one.driver.name for name, one in load_destinations(found).items()} == {
         "chat": "slack",
         "audit": "webhook",
         "webhook": "slack",
@@ -33,7 +33,7 @@ def test_the_file_and_the_webhook_of_old_are_destinations_side_by_side(tmp_path:
 
 
 def test_what_is_set_is_text_whatever_it_looks_like() -> None:
-    (found,) = parsed("night: {type: webhook, url: 587, tokenFile: no, urlFile: ''}").values()
+    (found,) = parse_destinations("night: {type: webhook, url: 587, tokenFile: no, urlFile: ''}").values()
     assert found.options == {"url": "587", "tokenFile": "no"}
 
 
@@ -61,4 +61,4 @@ def test_a_mistake_is_told_with_the_name_of_the_destination(tmp_path: Path, text
 
 def test_a_file_that_is_not_there_is_named() -> None:
     with pytest.raises(ConfigurationError, match=r"NOTIFY_DESTINATIONS_FILE: /nowhere/x.yaml cannot be read"):
-        configured(Settings(notify_destinations_file=Path("/nowhere/x.yaml")))
+        load_destinations(Settings(notify_destinations_file=Path("/nowhere/x.yaml")))

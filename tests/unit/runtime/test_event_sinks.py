@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.adapters.event_sinks import DRIVERS
 from incident_commander.errors import ConfigurationError
-from incident_commander.runtime.event_sinks import configured, parsed
+from incident_commander.runtime.event_sinks import load_sinks, parse_sinks
 
 ARN = "arn:aws:dynamodb:eu-central-1:123456789012:table/incidents"
 
@@ -14,10 +14,10 @@ ARN = "arn:aws:dynamodb:eu-central-1:123456789012:table/incidents"
 def test_each_has_its_driver_and_what_it_is_told(tmp_path: Path) -> None:
     file = tmp_path / "sinks.yaml"
     file.write_text(f"table: {{type: dynamodb, table: '{ARN}'}}\narchive: {{type: file, path: {tmp_path}/e.jsonl}}")
-    found = configured(file)
+    found = load_sinks(file)
     assert {name: one.driver.name for name, one in found.items()} == {"table": "dynamodb", "archive": "file"}
     assert [one.make() for one in found.values()]
-    assert configured(None) == {}
+    assert load_sinks(None) == {}
 
 
 @pytest.mark.parametrize(
@@ -36,7 +36,7 @@ def test_each_has_its_driver_and_what_it_is_told(tmp_path: Path) -> None:
 )
 def test_a_mistake_is_told_before_anything_is_sent(text: str, said: str) -> None:
     with pytest.raises(ConfigurationError) as refused:
-        [one.make() for one in parsed(text).values()]
+        [one.make() for one in parse_sinks(text).values()]
     assert said in str(refused.value)
 
 
@@ -54,5 +54,5 @@ def test_what_the_chart_asks_for_is_what_each_cannot_do_without() -> None:
 
 def test_a_password_in_an_address_is_not_repeated() -> None:
     with pytest.raises(ConfigurationError) as refused:
-        parsed("a: {type: postgresql, url: 'postgresl://me:hunter2@db/audit'}")["a"].make()
+        parse_sinks("a: {type: postgresql, url: 'postgresl://me:hunter2@db/audit'}")["a"].make()
     assert "hunter2" not in str(refused.value)

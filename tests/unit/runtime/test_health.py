@@ -11,7 +11,7 @@ import pytest
 import structlog
 from prometheus_client import CollectorRegistry
 
-from incident_commander.adapters.telemetry.gauges import IncidentGauges, Standing
+from incident_commander.adapters.telemetry.gauges import IncidentGauges, PhaseStats
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander.errors import ConfigurationError
 from incident_commander.gateway.health import HealthServer
@@ -65,7 +65,7 @@ async def test_what_is_only_counted_when_asked_is_brought_up_to_date_first() -> 
     gauges = IncidentGauges(registry)
 
     def show() -> None:
-        gauges.show({"Voting": Standing(2, 30.0)}, storms=1)
+        gauges.show({"Voting": PhaseStats(2, 30.0)}, storms=1)
 
     server = HealthServer(Address("127.0.0.1", port), registry, lambda: "", fine, before_scrape=show)
     await server.start()

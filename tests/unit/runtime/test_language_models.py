@@ -9,7 +9,7 @@ import pytest
 
 from incident_commander.errors import ConfigurationError
 from incident_commander.llm.budget import DEFAULT, Amount, Period
-from incident_commander.runtime.language_models import configured, parsed
+from incident_commander.runtime.language_models import load_model_config, parse_model_config
 from incident_commander.settings import PREFIX, Settings
 
 PRICE = "inputPrice: 0.1, outputPrice: 0.5, priceDate: 2026-12-22"
@@ -22,7 +22,7 @@ def test_the_file_says_who_is_asked_and_for_how_much(tmp_path: Path) -> None:
     file = tmp_path / "models.yaml"
     limits = "{hour: {dollars: 0.5}, month: {tokens: 7}, reserve: 50}"
     file.write_text(f"models: {{{SMALL}}}\ntasks: {{explain: [small]}}\nlimits: {limits}")
-    found = configured(Settings.from_environment({f"{PREFIX}LANGUAGE_MODELS_FILE": str(file)}))
+    found = load_model_config(Settings.from_environment({f"{PREFIX}LANGUAGE_MODELS_FILE": str(file)}))
     assert found.models["small"].price.of(1_000_000, 1_000_000) == Decimal("0.6")
     assert found.routes == {"explain": ["small"], "compare": []}
     assert found.limits.caps == {
@@ -58,12 +58,12 @@ def test_the_file_says_who_is_asked_and_for_how_much(tmp_path: Path) -> None:
 )
 def test_a_mistake_is_told_with_its_place(text: str, said: str) -> None:
     with pytest.raises(ConfigurationError) as refused:
-        parsed(text)
+        parse_model_config(text)
     assert said in str(refused.value)
 
 
 def test_a_region_of_bedrock_alone_is_enough() -> None:
-    found = parsed("models: {aws: {type: bedrock, region: eu-central-1}}")
+    found = parse_model_config("models: {aws: {type: bedrock, region: eu-central-1}}")
     assert {name: one.model for name, one in found.models.items()} == {
         "aws-micro": "eu.amazon.nova-micro-v1:0",
         "aws-lite": "eu.amazon.nova-lite-v1:0",
@@ -75,21 +75,25 @@ def test_a_region_of_bedrock_alone_is_enough() -> None:
 
 def test_its_models_take_their_place_among_others() -> None:
     both = f"models: {{{SMALL}, aws: {{type: bedrock, region: ap-south-1}}}}"
-    assert parsed(both).routes["explain"] == ["small", "aws-pro", "aws-lite"]
-    assert parsed(f"{both}\ntasks: {{explain: [aws, small]}}").routes["explain"] == ["aws-pro", "aws-lite", "small"]
-    assert parsed(f"{both}\ntasks: {{explain: [aws-micro]}}").routes["explain"] == ["aws-micro"]
+    assert parse_model_config(both).routes["explain"] == ["small", "aws-pro", "aws-lite"]
+    assert parse_model_config(f"{both}\ntasks: {{explain: [aws, small]}}").routes["explain"] == [
+        "aws-pro",
+        "aws-lite",
+        "small",
+    ]
+    assert parse_model_config(f"{both}\ntasks: {{explain: [aws-micro]}}").routes["explain"] == ["aws-micro"]
 
 
 def test_who_compares_texts_is_asked_nothing_else() -> None:
     for others in (SMALL, "aws: {type: bedrock, region: eu-central-1}"):
-        routes = parsed(f"models: {{{EMBEDS}, {others}}}").routes
+        routes = parse_model_config(f"models: {{{EMBEDS}, {others}}}").routes
         assert routes.pop("compare") == ["near"]
         assert not any("near" in names for names in routes.values())
 
 
 def test_a_namespace_has_caps_of_its_own_and_what_they_leave_out_is_as_for_all() -> None:
     limits = "{day: {dollars: 3}, namespaces: {shop: {day: {tokens: 9}}, '*': {hour: {dollars: 0.1}}}}"
-    found = parsed(f"models: {{{SMALL}}}\nlimits: {limits}").limits
+    found = parse_model_config(f"models: {{{SMALL}}}\nlimits: {limits}").limits
     assert found.namespaces == {
         "shop": {Period.DAY: Amount(Decimal(3), 9)},
         "*": {Period.HOUR: Amount(Decimal("0.1"), DEFAULT.caps[Period.HOUR].tokens)},

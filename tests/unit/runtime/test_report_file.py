@@ -22,7 +22,7 @@ async def test_it_is_a_pdf_that_is_named_as_its_incident() -> None:
 
 
 async def test_one_that_takes_too_long_is_given_up_for_now(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(report_file, "_LONGEST_SECONDS", 0.001)
+    monkeypatch.setattr(report_file, "_TIMEOUT_SECONDS", 0.001)
     with pytest.raises(NotDelivered, match="not written within") as problem:
         await files().write(ended(Outcome.REMEDIATED))
     assert not problem.value.final

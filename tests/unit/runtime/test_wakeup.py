@@ -10,14 +10,14 @@ import pytest
 from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.api.names import LABEL_ARCHIVED
 from incident_commander.runtime.predicates import (
-    Memory,
+    ChangeFilter,
     agent_interest,
     coordinator_interest,
     execution_interest,
     executor_interest,
     undo_interest,
 )
-from incident_commander.runtime.watcher import KEPT, Subscriber
+from incident_commander.runtime.watcher import MAX_CACHED_EVENTS, Subscriber
 from incident_commander.runtime.workqueue import Key, WorkQueue
 
 DIAGNOSING = frozenset({Phase.DIAGNOSING})
@@ -46,17 +46,17 @@ def with_annotation(body: dict[str, Any], key: str, value: str = "{}") -> dict[s
 
 class TestCoordinator:
     def test_hears_a_new_incident(self) -> None:
-        assert Memory(coordinator_interest).news({**incident(None), "status": {}})
+        assert ChangeFilter(coordinator_interest).news({**incident(None), "status": {}})
 
     def test_hears_every_word_of_an_agent_once(self) -> None:
-        memory = Memory(coordinator_interest)
+        memory = ChangeFilter(coordinator_interest)
         memory.news(incident())
         spoken = with_annotation(incident(), "detection-statement")
         assert memory.news(spoken)
         assert not memory.news(spoken)
 
     def test_hears_what_the_executor_recorded_and_what_a_person_approved(self) -> None:
-        memory = Memory(coordinator_interest)
+        memory = ChangeFilter(coordinator_interest)
         memory.news(incident("Executing"))
         assert memory.news(incident("Executing", execution={"attempts": [{"outcome": "Applied"}]}))
         approved = incident("AwaitingApproval")
@@ -64,7 +64,7 @@ class TestCoordinator:
         assert memory.news({**approved, "spec": {"approval": {"decision": "Approve"}}})
 
     def test_hears_that_all_alerts_are_over_but_not_of_each_that_joins_or_is_counted(self) -> None:
-        memory = Memory(coordinator_interest)
+        memory = ChangeFilter(coordinator_interest)
         memory.news(with_alerts(incident(), ("Down", "firing")))
         more = with_alerts(incident(), ("Down", "firing"), ("Slow", "firing"))
         assert not memory.news(more)
@@ -73,7 +73,7 @@ class TestCoordinator:
         assert memory.news(with_alerts(incident(), ("Down", "resolved"), ("Slow", "resolved")))
 
     def test_does_not_hear_its_own_message(self) -> None:
-        memory = Memory(coordinator_interest)
+        memory = ChangeFilter(coordinator_interest)
         memory.news(incident())
         assert not memory.news(incident(message="gathering evidence"))
 
@@ -113,7 +113,7 @@ class TestExecutor:
         assert executor_interest(incident(phase)) is not None
 
     def test_hears_the_next_round(self) -> None:
-        memory = Memory(executor_interest)
+        memory = ChangeFilter(executor_interest)
         memory.news(incident("Executing", consensus={"round": 1, "planDigest": "a"}))
         assert memory.news(incident("Executing", consensus={"round": 2, "planDigest": "b"}))
 
@@ -144,30 +144,30 @@ class TestAgents:
         assert interest(incident("Verifying", verification={"checks": [health, asked]})) is not None
 
     def test_are_woken_by_a_new_round(self) -> None:
-        memory = Memory(agent_interest("detection", "detection", DIAGNOSING))
+        memory = ChangeFilter(agent_interest("detection", "detection", DIAGNOSING))
         memory.news(incident("Voting", consensus={"round": 1, "planDigest": "a"}))
         assert memory.news(incident("Voting", consensus={"round": 2, "planDigest": "b"}))
 
     def test_are_not_woken_by_the_words_of_others(self) -> None:
-        memory = Memory(agent_interest("detection", "detection", DIAGNOSING))
+        memory = ChangeFilter(agent_interest("detection", "detection", DIAGNOSING))
         memory.news(incident())
         assert not memory.news(with_annotation(incident(), "diagnosis-statement"))
 
     def test_are_woken_by_another_kind_of_alert_and_not_by_one_more_of_the_same(self) -> None:
-        memory = Memory(agent_interest("detection", "detection", DIAGNOSING))
+        memory = ChangeFilter(agent_interest("detection", "detection", DIAGNOSING))
         memory.news(with_alerts(incident(), ("Down", "firing")))
         assert not memory.news(with_alerts(incident(), ("Down", "firing"), ("Down", "firing")))
         assert memory.news(with_alerts(incident(), ("Down", "firing"), ("Slow", "firing")))
         assert memory.news(with_alerts(incident(), ("Down", "resolved"), ("Slow", "firing")))
 
     def test_notice_when_their_own_word_was_taken_away(self) -> None:
-        memory = Memory(agent_interest("detection", "detection", DIAGNOSING))
+        memory = ChangeFilter(agent_interest("detection", "detection", DIAGNOSING))
         memory.news(with_annotation(incident(), "detection-statement"))
         assert memory.news(incident())
 
     @pytest.mark.parametrize("role", ["detection", "resolution"])
     def test_are_not_woken_by_what_they_said_themselves(self, role: str) -> None:
-        memory = Memory(agent_interest(role, role, DIAGNOSING))
+        memory = ChangeFilter(agent_interest(role, role, DIAGNOSING))
         memory.news(incident())
         spoken = with_annotation(incident(), f"{role}-statement")
         assert not memory.news(spoken)
@@ -176,12 +176,12 @@ class TestAgents:
         assert not memory.news(with_annotation(incident("Voting"), f"{role}-vote"))
 
     def test_resolution_is_woken_by_a_diagnosis(self) -> None:
-        memory = Memory(agent_interest("resolution", "resolution", DIAGNOSING))
+        memory = ChangeFilter(agent_interest("resolution", "resolution", DIAGNOSING))
         memory.news(incident())
         assert memory.news(with_annotation(incident(), "diagnosis-statement"))
 
     def test_resolution_is_not_woken_by_what_is_said_beside_the_votes(self) -> None:
-        memory = Memory(agent_interest("resolution", "resolution", DIAGNOSING))
+        memory = ChangeFilter(agent_interest("resolution", "resolution", DIAGNOSING))
         memory.news(incident("Voting"))
         assert not memory.news(with_annotation(incident("Voting"), "communication-statement"))
 
@@ -197,7 +197,7 @@ class TestAgents:
 
 class TestMemory:
     def test_of_the_longest_unseen_is_given_up(self) -> None:
-        memory = Memory(coordinator_interest, remembered=1)
+        memory = ChangeFilter(coordinator_interest, remembered=1)
         other = incident()
         other["metadata"]["uid"] = "u2"
         memory.news(incident())
@@ -205,7 +205,7 @@ class TestMemory:
         assert memory.news(incident())
 
     def test_an_incident_that_was_made_anew_is_news(self) -> None:
-        memory = Memory(coordinator_interest)
+        memory = ChangeFilter(coordinator_interest)
         memory.news(incident())
         again = incident()
         again["metadata"]["uid"] = "u2"
@@ -292,9 +292,9 @@ class TestSubscriber:
         async def reconcile(namespace: str, name: str) -> float | None:
             return None
 
-        for keeps, kept in ((True, KEPT), (False, 0)):
+        for keeps, kept in ((True, MAX_CACHED_EVENTS), (False, 0)):
             subscriber = Subscriber(WorkQueue("test", reconcile), coordinator_interest, keeps=keeps)
-            bodies = [incident() for _ in range(KEPT + 3)]
+            bodies = [incident() for _ in range(MAX_CACHED_EVENTS + 3)]
             for number, body in enumerate(bodies):
                 body["metadata"] |= {"name": f"x{number}", "uid": f"u{number}"}
                 subscriber.saw(None, body)

@@ -293,7 +293,7 @@ async def test_a_watch_that_is_refused_for_a_while_is_begun_anew(
 
 @pytest.mark.parametrize(("closed", "lost"), [(False, False), (True, True)])
 def test_a_watcher_that_vanished_is_missed_and_a_quiet_one_is_not(closed: bool, lost: bool) -> None:
-    hearing = watcher.Hearing()
+    hearing = watcher.WatchLiveness()
     hearing.asked(100.0)
     assert not hearing.lost(159.0)
     hearing.answered(Mock(closed=closed))
@@ -303,7 +303,7 @@ def test_a_watcher_that_vanished_is_missed_and_a_quiet_one_is_not(closed: bool, 
 async def test_nobody_who_asks_for_incidents_ends_the_watch_and_it_is_begun_anew(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(watcher, "DEAF_SECONDS", 0.2)
+    monkeypatch.setattr(watcher, "WATCH_STALL_SECONDS", 0.2)
 
     async def silent(response: web.StreamResponse, number: int) -> None:
         await asyncio.sleep(60)
@@ -311,10 +311,10 @@ async def test_nobody_who_asks_for_incidents_ends_the_watch_and_it_is_begun_anew
     api = ApiServer(silent, tells)
     missed = iter([True])
 
-    def lost(hearing: watcher.Hearing, now: float) -> bool:
+    def lost(hearing: watcher.WatchLiveness, now: float) -> bool:
         return api.watches > 0 and next(missed, False)
 
-    monkeypatch.setattr(watcher.Hearing, "lost", lost)
+    monkeypatch.setattr(watcher.WatchLiveness, "lost", lost)
     assert (await watched(api, tmp_path, "told")).names.count("told") == 1
 
 
@@ -337,7 +337,7 @@ async def test_work_that_is_being_done_is_not_ended_with_the_watch(tmp_path: Pat
 
 
 async def test_what_is_not_there_is_waited_for_and_told_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(watcher, "LOOK_FOR_SECONDS", 0.01)
+    monkeypatch.setattr(watcher, "WATCH_RETRY_SECONDS", 0.01)
     answers = iter(["not installed", "not installed", "not installed", ""])
 
     async def trouble() -> str:

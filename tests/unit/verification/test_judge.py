@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from incident_commander.api.incident import Check, CheckResult
 from incident_commander.api.plan import PromQLCheck, VerificationPlan
-from incident_commander.evidence.health.course import Course
+from incident_commander.evidence.health.course import RolloutProgress
 from incident_commander.verification.judge import judge
 from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check, promql_check
 
@@ -59,15 +59,15 @@ def test_what_cannot_be_measured_holds_people_up_for_five_minutes_at_most() -> N
 @pytest.mark.parametrize(
     ("course", "helped", "at_the_end", "a_window_later"),
     [
-        (Course.FAILING, True, CheckResult.FAIL, CheckResult.FAIL),
-        (Course.WAITING, False, CheckResult.FAIL, CheckResult.FAIL),
-        (Course.WAITING, True, None, CheckResult.FAIL),
-        (Course.RESTARTED, False, None, CheckResult.FAIL),
-        (Course.ADVANCING, False, None, CheckResult.INCONCLUSIVE),
+        (RolloutProgress.FAILING, True, CheckResult.FAIL, CheckResult.FAIL),
+        (RolloutProgress.WAITING, False, CheckResult.FAIL, CheckResult.FAIL),
+        (RolloutProgress.WAITING, True, None, CheckResult.FAIL),
+        (RolloutProgress.RESTARTED, False, None, CheckResult.FAIL),
+        (RolloutProgress.ADVANCING, False, None, CheckResult.INCONCLUSIVE),
     ],
 )
 def test_a_workload_that_is_on_its_way_gets_a_second_window(
-    course: Course, helped: bool, at_the_end: CheckResult | None, a_window_later: CheckResult
+    course: RolloutProgress, helped: bool, at_the_end: CheckResult | None, a_window_later: CheckResult
 ) -> None:
     seen = Observation((Check(name=WORKLOAD_HEALTHY, result=CheckResult.FAIL),), course=course)
     found = [judge(PLAN, seen, started_at=START, now=at(seconds), helped=helped).result for seconds in (300, 600)]

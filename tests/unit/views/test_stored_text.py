@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.api import stored_text
 from incident_commander.api.incident import Incident, IncidentStatus
-from incident_commander.guards.undone_by_person import by_hand
+from incident_commander.guards.undone_by_person import find_manual_reverter
 from incident_commander.views.blockers import list_blocking_reasons, list_rejected_plans
 
 OLD = (
@@ -30,7 +30,7 @@ def test_text_is_ignored_when_the_typed_field_is_set() -> None:
 
 @pytest.mark.parametrize("step", [{"message": "helm had changed it back"}, {"message": "x", "revertedBy": "helm"}])
 def test_the_reverting_client_is_read_from_either_form(step: dict[str, str]) -> None:
-    assert by_hand({"steps": [{"reason": "ChangedBack", **step}]}) == "helm"
+    assert find_manual_reverter({"steps": [{"reason": "ChangedBack", **step}]}) == "helm"
 
 
 def test_the_claimant_is_parsed_from_a_stored_condition() -> None:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.lead import Lead, lead_of
+from incident_agents.diagnosis.complaints.lead import Lead, find_lead_for
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.reasons.meanings import with_meaning
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.reasons.meanings import append_explanation
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import Told, first_of, possible_in
+from incident_agents.diagnosis.symptoms.known_errors import KnownErrorMatch, match_known_error, prefilter_known_errors
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import fields
 from incident_commander.evidence.logs.gist import gist
@@ -41,9 +41,9 @@ _QUOTE_PREFIX_LENGTH, _MAX_QUOTE_LENGTH = 40, 200
 """The prefix is used to detect that a summary already quotes a message."""
 
 
-def completed(case: Case, finding: Finding) -> Finding:
+def add_error_detail(case: Case, finding: Finding) -> Finding:
     """Add an error message and a remedy to a generic finding that has no remedy yet."""
-    if finding.cause not in _GENERIC_CAUSES or finding.confidence < BAR or finding.facts.get("remedy"):
+    if finding.cause not in _GENERIC_CAUSES or finding.confidence < CONFIDENCE_THRESHOLD or finding.facts.get("remedy"):
         return finding
     if (
         finding.cause is Cause.PROBE_MISCONFIGURED
@@ -66,7 +66,7 @@ def completed(case: Case, finding: Finding) -> Finding:
         )
         return replace(
             finding,
-            summary=with_meaning(summary, Remedy.of(known_error.advice["remedy"])),
+            summary=append_explanation(summary, Remedy.of(known_error.advice["remedy"])),
             facts={**finding.facts, **known_error.advice},
         )
     if finding.cause is Cause.DEPENDENCY_SLOW and finding.facts.get("reason"):
@@ -74,7 +74,7 @@ def completed(case: Case, finding: Finding) -> Finding:
             finding.facts.get("dependency", "it")[:80]
         )
         return replace(finding, facts={**finding.facts, "remedy": remedy}) if remedy and not finding.object else finding
-    best = lead_of(case, finding.about | _get_node_refs(case, finding), _MIN_SCORE)
+    best = find_lead_for(case, finding.about | _get_node_refs(case, finding), _MIN_SCORE)
     if best is None:
         return finding
     return replace(
@@ -85,10 +85,10 @@ def completed(case: Case, finding: Finding) -> Finding:
     )
 
 
-def _find_known_error(finding: Finding) -> Told | None:
+def _find_known_error(finding: Finding) -> KnownErrorMatch | None:
     """Return the first known error among the finding's citations."""
     for citation in finding.evidence:
-        if (match := first_of(possible_in(citation.value.lower()), citation.value)) is not None:
+        if (match := match_known_error(prefilter_known_errors(citation.value.lower()), citation.value)) is not None:
             return match
     return None
 

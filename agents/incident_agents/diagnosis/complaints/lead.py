@@ -6,13 +6,13 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.complaints.heard import Complaint, Source, heard
-from incident_agents.diagnosis.complaints.settings import setting
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.complaints.collection import Complaint, Source, collect_error_messages
+from incident_agents.diagnosis.complaints.settings import find_mentioned_setting
 from incident_agents.diagnosis.complaints.signs import signs, weigh
-from incident_agents.diagnosis.finding import LONGEST
+from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
+from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_commander.evidence.logs.gist import gist
 
@@ -41,7 +41,7 @@ _SESSION_ERROR = re.compile(
     re.IGNORECASE,
 )
 """Client errors that a healthy database logs routinely, as it does duplicate keys."""
-_QUOTED = 130
+_MAX_QUOTE_LENGTH = 130
 _MIN_SCORE_ALERTED, _MIN_SCORE_PASTED, _MIN_SCORE_DEFAULT = -0.5, -0.3, 1.0
 """Score thresholds with an unexplained alert, for pasted input, and otherwise."""
 
@@ -61,22 +61,28 @@ class Lead:
         return f"{source}: {gist(self.complaint.words)}"
 
 
-@once
-def lead(case: Case) -> Lead | None:
+@cached_per_case
+def find_lead(case: Case) -> Lead | None:
     """Return the highest-scoring message above the threshold, which is lower for alerts and pasted input."""
     min_score = (
-        _MIN_SCORE_ALERTED if unexplained(case) else _MIN_SCORE_PASTED if case.evidence.pasted else _MIN_SCORE_DEFAULT
+        _MIN_SCORE_ALERTED
+        if find_unexplained_alerts(case)
+        else _MIN_SCORE_PASTED
+        if case.evidence.pasted
+        else _MIN_SCORE_DEFAULT
     )
-    errors = (message for message in heard(case) if _indicates_problem(signs(case, message)))
+    errors = (message for message in collect_error_messages(case) if _indicates_problem(signs(case, message)))
     return _select_best(
         case, [message for message in errors if not _is_routine_database_error(case, message)], min_score
     )
 
 
-def lead_of(case: Case, about: frozenset[str], least: float) -> Lead | None:
+def find_lead_for(case: Case, about: frozenset[str], least: float) -> Lead | None:
     """Return the best actionable message about the given objects. Pasted lines without a source also qualify."""
     related = (
-        message for message in heard(case) if message.refs & about or (case.evidence.pasted and not message.refs)
+        message
+        for message in collect_error_messages(case)
+        if message.refs & about or (case.evidence.pasted and not message.refs)
     )
     specific = (
         message
@@ -104,10 +110,10 @@ def _is_routine_database_error(case: Case, complaint: Complaint) -> bool:
 def _select_best(case: Case, complaints: Iterable[Complaint], min_score: float) -> Lead | None:
     scored = [(weigh(signs(case, message)), message) for message in complaints]
     weight, best = max(scored, key=lambda pair: pair[0], default=(min_score, None))
-    return Lead(best, weight, remedy(case, best)) if best is not None and weight > min_score else None
+    return Lead(best, weight, suggest_remedy(case, best)) if best is not None and weight > min_score else None
 
 
-def remedy(case: Case, complaint: Complaint) -> str:
+def suggest_remedy(case: Case, complaint: Complaint) -> str:
     """Return the known error's remedy, or generic advice plus the setting that the message refers to."""
     if advice := advice_about(complaint.words):
         return advice["remedy"]
@@ -127,9 +133,9 @@ def remedy(case: Case, complaint: Complaint) -> str:
             "share one)",
             target=workload.short,
         )
-    location = setting(case, workload, complaint.words) if workload is not None else ""
+    location = find_mentioned_setting(case, workload, complaint.words) if workload is not None else ""
     if not location and "outdated" in features and workload is not None and workload.image:
         location = f"image {workload.image}"
     hint = f" Check {location}." if location else ""
-    quoted = f'{action}: "{gist(complaint.words, _QUOTED)}".'
-    return Remedy.of(action).with_text(f"{quoted}{hint}" if len(quoted) + len(hint) <= LONGEST else quoted)
+    quoted = f'{action}: "{gist(complaint.words, _MAX_QUOTE_LENGTH)}".'
+    return Remedy.of(action).with_text(f"{quoted}{hint}" if len(quoted) + len(hint) <= MAX_FACT_LENGTH else quoted)

@@ -13,7 +13,7 @@ from incident_commander.evidence.redaction.settings import is_harmless
 
 _WORD = re.compile(r"[A-Za-z][a-z]+|[A-Z]{2,}|\d{2,}")
 _VALUE = re.compile(r"""(?<=['"`(= ])[\w./:-]{3,}(?=['"`), ]|$)""")
-_MAX_FILE_LINES, _LONGEST = 400, 160
+_MAX_FILE_LINES, _MAX_SETTING_LENGTH = 400, 160
 _MIN_MATCH_SCORE = 3
 """Reached by a quoted value plus one word of the setting's name, or by three words of the name."""
 _STOP_WORDS = frozenset(
@@ -53,17 +53,17 @@ _STOP_WORDS = frozenset(
 )
 
 
-def setting(case: Case, workload: Workload, said: str) -> str:
+def find_mentioned_setting(case: Case, workload: Workload, said: str) -> str:
     """Describe the setting that best matches the message, or return an empty string if none clearly does."""
     words = _tokenise(said)
     values = {value.lower() for value in _VALUE.findall(said) if not value.isalpha() or len(value) > 3}
     best_score, description = _MIN_MATCH_SCORE - 1, ""
-    for location, name, value in _settings(case, workload):
+    for location, name, value in _iter_settings(case, workload):
         value_score = 2 if value and value.lower() in values else 0
         score = value_score + len(_tokenise(name) & words)
         if score > best_score and (value_score or len(_tokenise(name)) <= score + 1):
             label = f"{name}={value}" if value and is_harmless(name, value) else name
-            best_score, description = score, f"{citing.spoken(label)[:_LONGEST]} in {location}"
+            best_score, description = score, f"{citing.redact_and_truncate(label)[:_MAX_SETTING_LENGTH]} in {location}"
     return description
 
 
@@ -71,7 +71,7 @@ def _tokenise(text: str) -> set[str]:
     return {word.lower() for word in _WORD.findall(text)} - _STOP_WORDS
 
 
-def _settings(case: Case, workload: Workload) -> Iterator[tuple[str, str, str]]:
+def _iter_settings(case: Case, workload: Workload) -> Iterator[tuple[str, str, str]]:
     """Yield the location, name and value of each environment variable, argument and ConfigMap entry."""
     spec = fields.mapping(workload.object, "spec", "template", "spec") or fields.mapping(workload.object, "spec")
     for container in fields.items(spec, "containers"):

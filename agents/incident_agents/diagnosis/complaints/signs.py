@@ -8,11 +8,11 @@ from collections.abc import Iterator, Mapping
 from functools import cache
 from pathlib import Path
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.complaints.heard import Complaint, Source
-from incident_agents.diagnosis.symptoms.alerts import alerted
-from incident_agents.diagnosis.symptoms.explained_alerts import explanation, unexplained
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.complaints.collection import Complaint, Source
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
+from incident_agents.diagnosis.symptoms.explained_alerts import explanation, find_unexplained_alerts
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_agents.diagnosis.topology.calls import calls
 from incident_commander.evidence import fields
@@ -88,18 +88,18 @@ def _iter_features(case: Case, complaint: Complaint) -> Iterator[str]:
 
 
 def _iter_proximity_features(case: Case, complaint: Complaint) -> Iterator[str]:
-    affected = sufferers(case)
+    affected = find_affected_refs(case)
     if complaint.refs & affected:
         yield "of-sufferer"
     elif complaint.refs & _get_adjacent_refs(case):
         yield "of-neighbour"
-    if told(case) & {word.lower() for word in _IDENTIFIER.findall(complaint.words)}:
+    if get_alert_identifiers(case) & {word.lower() for word in _IDENTIFIER.findall(complaint.words)}:
         yield "names-sufferer"
     if complaint.about is not None and _tokenise(complaint.about.name) & _get_alert_words(case):
         yield "alert-names-it"
     if affected:
         yield "felt"
-    if unexplained(case):
+    if find_unexplained_alerts(case):
         yield "alerted"
     if case.evidence.pasted:
         yield "pasted"
@@ -118,41 +118,47 @@ def _tokenise(text: str) -> frozenset[str]:
     return frozenset(word for word in re.split(r"[^a-z]+", text.lower()) if len(word) > 3) - _STOP_WORDS
 
 
-@once
+@cached_per_case
 def _get_alert_words(case: Case) -> frozenset[str]:
     """Return the words in the names and labels of the unexplained alerts."""
-    texts = [text for alert in unexplained(case) for text in (_CAMEL.sub(" ", alert.name), *alert.labels.values())]
+    texts = [
+        text
+        for alert in find_unexplained_alerts(case)
+        for text in (_CAMEL.sub(" ", alert.name), *alert.labels.values())
+    ]
     return frozenset().union(*map(_tokenise, texts))
 
 
-@once
-def sufferers(case: Case) -> frozenset[str]:
+@cached_per_case
+def find_affected_refs(case: Case) -> frozenset[str]:
     """Return references of the target and of all unhealthy or alerting workloads.
 
     Workloads with a high error rate are included if one of those calls them, or if there are no others.
     """
-    affected = {w.ref for w, _ in case.sick} | {w.ref for alert, w in alerted(case) if explanation(case, alert) is None}
+    affected = {w.ref for w, _ in case.sick} | {
+        w.ref for alert, w in find_workload_alerts(case) if explanation(case, alert) is None
+    }
     affected |= case.target_refs | {w.ref for w in case.workloads if w.health.healthy is False}
     dependencies = frozenset[str]().union(*(calls(case).get(ref, frozenset()) for ref in affected))
     candidates = (w.ref for w in case.workloads if not affected or w.ref in dependencies)
-    return frozenset(affected | {ref for ref in candidates if failing(case, case.by_ref[ref]) is not None})
+    return frozenset(affected | {ref for ref in candidates if measure_failures(case, case.by_ref[ref]) is not None})
 
 
-@once
+@cached_per_case
 def _get_adjacent_refs(case: Case) -> frozenset[str]:
     """Return the dependencies and nodes of the affected workloads."""
-    affected, call_graph = sufferers(case), calls(case)
+    affected, call_graph = find_affected_refs(case), calls(case)
     nodes = {
         f"Node/{fields.text(pod, 'spec', 'nodeName')}" for w in case.workloads if w.ref in affected for pod in w.living
     }
     return frozenset(nodes).union(*(call_graph.get(ref, frozenset()) for ref in affected))
 
 
-@once
-def told(case: Case) -> frozenset[str]:
+@cached_per_case
+def get_alert_identifiers(case: Case) -> frozenset[str]:
     """Return the identifiers in the unexplained alerts, such as hosts, queues and routes."""
     identifiers = set[str]()
-    for alert in unexplained(case):
+    for alert in find_unexplained_alerts(case):
         texts = (*alert.labels.values(), *alert.annotations.values())
         identifiers |= {word.lower() for text in texts for word in _IDENTIFIER.findall(text)}
     return frozenset(word for word in identifiers - _STOP_WORDS if not word.isalpha() or len(word) > 5)

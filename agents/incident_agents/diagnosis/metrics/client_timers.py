@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.exporters import metric_of
 from incident_agents.diagnosis.metrics.exporters.series import Labels, ratio
 from incident_agents.diagnosis.metrics.measures import milliseconds
@@ -28,7 +28,7 @@ _CONTROL_PLANE = re.compile(r"^(?:rest_client|etcd|apiserver|kubelet|prometheus)
 
 
 @dataclass(frozen=True, slots=True)
-class Wait:
+class LatencyIncrease:
     """An increase in the latency from ``caller`` (a reference) to ``host``, in milliseconds per request."""
 
     caller: str
@@ -38,8 +38,8 @@ class Wait:
     citation: Citation
 
 
-@once
-def longer_waits(case: Case) -> Iterator[Wait]:
+@cached_per_case
+def find_latency_increases(case: Case) -> Iterator[LatencyIncrease]:
     """Yield the outbound calls whose latency has increased and not recovered."""
     totals: dict[_Key, dict[str, dict[float, float]]] = {}
     sources: dict[_Key, tuple[str, Series]] = {}
@@ -83,11 +83,11 @@ def _identify_call(case: Case, metric: str, labels: Labels) -> tuple[str, str] |
     return (ref, host) if ref and host else None
 
 
-def _detect_increase(key: _Key, points: Points, name: str, source: Series) -> Iterator[Wait]:
+def _detect_increase(key: _Key, points: Points, name: str, source: Series) -> Iterator[LatencyIncrease]:
     metric, ref, host = key
     change = changes(points)
     if change is not None and change.up:
         unit = milliseconds(metric) or 1.0
         before, after = change.before * unit, change.after * unit
         shown = f"{before:.4g} ms before, {after:.4g} ms since per request to {host}"
-        yield Wait(ref, host, before, after, citing.of_series(name, source, shown))
+        yield LatencyIncrease(ref, host, before, after, citing.of_series(name, source, shown))

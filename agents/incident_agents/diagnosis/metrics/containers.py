@@ -6,11 +6,11 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.exporters import metric_of
 from incident_agents.diagnosis.metrics.exporters.series import ratio
 from incident_agents.diagnosis.metrics.movements import counters
-from incident_commander.evidence.evidence import Measured
+from incident_commander.evidence.evidence import QueryResult
 from incident_commander.evidence.series import rates
 from incident_commander.ports import Query, Series
 
@@ -37,28 +37,28 @@ _RECIPES = {
 _Container = tuple[str, str]
 
 
-def of_containers(case: Case, name: str) -> Measured | None:
+def read_container_metric(case: Case, name: str) -> QueryResult | None:
     """Return ``container_cpu_throttled_ratio`` (0 to 1) or ``container_cpu_usage`` (cores) by pod and container."""
     queried = case.evidence.metrics.get(name)
     return queried if queried is not None else _derive_from_recording(case, name)
 
 
-@once
-def _derive_from_recording(case: Case, name: str) -> Measured | None:
+@cached_per_case
+def _derive_from_recording(case: Case, name: str) -> QueryResult | None:
     recorded = counters(case)
     if recorded.get(name):
-        return Measured(Query(name, name), tuple(recorded[name]))
+        return QueryResult(Query(name, name), tuple(recorded[name]))
     recipe = _RECIPES[name]
     for rule, group in recorded.items():
         if recipe.rule.search(rule):
-            return Measured(Query(rule, rule), tuple(group))
+            return QueryResult(Query(rule, rule), tuple(group))
     source, part = _compute_rates(recorded, recipe.part)
     whole = _compute_rates(recorded, recipe.whole)[1]
     derived = {key: ratio(points, whole.get(key, ())) if recipe.whole else points for key, points in part.items()}
     series = tuple(
         Series({"pod": pod, "container": container}, tuple(points)) for (pod, container), points in derived.items()
     )
-    return Measured(Query(source, recipe.part), series) if series else None
+    return QueryResult(Query(source, recipe.part), series) if series else None
 
 
 def _compute_rates(

@@ -92,14 +92,14 @@ def milliseconds(name: str) -> float | None:
     return next((factor for pattern, factor in _UNITS if pattern.search(name)), None)
 
 
-_SHARE = re.compile(r"ratio|fraction|share|utili[sz]ation|usage|busy|load|rate", re.IGNORECASE)
+_RATIO_NAME = re.compile(r"ratio|fraction|share|utili[sz]ation|usage|busy|load|rate", re.IGNORECASE)
 _NON_RATIO_UNIT = re.compile(r"percent|pct|cores|millicores", re.IGNORECASE)
 
 
-def is_share(name: str, points: Iterable[tuple[float, float]]) -> bool:
+def is_ratio(name: str, points: Iterable[tuple[float, float]]) -> bool:
     """Return True if a node utilisation series is a 0 to 1 ratio, judging by its name and values."""
     values = [value for _, value in points]
-    named = _SHARE.search(name) is not None and _NON_RATIO_UNIT.search(name) is None
+    named = _RATIO_NAME.search(name) is not None and _NON_RATIO_UNIT.search(name) is None
     return named and max(values, default=0.0) <= _MAX_RATIO and min(values, default=0.0) >= 0
 
 

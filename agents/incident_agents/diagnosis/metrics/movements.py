@@ -14,9 +14,16 @@ from functools import partial
 
 import numpy as np
 
-from incident_agents.diagnosis.case import Case, once, telling
-from incident_agents.diagnosis.metrics.exporters import Reading, as_counters, metric_of, plausible, readings, succeeded
-from incident_agents.diagnosis.metrics.measures import Measure, is_share, measure_of, milliseconds
+from incident_agents.diagnosis.case import Case, cached_per_case, filter_problem_alerts
+from incident_agents.diagnosis.metrics.exporters import (
+    Reading,
+    as_counters,
+    drop_corrupt_points,
+    join_replaced_pods,
+    metric_of,
+    readings,
+)
+from incident_agents.diagnosis.metrics.measures import Measure, is_ratio, measure_of, milliseconds
 from incident_agents.diagnosis.metrics.subjects import Subjects, subjects_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.incident import Alert
@@ -112,7 +119,7 @@ _FLOORS = {
 }
 
 
-@once
+@cached_per_case
 def movements(case: Case) -> list[Movement]:
     """Return a Movement for every workload and node series and alert, including unchanged series."""
     subjects = subjects_of(case)
@@ -126,7 +133,7 @@ def movements(case: Case) -> list[Movement]:
         for series in group
         if metric_of(name, series) not in used
     ]
-    joined = succeeded([*derived, *(reading for reading in others if reading is not None)])
+    joined = join_replaced_pods([*derived, *(reading for reading in others if reading is not None)])
     results = [m for reading in joined if (m := _measure_movement(reading, onset)) is not None]
     highest: dict[tuple[str, Measure], float] = {}
     for m in results:
@@ -142,17 +149,17 @@ def movements(case: Case) -> list[Movement]:
     ]
 
 
-def failing_shares(case: Case) -> list[Movement]:
+def find_error_ratios(case: Case) -> list[Movement]:
     """Return the movements of request error ratios (0 to 1)."""
     errors = (m for m in movements(case) if m.measure is Measure.ERRORS and not m.alerted)
     return [m for m in errors if m.unit == "ratio" or "ratio" in m.name]
 
 
-@once
+@cached_per_case
 def counters(case: Case) -> Mapping[str, Sequence[Series]]:
     """Return all series by name, with corrupt points dropped and saved rates converted back to counters."""
     series = case.evidence.series
-    return {name: as_counters(name, [plausible(s) for s in group]) for name, group in series.items()}
+    return {name: as_counters(name, [drop_corrupt_points(s) for s in group]) for name, group in series.items()}
 
 
 def _first_alert_time(case: Case) -> float | None:
@@ -173,7 +180,7 @@ def _classify_series(name: str, series: Series, subjects: Subjects, unit: str) -
     factor = milliseconds(metric) if measure is Measure.LATENCY else None
     if factor is not None:
         points, unit = [(t, v * factor) for t, v in points], "ms"
-    if measure is Measure.CPU and subject.startswith("Node/") and is_share(metric, points):
+    if measure is Measure.CPU and subject.startswith("Node/") and is_ratio(metric, points):
         points, unit = [(t, 100 * v) for t, v in points], "percent"
     return Reading(measure, subject, points, unit, name, series)
 
@@ -243,7 +250,7 @@ def _has_variation(values: Array) -> bool:
 
 
 def _convert_alerts(case: Case, subjects: Subjects) -> Iterator[Movement]:
-    for alert in telling(case.evidence.alerts):
+    for alert in filter_problem_alerts(case.evidence.alerts):
         measure, subject = measure_of(_alert_keywords(alert)), subjects.of(alert.labels)
         # Info alerts do not indicate a fault: most containers are throttled occasionally.
         if measure is not None and subject and severity_of(alert.labels) is not Severity.INFO:

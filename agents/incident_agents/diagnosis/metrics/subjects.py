@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.exporters.series import pod_of
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
-from incident_commander.evidence.addresses import in_value
+from incident_commander.evidence.addresses import parse_config_addresses
 from incident_commander.intake.target import suggested_owners
 
 NODE_LABELS = ("node", "k8s_node_name", "node_name", "instance", "nodename", "kubernetes_node", "hostname", "host_name")
@@ -36,7 +36,7 @@ WORKLOAD_LABELS = (
     "exported_pod",
     "job",
 )
-PLACE_LABELS = (
+NAMESPACE_LABELS = (
     "destination_workload_namespace",
     "exported_namespace",
     "k8s_namespace_name",
@@ -80,7 +80,7 @@ class Subjects:
             for pod in workload.pods:
                 self._workloads.setdefault((workload.namespace, fields.name(pod)), workload.ref)
         for service in case.evidence.of(kinds.SERVICE):
-            if (backend := behind_service(case, service)) is not None:
+            if (backend := find_service_backend(case, service)) is not None:
                 self._workloads.setdefault((fields.namespace(service), fields.name(service)), backend.ref)
         self._instances = {
             name: w.ref
@@ -99,7 +99,7 @@ class Subjects:
             labels = {
                 _CAPITAL.sub(r"_\1", key.removeprefix(_YACE_PREFIX)).lower(): text for key, text in labels.items()
             }
-        namespace = next((labels[key] for key in PLACE_LABELS if labels.get(key)), "")
+        namespace = next((labels[key] for key in NAMESPACE_LABELS if labels.get(key)), "")
         if consumer := self._resolve_consumer(next((labels[key] for key in _GROUPS if labels.get(key)), "")):
             return consumer
         for key in WORKLOAD_LABELS:
@@ -139,13 +139,13 @@ class Subjects:
     def _resolve_probe_target(self, labels: Mapping[str, str], namespace: str) -> str:
         """Return the workload behind a probed address, as reported by the blackbox exporter."""
         for key in ("target", "instance"):
-            for address in in_value(labels.get(key, "")):
-                if (backend := behind_service(self._case, self._case.service_at(address, namespace))) is not None:
+            for address in parse_config_addresses(labels.get(key, "")):
+                if (backend := find_service_backend(self._case, self._case.service_at(address, namespace))) is not None:
                     return backend.ref
         return ""
 
 
-@once
+@cached_per_case
 def subjects_of(case: Case) -> Subjects:
     """Return the case's cached label resolver."""
     return Subjects(case)

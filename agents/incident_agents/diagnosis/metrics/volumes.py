@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
 from functools import partial
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.series import latest
@@ -28,7 +28,7 @@ _Cite = Callable[[str], Citation]
 
 
 @dataclass(frozen=True, slots=True)
-class Fill:
+class VolumeUsage:
     """The used ratio of ``what`` (bytes or inodes). If not ``measured``, ``what`` names the reporting source."""
 
     ratio: float
@@ -42,13 +42,13 @@ class Fill:
         return f": {self.ratio:.0%} of {self.what}" if self.measured else f", according to {self.what}"
 
 
-def fills(case: Case, claim: Object, paths: Collection[str]) -> list[Fill]:
+def read_volume_usage(case: Case, claim: Object, paths: Collection[str]) -> list[VolumeUsage]:
     """Return a PVC's byte and inode usage, where known. ``paths`` are its mount paths in pods."""
     by_resource = {fill.what: fill for fill in (*_usage_from_df(case, claim, paths), *_usage_from_metrics(case, claim))}
     return list(by_resource.values())
 
 
-def _usage_from_metrics(case: Case, claim: Object) -> Iterator[Fill]:
+def _usage_from_metrics(case: Case, claim: Object) -> Iterator[VolumeUsage]:
     name = fields.name(claim)
     stats = _latest_stats(case).get(("", name), {}) | _latest_stats(case).get((fields.namespace(claim), name), {})
     for what, names in _NAMES.items():
@@ -61,12 +61,12 @@ def _usage_from_metrics(case: Case, claim: Object) -> Iterator[Fill]:
             used = total[0] - free[0], free[1]
         if used is not None and total is not None and total[0] > 0:
             unit = what.removeprefix("its ")
-            yield Fill(used[0] / total[0], used[1](f"{used[0]:.0f} of {total[0]:.0f} {unit} ({name})"), what)
+            yield VolumeUsage(used[0] / total[0], used[1](f"{used[0]:.0f} of {total[0]:.0f} {unit} ({name})"), what)
     if (ratio := stats.get("inodes_ratio")) is not None:
-        yield Fill(ratio[0], ratio[1](f"{ratio[0]:.3f} ({name})"), INODES)
+        yield VolumeUsage(ratio[0], ratio[1](f"{ratio[0]:.3f} ({name})"), INODES)
 
 
-@once
+@cached_per_case
 def _latest_stats(case: Case) -> dict[tuple[str, str], dict[str, tuple[float, _Cite]]]:
     """Return the latest volume stats by namespace and PVC. Older samples may predate an expansion or cleanup."""
     stats: dict[tuple[str, str], dict[str, tuple[float, _Cite]]] = {}
@@ -86,7 +86,7 @@ def _series(case: Case) -> Iterator[tuple[str, Series, _Cite]]:
         yield from ((key, series, partial(citing.of_metric, measured.query)) for series in measured.series)
 
 
-def _usage_from_df(case: Case, claim: Object, paths: Collection[str]) -> Iterator[Fill]:
+def _usage_from_df(case: Case, claim: Object, paths: Collection[str]) -> Iterator[VolumeUsage]:
     """Parse a PVC's usage from ``df`` output, matching rows by volume name or unambiguous mount path."""
     volume = fields.text(claim, "spec", "volumeName")
     for note in case.evidence.notes:
@@ -95,4 +95,4 @@ def _usage_from_df(case: Case, claim: Object, paths: Collection[str]) -> Iterato
             if _HEAD.match(line):
                 resource = INODES if "IUse" in line or "Inodes" in line else BYTES
             elif resource and (row := _ROW.search(line)) and ((volume and volume in line) or row["path"] in paths):
-                yield Fill(int(row["share"]) / 100, citing.of_note(note, line), resource)
+                yield VolumeUsage(int(row["share"]) / 100, citing.of_note(note, line), resource)

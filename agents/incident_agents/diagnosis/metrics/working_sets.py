@@ -6,15 +6,15 @@ import re
 from collections.abc import Callable, Iterator
 from functools import partial
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.metrics.exporters import metric_of, plausible
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.metrics.exporters import drop_corrupt_points, metric_of
 from incident_agents.diagnosis.metrics.exporters.series import pod_of
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.subjects import subjects_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.series import Points, joined, latest, samples
+from incident_commander.evidence.series import Points, latest, merge_restarts, samples
 from incident_commander.ports import Object, Series
 
 Cite = Callable[[str], Citation]
@@ -37,7 +37,7 @@ def working_set(case: Case, workload: Workload, pod: Object, container: str) -> 
     """Return a container's memory series in bytes and a citation builder, or ((), None) without recent data."""
     measured = case.evidence.metrics.get("container_memory_working_set")
     if measured is not None:
-        points = joined(
+        points = merge_restarts(
             series.points
             for series in measured.series
             if series.labels.get("pod") == fields.name(pod) and series.labels.get("container") == container
@@ -65,13 +65,13 @@ def working_set(case: Case, workload: Workload, pod: Object, container: str) -> 
 _LIMIT = ("resources", "limits", "memory")
 
 
-@once
+@cached_per_case
 def _find_memory_series(case: Case) -> Iterator[tuple[str, Series]]:
     """Yield recorded memory series, starting with those closest to the kernel's accounting.
 
     Names match by substring, since recording rules embed the metric (``level:metric:operations``).
     """
-    candidates = [(name, plausible(s)) for name, group in case.evidence.series.items() for s in group]
+    candidates = [(name, drop_corrupt_points(s)) for name, group in case.evidence.series.items() for s in group]
     for wanted in _MEMORY_METRICS:
         yield from ((name, s) for name, s in candidates if wanted in metric_of(name, s).replace(".", "_"))
 
@@ -87,7 +87,7 @@ def _find_workload_series(case: Case, workload: Workload, limit: object) -> tupl
     return (), None
 
 
-@once
+@cached_per_case
 def _index_by_workload(case: Case) -> dict[str, list[tuple[str, Series]]]:
     subjects = subjects_of(case)
     index: dict[str, list[tuple[str, Series]]] = {}
@@ -96,5 +96,5 @@ def _index_by_workload(case: Case) -> dict[str, list[tuple[str, Series]]]:
             continue
         for series in group:
             if not pod_of(series.labels) and (ref := subjects.of(series.labels)):
-                index.setdefault(ref, []).append((name, plausible(series)))
+                index.setdefault(ref, []).append((name, drop_corrupt_points(series)))
     return index

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from incident_agents.diagnosis.absence import all_read
+from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.reason import Reason
@@ -27,7 +27,7 @@ _CONTAINER_NAMES = re.compile(r'\bcontainers? ((?:"[a-z0-9-]{1,63}"(?:, )?)+)|(?
 """Container names in Pod Security and ResourceQuota rejections."""
 
 
-def added(case: Case, finding: Finding) -> Reason | None:
+def explain_admission_mutation(case: Case, finding: Finding) -> Reason | None:
     """Return a reason if the pod was rejected for something that admission added to its template."""
     if finding.cause not in _REJECTION_CAUSES or not finding.evidence:
         return None
@@ -89,6 +89,6 @@ def _find_default_limit(case: Case, workload: Workload, spec: Object, message: s
                 return Reason(
                     summary, (citing.of_object(limit_range, f"spec.limits[{n}].default"),), remedy, lasting=True
                 )
-    if all_read(case.evidence, kinds.LIMIT_RANGE, workload.namespace):
+    if is_fully_listed(case.evidence, kinds.LIMIT_RANGE, workload.namespace):
         return None
     return Reason(f"{problem}, and gets one as the default of a LimitRange", (), remedy, sure=False, lasting=True)

@@ -7,22 +7,22 @@ from dataclasses import replace
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, truncate_fact
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.reasons.additions import added
-from incident_agents.diagnosis.reasons.callee_words import callee_words
-from incident_agents.diagnosis.reasons.changes import changed
-from incident_agents.diagnosis.reasons.last_words import last_words
-from incident_agents.diagnosis.reasons.lost_claims import lost_claim
-from incident_agents.diagnosis.reasons.meanings import with_meaning
-from incident_agents.diagnosis.reasons.neighbours import filler
-from incident_agents.diagnosis.reasons.own_words import own_words
-from incident_agents.diagnosis.reasons.poison_messages import poison_message
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.reasons.additions import explain_admission_mutation
+from incident_agents.diagnosis.reasons.changes import explain_last_change
+from incident_agents.diagnosis.reasons.config_crashes import explain_config_crash
+from incident_agents.diagnosis.reasons.dependency_errors import explain_dependency_error
+from incident_agents.diagnosis.reasons.disk_writers import explain_disk_writer
+from incident_agents.diagnosis.reasons.lost_claims import explain_dropped_claim
+from incident_agents.diagnosis.reasons.meanings import append_explanation
+from incident_agents.diagnosis.reasons.pod_errors import explain_known_pod_error
+from incident_agents.diagnosis.reasons.poison_messages import explain_poison_message
 from incident_agents.diagnosis.reasons.reason import Reason
-from incident_agents.diagnosis.reasons.settings import complained_of
-from incident_agents.diagnosis.reasons.units import slip
-from incident_agents.diagnosis.reasons.unknown_words import unknown_words
+from incident_agents.diagnosis.reasons.settings import explain_rejected_config
+from incident_agents.diagnosis.reasons.units import explain_unit_typo
+from incident_agents.diagnosis.reasons.unrecognised_errors import explain_unrecognised_error
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import first_of, possible_in
+from incident_agents.diagnosis.symptoms.known_errors import match_known_error, prefilter_known_errors
 from incident_agents.diagnosis.symptoms.store_errors import CAUSES
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
@@ -32,10 +32,12 @@ from incident_commander.evidence.logs.gist import gist
 _MAX_IMPACT_LENGTH = 160
 
 
-def followed(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
+def add_cause_chains(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
     """Add the cause chain to each confident root finding. Order and confidence are unchanged."""
     return [
-        _add_cause_chain(case, finding, ranked) if finding.confidence >= BAR and not finding.explained_by else finding
+        _add_cause_chain(case, finding, ranked)
+        if finding.confidence >= CONFIDENCE_THRESHOLD and not finding.explained_by
+        else finding
         for finding in ranked
     ]
 
@@ -44,18 +46,22 @@ def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) ->
     reasons = list(_iter_reasons(case, finding, others))[::-1]
     prior_change = _find_prior_change(case, finding) if not reasons else None
     summary = (
-        with_meaning(finding.summary, Remedy.of(finding.facts.get("remedy", ""))) if not reasons else finding.summary
+        append_explanation(finding.summary, Remedy.of(finding.facts.get("remedy", "")))
+        if not reasons
+        else finding.summary
     )
     if reasons:
         finding = replace(finding, reason_is_guess=not all(reason.sure for reason in reasons))
-        chain = "; ".join(with_meaning(reason.words, Remedy.of(reason.remedy)) for reason in reasons)
+        chain = "; ".join(append_explanation(reason.words, Remedy.of(reason.remedy)) for reason in reasons)
         summary = f"{chain}; {'probably ' if finding.reason_is_guess else ''}as a result, {summary}"
     if prior_change is not None:
         summary = f"{summary}; before that, {prior_change.words}"
     if effect := _describe_impact(finding, others):
         summary = f"{summary}; impact: {effect}"
     facts = dict(finding.facts)
-    remedy = next((r.remedy for r in reasons if r.remedy), "") or ("" if "remedy" in facts else _known(finding, others))
+    remedy = next((r.remedy for r in reasons if r.remedy), "") or (
+        "" if "remedy" in facts else _get_remedy_from_effects(finding, others)
+    )
     can_roll_back = facts.get("recentRollout") == "true" and "servedRevision" in facts and "remedy" not in facts
     if can_roll_back and any(reason.lasting for reason in reasons):
         facts["lasting"] = truncate_fact(remedy)
@@ -67,7 +73,7 @@ def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) ->
     return replace(finding, summary=summary, evidence=tuple(dict.fromkeys((*cited, *existing))), facts=facts)
 
 
-def _known(finding: Finding, effects: Sequence[Finding]) -> str:
+def _get_remedy_from_effects(finding: Finding, effects: Sequence[Finding]) -> str:
     """Return the remedy of an effect that mentions the object, reports its full volume, or cites its database
     error.
     """
@@ -105,26 +111,26 @@ def _find_prior_change(case: Case, finding: Finding) -> Reason | None:
     is_explained = finding.facts.get("remedy") or finding.facts.get("recentRollout") == "true"
     if is_explained or not finding.cause.record.used_up or len(workloads) != 1:
         return None
-    return changed(case, workloads[0]) if len(workloads[0].revisions) > 1 else None
+    return explain_last_change(case, workloads[0]) if len(workloads[0].revisions) > 1 else None
 
 
 def _iter_reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> Iterator[Reason]:
     """Yield the underlying reasons for a finding, the most direct first."""
     reason = (
-        slip(case, finding)
-        or added(case, finding)
-        or lost_claim(case, finding)
-        or last_words(finding, others)
-        or complained_of(case, finding)
-        or poison_message(case, finding)
-        or filler(case, finding)
-        or own_words(case, finding)
-        or callee_words(case, finding)
-        or (unknown_words(case, finding) if _find_mention(finding, others) is None else None)
+        explain_unit_typo(case, finding)
+        or explain_admission_mutation(case, finding)
+        or explain_dropped_claim(case, finding)
+        or explain_config_crash(finding, others)
+        or explain_rejected_config(case, finding)
+        or explain_poison_message(case, finding)
+        or explain_disk_writer(case, finding)
+        or explain_known_pod_error(case, finding)
+        or explain_dependency_error(case, finding)
+        or (explain_unrecognised_error(case, finding) if _find_mention(finding, others) is None else None)
     )
     if reason is not None:
         yield reason
-        if reason.blamed is not None and (change := changed(case, reason.blamed)) is not None:
+        if reason.blamed is not None and (change := explain_last_change(case, reason.blamed)) is not None:
             yield change
 
 
@@ -132,7 +138,7 @@ def _describe_impact(finding: Finding, others: Sequence[Finding]) -> str:
     """Describe the finding's impact on another object, or return an empty string."""
     if (mention := _find_mention(finding, others)) is not None:
         message = mention.quote or mention.summary.partition(": ")[2] or mention.summary
-        match = first_of(possible_in(message.lower()), message)
+        match = match_known_error(prefilter_known_errors(message.lower()), message)
         return (
             f"{mention.object} reports: "
             f"{gist(message, _MAX_IMPACT_LENGTH, about=match.said.re if match is not None else None)}"

@@ -15,7 +15,7 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.authors import last_alteration, tool
 from incident_commander.ports import Object
 
-LATELY = timedelta(days=2)
+MAX_CHANGE_AGE = timedelta(days=2)
 """Gradual resource exhaustion can take this long to show."""
 
 
@@ -27,7 +27,7 @@ class Change(NamedTuple):
     cited: Citation
 
 
-def changed(case: Case, workload: Workload) -> Reason | None:
+def explain_last_change(case: Case, workload: Workload) -> Reason | None:
     """Return the workload's last recent change as a reason, or None."""
     last = last_change(case, workload)
     return Reason(last.words, (last.cited,)) if last is not None else None
@@ -39,7 +39,7 @@ def last_change(case: Case, workload: Workload) -> Change | None:
     recent = (
         change
         for change in (*_iter_config_edits(case, workload), *_iter_rollouts(case, workload))
-        if began - LATELY <= change.at <= began
+        if began - MAX_CHANGE_AGE <= change.at <= began
     )
     return max(recent, key=lambda change: change.at, default=None)
 
@@ -49,7 +49,7 @@ def _iter_config_edits(case: Case, workload: Workload) -> Iterator[Change]:
         if (edit := last_alteration(source)) is not None:
             description = (
                 f"{tool(edit.by)} changed {_format_config_map(source)}, which {workload.short} reads, "
-                f"{ago(case, edit.at)}"
+                f"{format_age(case, edit.at)}"
             )
             yield Change(edit.at, description, citing.of_object(source, edit.path))
 
@@ -62,7 +62,7 @@ def _iter_rollouts(case: Case, workload: Workload) -> Iterator[Change]:
             f"the newest revision of {workload.short} ({image})" if len(workload.revisions) > 1 else workload.short
         )
         citation = citing.of_object(newest.source, "metadata.creationTimestamp")
-        yield Change(newest.since, f"{subject} was deployed {ago(case, newest.since)}", citation)
+        yield Change(newest.since, f"{subject} was deployed {format_age(case, newest.since)}", citation)
 
 
 def _format_config_map(config_map: Object) -> str:
@@ -71,7 +71,7 @@ def _format_config_map(config_map: Object) -> str:
     return f"ConfigMap {fields.name(config_map)}" + (f" ({keys[0]})" if len(keys) == 1 else "")
 
 
-def ago(case: Case, at: datetime) -> str:
+def format_age(case: Case, at: datetime) -> str:
     """Format the time since ``at`` in minutes, hours or days, such as ``5 min ago``."""
     minutes = max(0, round((case.now - at).total_seconds() / 60))
     if minutes < 120:

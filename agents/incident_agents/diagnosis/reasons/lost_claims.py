@@ -11,7 +11,7 @@ from incident_commander.evidence import citing, fields
 _DATA_LOSS_CAUSES = (Cause.CRASH_AFTER_ROLLOUT, Cause.APPLICATION_ERROR)
 
 
-def lost_claim(case: Case, finding: Finding) -> Reason | None:
+def explain_dropped_claim(case: Case, finding: Finding) -> Reason | None:
     """Return a reason if the newest revision replaced a PVC volume with an emptyDir of the same name."""
     workload = case.by_ref.get(str(finding.object))
     if (

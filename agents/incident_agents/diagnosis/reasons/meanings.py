@@ -13,7 +13,7 @@ _WORD = re.compile(r"[a-z][\w-]{3,}")
 """A hyphenated name is one word."""
 
 
-def with_meaning(words: str, remedy: str) -> str:
+def append_explanation(words: str, remedy: str) -> str:
     """Append the remedy's explanation to the summary, unless the summary already has at least half of its words."""
     clause = remedy.explanation.rstrip(".:;") if isinstance(remedy, Remedy) else parse_explanation(remedy)
     clause_words, summary_words = set(_WORD.findall(clause.lower())), set(_WORD.findall(words.lower()))

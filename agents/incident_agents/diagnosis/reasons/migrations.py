@@ -8,9 +8,9 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from itertools import chain
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.symptoms.log_matches import last_said
+from incident_agents.diagnosis.symptoms.log_matches import find_last_match
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes.facts import KNOWN
@@ -23,7 +23,7 @@ from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.times import time_in
 from incident_commander.evidence.migrators import migrators
 from incident_commander.evidence.revisions import in_newest
-from incident_commander.evidence.trim import notes
+from incident_commander.evidence.trim import iter_annotations
 from incident_commander.ports import Object
 
 _DONE = Phrases((*phrases("Migrated"), *phrases("NoWayBack")))
@@ -37,7 +37,7 @@ _MAX_QUOTE_LENGTH, _MAX_FOLLOWING_LINES = 160, 100
 _CODE_CHANGES = frozenset({"image", "command", "args", "volumes", "other"})
 
 
-def with_migration(case: Case, finding: Finding) -> Finding:
+def flag_migration(case: Case, finding: Finding) -> Finding:
     """Add the ``migrated`` fact and roll-forward advice if the newest revision came with a data migration."""
     workload = case.by_ref.get(str(finding.object))
     citation = _find_migration(case, workload) if workload is not None and workload.recent_rollout else None
@@ -53,7 +53,7 @@ def with_migration(case: Case, finding: Finding) -> Finding:
     return replace(finding, summary=summary, evidence=(citation, *finding.evidence), facts=facts)
 
 
-@once
+@cached_per_case
 def _find_migration(case: Case, workload: Workload) -> Citation | None:
     """Find evidence of a migration in the workload's logs or annotations, a completed pod, or a dependency."""
     since = (workload.revisions[0].since or case.now) - _MAX_LEAD_TIME
@@ -75,7 +75,7 @@ def _search_pod_logs(case: Case, workload: Workload) -> Iterator[Citation]:
 
 def _search_annotations(workload: Workload) -> Iterator[Citation]:
     """Cite annotations that report a migration. In ``kubernetes.io/change-cause``, a mention is enough."""
-    for path, key, note in notes(workload.object):
+    for path, key, note in iter_annotations(workload.object):
         announced = key.endswith("/change-cause") and _MIGRATION_MENTION.search(note) and not _NOT_DONE.search(note)
         if announced or _DONE.search(note):
             yield citing.of_entry(workload.object, key, note, path)
@@ -97,11 +97,11 @@ def _find_migration_line(case: Case, workload: Workload | None, pod: Object) -> 
     Fall back to a migration's start or a changed migration container's last line, unless the log then reports that
     nothing was migrated.
     """
-    if (done := last_said(case, pod, None, _DONE)) is not None:
+    if (done := find_last_match(case, pod, None, _DONE)) is not None:
         return done
     containers = [c.name for c in migrators(pod) if workload is None or _CODE_CHANGES & {*workload.changed(c.name)}]
     last_lines = ((log, log.lines[-1]) for name in containers for log in case.logs(pod, name) if log.lines)
-    begun = last_said(case, pod, None, _BEGUN) or next(last_lines, None)
+    begun = find_last_match(case, pod, None, _BEGUN) or next(last_lines, None)
     if begun is None:
         return None
     log, line = begun

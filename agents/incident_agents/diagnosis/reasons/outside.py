@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.symptoms.known_errors import ALL, first_of
+from incident_agents.diagnosis.symptoms.known_errors import ALL, match_known_error
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import gist
 
@@ -13,13 +13,13 @@ _EXTERNAL_ERRORS = tuple(error for error in ALL if error.outside)
 _MAX_QUOTE_LENGTH = 160
 
 
-def with_outside(finding: Finding) -> Finding:
+def flag_external_cause(finding: Finding) -> Finding:
     """Add the ``outside`` fact if the first cited log line is a known external failure.
 
     The fact is omitted if pods have yet to load changed configuration, which may hold a new key.
     """
     line = next((citation.value for citation in finding.evidence if citation.kind is CitationKind.LOG), "")
-    match = first_of(_EXTERNAL_ERRORS, line)
+    match = match_known_error(_EXTERNAL_ERRORS, line)
     if match is None or "changedSinceStart" in finding.facts or finding.facts.get("remedy") != match.advice["remedy"]:
         return finding
     return replace(finding, facts={"outside": gist(line, _MAX_QUOTE_LENGTH, about=match.said.re), **finding.facts})

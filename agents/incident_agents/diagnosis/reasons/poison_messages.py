@@ -24,7 +24,7 @@ _MAX_LOG_LINES, _MIN_RESTARTS = 80, 2
 """A worker that crashes immediately leaves a short log."""
 
 
-def poison_message(case: Case, finding: Finding) -> Reason | None:
+def explain_poison_message(case: Case, finding: Finding) -> Reason | None:
     """Return a reason if a crash-looping worker's short logs name exactly one item and no remote failure."""
     workload = case.by_ref.get(str(finding.object)) if finding.cause is Cause.CRASH_LOOP else None
     if workload is None or workload.kind not in ("Deployment", "StatefulSet") or not is_unchanged(workload):

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.reasons.changes import ago
+from incident_agents.diagnosis.reasons.changes import format_age
 from incident_agents.diagnosis.reasons.reason import Reason
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
@@ -54,7 +54,7 @@ class _Source:
         return file.rpartition("/")[2] in self.keys or any(f"{file}/".startswith(f"{at}/") for at in self.folders)
 
 
-def complained_of(case: Case, finding: Finding) -> Reason | None:
+def explain_rejected_config(case: Case, finding: Finding) -> Reason | None:
     """Return the configuration source that holds the file in the crash message, or else the last edited one."""
     workload = case.by_ref.get(str(finding.object))
     message = next((item.value for item in finding.evidence if item.kind is CitationKind.LOG), "")
@@ -68,7 +68,7 @@ def complained_of(case: Case, finding: Finding) -> Reason | None:
     if mentioned is None and source.edit is None and finding.cause is Cause.CRASH_AFTER_ROLLOUT:
         return None  # the previous revision ran with the same file
     edit = source.edit
-    edit_note = f", last changed by {tool(edit.by)} {ago(case, edit.at)}," if edit is not None else ""
+    edit_note = f", last changed by {tool(edit.by)} {format_age(case, edit.at)}," if edit is not None else ""
     tail = f"; {tool(edit.by)} changed it last." if edit is not None else "."
     return Reason(
         f"{source}{edit_note} is rejected by the application",

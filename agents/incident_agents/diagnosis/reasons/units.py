@@ -21,7 +21,7 @@ _MIN_SUSPICIOUS_GIB = 256
 """For one container, values this large are usually typos."""
 
 
-def slip(case: Case, finding: Finding) -> Reason | None:
+def explain_unit_typo(case: Case, finding: Finding) -> Reason | None:
     """Return a reason if the workload's request or limit for the affected resource has an implausible unit."""
     if finding.cause not in (*_TOO_LOW_CAUSES, *_TOO_HIGH_CAUSES):
         return None

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.alerts import alerted
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Severity
 from incident_commander.intake.severity import highest, severity_of
@@ -31,9 +31,9 @@ class Alerts:
         return f"{self.severity.lower()}: {self.name}, {self.about or 'no object'}{times}"
 
 
-def grouped(case: Case, concerned: Collection[str]) -> list[Alerts]:
+def group_alerts(case: Case, concerned: Collection[str]) -> list[Alerts]:
     """Group the alerts, sorted by severity, then by whether their object is in ``concerned``, then by age."""
-    workloads = {id(alert): workload.ref for alert, workload in alerted(case)}
+    workloads = {id(alert): workload.ref for alert, workload in find_workload_alerts(case)}
     groups: dict[tuple[str, str], list[Alert]] = {}
     for alert in case.evidence.alerts:
         groups.setdefault((alert.name, workloads.get(id(alert)) or _get_subject(alert)), []).append(alert)
@@ -52,7 +52,7 @@ def grouped(case: Case, concerned: Collection[str]) -> list[Alerts]:
     )
 
 
-def rest_of(groups: Sequence[Alerts], shown: int) -> Iterator[str]:
+def format_remainder(groups: Sequence[Alerts], shown: int) -> Iterator[str]:
     """Yield a line that counts the alerts beyond the first ``shown`` groups, if there are any."""
     if more := sum(group.count for group in groups[shown:]):
         yield f"and {more:,} more of {sum(group.count for group in groups):,} alerts"

@@ -11,7 +11,7 @@ from incident_agents.diagnosis.metrics.movements import movements
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.series import Change, Points, changes, moved_first
+from incident_commander.evidence.series import Change, Points, changes, order_by_onset
 
 _MAX_SERIES = 3
 """The number of series shown in a report."""
@@ -20,7 +20,7 @@ _MAX_GROUPS, _MAX_SERIES_PER_GROUP = 3, 4
 
 
 @dataclass(frozen=True, slots=True)
-class Driving:
+class CitedSeries:
     """A cited time series. ``subject`` is its object, or its labels.
 
     ``at`` is the change point in Unix seconds or, without a clear change, the boundary used for the comparison.
@@ -45,23 +45,25 @@ class Order:
     """The earliest change point of each group."""
 
 
-def driving(evidence: Evidence, hypothesis: Hypothesis) -> list[Driving]:
+def find_cited_series(evidence: Evidence, hypothesis: Hypothesis) -> list[CitedSeries]:
     """Return up to three series that the hypothesis cites, those about its object first."""
     case = Case(evidence, None, evidence.captured_at)
     measured = {m.citation.ref: m for m in movements(case) if len(m.points)}
     pod_names = _get_pod_names(case, hypothesis)
-    by_name: dict[str, Driving] = {}
+    by_name: dict[str, CitedSeries] = {}
     for citation in hypothesis.evidence:
         if citation.kind is CitationKind.METRIC:
             m = measured.get(citation.ref)
-            moved = [Driving(m.name, m.subject, m.unit, m.points, m.change, m.since, m.words)] if m is not None else []
+            moved = (
+                [CitedSeries(m.name, m.subject, m.unit, m.points, m.change, m.since, m.words)] if m is not None else []
+            )
             for series in moved or _select_query_series(case, citation, hypothesis, pod_names):
                 by_name.setdefault(f"{series.name} {series.subject}", series)
     about = str(hypothesis.object)
     return sorted(by_name.values(), key=lambda series: series.subject != about)[:_MAX_SERIES]
 
 
-def order(evidence: Evidence) -> Order:
+def order_by_change_point(evidence: Evidence) -> Order:
     """Order the series that changed significantly by their change points."""
     earliest: dict[str, Change] = {}
     for movement in movements(Case(evidence, None, evidence.captured_at)):
@@ -71,7 +73,7 @@ def order(evidence: Evidence) -> Order:
             name = f"{movement.name} of {movement.subject} {'rose' if movement.change.up else 'fell'}"
             if name not in earliest or movement.change.at < earliest[name].at:
                 earliest[name] = movement.change
-    groups = moved_first(earliest)
+    groups = order_by_onset(earliest)
     began = [datetime.fromtimestamp(min(earliest[name].at for name in group), UTC) for group in groups[:_MAX_GROUPS]]
     return Order([group[:_MAX_SERIES_PER_GROUP] for group in groups[:_MAX_GROUPS]], began)
 
@@ -83,7 +85,7 @@ def _get_pod_names(case: Case, hypothesis: Hypothesis) -> frozenset[str]:
 
 def _select_query_series(
     case: Case, citation: Citation, hypothesis: Hypothesis, pod_names: frozenset[str]
-) -> Iterator[Driving]:
+) -> Iterator[CitedSeries]:
     """Yield the object's series with the highest peak from the result of the cited query."""
     measured = next((m for m in case.evidence.metrics.values() if m.query.promql[:1024] == citation.ref), None)
     container = hypothesis.facts.get("container", "")
@@ -102,4 +104,4 @@ def _select_query_series(
         change, query = changes(top.points), measured.query
         description = change.words(query.unit) if change is not None else "no clear change"
         at = change.at if change is not None else None
-        yield Driving(query.name, subject, query.unit, top.points, change, at, description)
+        yield CitedSeries(query.name, subject, query.unit, top.points, change, at, description)

@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 
 from pydantic import ConfigDict, WithJsonSchema
 
-from incident_agents.diagnosis.report.cited_series import Driving
+from incident_agents.diagnosis.report.cited_series import CitedSeries
 from incident_agents.diagnosis.report.report import Report, Root
 from incident_agents.diagnosis.report.ruled_out import Examined
 from incident_agents.diagnosis.verdict import Verdict
@@ -300,7 +300,7 @@ def _convert_check(check: Examined) -> Question:
     )
 
 
-def _convert_series(series: Driving) -> SeriesSummary:
+def _convert_series(series: CitedSeries) -> SeriesSummary:
     change = None
     if series.change is not None:
         began = datetime.fromtimestamp(series.change.at, UTC)

@@ -13,7 +13,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.planning.template import GO_BACK, expand, goes_back, references, values_of
+from incident_commander.planning.template import ROLLBACK_ADVICE, can_recommend_rollback, expand, references, values_of
 
 _ROLL_BACK_ONE = "Roll back one revision: kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
 _FIX_SELECTOR = "Make the Service selector match the pod labels: the selector is ${facts.selector}; ${facts.near}."
@@ -50,7 +50,7 @@ def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextSte
         instruction, colon, command = template.partition(_COMMAND_SEPARATOR)
         try:
             advice = expand(instruction, values)
-            if template in (GO_BACK, _ROLL_BACK_ONE):
+            if template in (ROLLBACK_ADVICE, _ROLL_BACK_ONE):
                 advice += _format_permanent_fix(hypothesis, values)
             quoted = {name: shlex.quote(value) for name, value in values.items()}
             remedy = _build_remedy(finding, template, advice) if finding is not None else None
@@ -86,8 +86,8 @@ def _format_permanent_fix(hypothesis: Hypothesis, values: dict[str, str]) -> str
 def _iter_templates(hypothesis: Hypothesis) -> Iterator[str]:
     record = hypothesis.cause.record
     yield "${facts.remedy}"
-    if goes_back(hypothesis):
-        yield _ROLL_BACK_ONE if hypothesis.facts["servedRevision"] == "0" else GO_BACK
+    if can_recommend_rollback(hypothesis):
+        yield _ROLL_BACK_ONE if hypothesis.facts["servedRevision"] == "0" else ROLLBACK_ADVICE
     yield "${facts.lasting}"
     if hypothesis.cause is Cause.SERVICE_SELECTS_NOTHING:
         yield _FIX_SELECTOR

@@ -21,7 +21,7 @@ _SYSCTLS = ("fileWatches", "memoryMaps")
 """Limits that can only be set on the node."""
 
 
-def avoided(hypothesis: Hypothesis) -> str:
+def get_avoid_advice(hypothesis: Hypothesis) -> str:
     """Return the actions to avoid for a hypothesis, or an empty string.
 
     The cause's default warning is omitted if a specific remedy might contradict it.
@@ -41,7 +41,7 @@ def avoided(hypothesis: Hypothesis) -> str:
     )
 
 
-def mender(hypothesis: Hypothesis, case: Case) -> str:
+def get_responsible_party(hypothesis: Hypothesis, case: Case) -> str:
     """Return the party responsible for the fix: set by the cause, or the team of the object, its pods or namespace."""
     by_cause = _try_expand(hypothesis.cause.record.advice.who, values_of(Incident(), hypothesis))
     ref = hypothesis.object

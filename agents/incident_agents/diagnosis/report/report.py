@@ -7,13 +7,13 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from incident_agents.diagnosis.engine import Workup
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.report.alerts import Alerts, grouped
-from incident_agents.diagnosis.report.cited_series import Driving, Order, driving, order
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.report.alerts import Alerts, group_alerts
+from incident_agents.diagnosis.report.cited_series import CitedSeries, Order, find_cited_series, order_by_change_point
 from incident_agents.diagnosis.report.next_step import NextStep, next_step
-from incident_agents.diagnosis.report.people import avoided, mender
-from incident_agents.diagnosis.report.ruled_out import Examined, undecided, without_finding
-from incident_agents.diagnosis.report.to_change import ToChange, pointed, to_change
+from incident_agents.diagnosis.report.people import get_avoid_advice, get_responsible_party
+from incident_agents.diagnosis.report.ruled_out import Examined, filter_inconclusive, list_empty_checks
+from incident_agents.diagnosis.report.to_change import ToChange, add_location, to_change
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
@@ -67,7 +67,7 @@ class Report:
     """Changes and symptoms, oldest first."""
     alerts: Sequence[Alerts] = ()
     """Alert groups, most important first."""
-    series: Sequence[Driving] = ()
+    series: Sequence[CitedSeries] = ()
     """The time series that the first hypothesis cites."""
     clues: Sequence[Citation] = ()
     """Starting points for an investigation if no cause was identified."""
@@ -90,7 +90,7 @@ def report_of(subject: str, workup: Workup) -> Report:
     if roots:
         first = roots[0].cause
         headline = f"{first.cause} in {first.object}" if first.object else str(first.cause)
-    ruled_out = without_finding(workup)
+    ruled_out = list_empty_checks(workup)
     concerned = frozenset(str(h.object) for root in roots[:1] for h in (root.cause, *root.effects) if h.object)
     return Report(
         subject=subject,
@@ -100,14 +100,14 @@ def report_of(subject: str, workup: Workup) -> Report:
         roots=roots,
         suspicions=rest,
         ruled_out=ruled_out,
-        undecided=undecided(ruled_out, roots[0].cause.cause if roots else None),
+        undecided=filter_inconclusive(ruled_out, roots[0].cause.cause if roots else None),
         looked_at=_count_evidence(evidence),
         not_seen=list(evidence.gaps),
         changes=[_mark_truncation(change) for change in timeline(evidence)],
-        alerts=grouped(workup.case, concerned),
+        alerts=group_alerts(workup.case, concerned),
         concerned=concerned,
-        series=driving(evidence, hypotheses[0]) if hypotheses else (),
-        order=order(evidence),
+        series=find_cited_series(evidence, hypotheses[0]) if hypotheses else (),
+        order=order_by_change_point(evidence),
         lead=_build_lead(unknown) if unknown is not None and not roots else None,
         clues=[] if unknown is None or workup.verdict is Verdict.HEALTHY else unknown.evidence,
     )
@@ -133,7 +133,7 @@ def _split_roots(workup: Workup) -> tuple[list[Root], list[Hypothesis]]:
     roots: list[Root] = []
     reported: set[int] = set()
     for n in indices:
-        if hypotheses[n].confidence >= BAR and n not in reported:
+        if hypotheses[n].confidence >= CONFIDENCE_THRESHOLD and n not in reported:
             effects = sorted(workup.effects[n] - reported)
             reported |= {n, *effects}
             cause = hypotheses[n]
@@ -141,8 +141,10 @@ def _split_roots(workup: Workup) -> tuple[list[Root], list[Hypothesis]]:
             finding = workup.findings[n] if workup.findings else None
             step = next_step(cause, finding)
             target = None if finding is not None and finding.reason_is_guess else to_change(workup.case, cause, step)
-            responsible = mender(cause, workup.case)
-            roots.append(Root(cause, explained, pointed(step, target), avoided(cause), responsible, target))
+            responsible = get_responsible_party(cause, workup.case)
+            roots.append(
+                Root(cause, explained, add_location(step, target), get_avoid_advice(cause), responsible, target)
+            )
     return roots, [hypotheses[n] for n in indices if n not in reported]
 
 

@@ -11,7 +11,7 @@ from incident_agents.diagnosis.engine import Workup
 from incident_agents.diagnosis.finding import Needs
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import movements
-from incident_agents.diagnosis.symptoms.coverage import unheard
+from incident_agents.diagnosis.symptoms.coverage import describe_missing_logs
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import Evidence
@@ -40,7 +40,7 @@ class Examined:
         return not self.missing
 
 
-def without_finding(workup: Workup) -> list[Examined]:
+def list_empty_checks(workup: Workup) -> list[Examined]:
     """Return the analysers that found nothing.
 
     An analyser is not reported as ruled out if another found the same topic or cause, or if logged connection errors
@@ -63,7 +63,7 @@ def without_finding(workup: Workup) -> list[Examined]:
     ]
 
 
-def undecided(examined: Sequence[Examined], found: Cause | None) -> list[Examined]:
+def filter_inconclusive(examined: Sequence[Examined], found: Cause | None) -> list[Examined]:
     """Return the checks that lacked evidence and could explain the cause found, or all such checks if none was."""
     return [
         check
@@ -94,7 +94,7 @@ def _describe_check(analyser: str, case: Case) -> Examined:
             missing.append(_describe_missing_metrics(evidence, replace(needs, measures=unmeasured)))
     if needs.logs:
         looked_at["logs"] = case.once("searched", lambda: sum(case.listen(log).searched for log in evidence.logs))
-        missing += ["logs"] if not evidence.logs else unheard(case)
+        missing += ["logs"] if not evidence.logs else describe_missing_logs(case)
     counts = {name: amount for name, amount in looked_at.items() if amount or name not in ("metrics", "logs")}
     return Examined(analyser, question.topic, _get_description(analyser), counts, tuple(missing))
 

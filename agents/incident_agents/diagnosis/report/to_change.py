@@ -70,7 +70,7 @@ def to_change(case: Case, cause: Hypothesis, step: NextStep | None) -> ToChange 
     return result if result is not None and str(result.object) != str(cause.object) else None
 
 
-def pointed(step: NextStep | None, found: ToChange | None) -> NextStep | None:
+def add_location(step: NextStep | None, found: ToChange | None) -> NextStep | None:
     """Prefix the advice with the object to change, unless the advice already names it."""
     if (
         step is None

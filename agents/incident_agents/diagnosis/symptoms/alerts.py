@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.subjects import Subjects, subjects_of
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Severity
@@ -35,32 +35,32 @@ _APPLICATION_LABELS = (
 """Labels that identify a workload in application metrics."""
 
 
-@once
-def alerted(case: Case) -> Iterator[tuple[Alert, Workload]]:
+@cached_per_case
+def find_workload_alerts(case: Case) -> Iterator[tuple[Alert, Workload]]:
     """Yield each firing alert with its workload, limited to the target or the diagnosed namespace."""
     subjects = subjects_of(case)
     for alert in case.alerts:
-        workload = _find_workload(case, subjects, alert) if fires(case, alert) else None
+        workload = _find_workload(case, subjects, alert) if is_firing(case, alert) else None
         if workload is not None and case.asked_about(workload.ref, workload.namespace):
             yield alert, workload
 
 
-def unfounded(alert: Alert) -> bool:
+def is_status_or_scrape_alert(alert: Alert) -> bool:
     """Return True if healthy object status overrides the alert: it concerns only object status or scraping."""
-    return of_objects(alert) or of_scraping(alert)
+    return is_status_alert(alert) or is_scrape_alert(alert)
 
 
-def of_objects(alert: Alert) -> bool:
+def is_status_alert(alert: Alert) -> bool:
     """Return True if the alert can be checked against Kubernetes object status."""
     return _STATUS_ALERT.search(alert.name) is not None
 
 
-def of_scraping(alert: Alert) -> bool:
+def is_scrape_alert(alert: Alert) -> bool:
     """Return True if the alert reports a failed Prometheus scrape."""
     return any(_SCRAPE_ALERT.search(text) for text in (alert.name, *alert.annotations.values()))
 
 
-def fires(case: Case, alert: Alert, *, any_severity: bool = False) -> bool:
+def is_firing(case: Case, alert: Alert, *, any_severity: bool = False) -> bool:
     """Return True if the alert is firing. Info alerts are ignored unless ``any_severity`` is set."""
     if severity_of(alert.labels) is Severity.INFO and not any_severity:
         return False  # info alerts do not page
@@ -77,7 +77,7 @@ def _find_workload(case: Case, subjects: Subjects, alert: Alert) -> Workload | N
             obj = case.topology.scale_target(obj)
         if obj is None:
             continue
-        owner = behind_service(case, obj) if ref.kind == "Service" else case.workload_of(obj)
+        owner = find_service_backend(case, obj) if ref.kind == "Service" else case.workload_of(obj)
         if owner is not None:
             return owner
     app_labels = {label: alert.labels[label] for label in _APPLICATION_LABELS if label in alert.labels}

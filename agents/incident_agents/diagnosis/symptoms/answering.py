@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.metrics.movements import failing_shares
+from incident_agents.diagnosis.metrics.movements import find_error_ratios
 
 _HEALTHY_PERIOD, _WINDOWED_HEALTHY_PERIOD = timedelta(minutes=5), timedelta(minutes=2)
 """The required error-free period. It is shorter for windowed ratios, which already cover earlier minutes."""
@@ -14,14 +14,14 @@ _MAX_ERROR_RATIO, _MIN_SAMPLES = 0.002, 2
 """The tolerated error ratio, and the number of samples that must confirm it."""
 
 
-def answering(case: Case) -> frozenset[str]:
+def find_serving_workloads(case: Case) -> frozenset[str]:
     """Return references of the workloads that served requests without errors in the last minutes.
 
     A workload without traffic has no error ratio and is not included. Series of deleted pods are ignored.
     """
     healthy: set[str] = set()
     unhealthy: set[str] = set()
-    for series in failing_shares(case):
+    for series in find_error_ratios(case):
         since = (
             case.now - (_WINDOWED_HEALTHY_PERIOD if series.name == _WINDOWED_QUERY else _HEALTHY_PERIOD)
         ).timestamp()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.makers import taken_over
+from incident_agents.diagnosis.topology.custom_owners import find_replica_controllers
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
@@ -13,7 +13,7 @@ from incident_commander.ports import Object
 _MAX_REASONS = 3
 
 
-def left_over(case: Case) -> list[str]:
+def describe_leftover_pods(case: Case) -> list[str]:
     """Describe the Failed pods that remain from workloads that are now healthy."""
     healthy = (w for w in case.workloads if case.asked_about(w.ref, w.namespace) and w.health.healthy)
     failed = [pod for w in healthy for pod in w.pods if pods.phase(pod) == "Failed"]
@@ -27,10 +27,12 @@ def left_over(case: Case) -> list[str]:
 
 
 def _get_failure_reason(pod: Object) -> str:
-    return fields.text(pod, "status", "reason") or next((problem.reason for problem in pods.troubles(pod)), "Failed")
+    return fields.text(pod, "status", "reason") or next(
+        (problem.reason for problem in pods.find_container_problems(pod)), "Failed"
+    )
 
 
-def waiting(case: Case) -> list[str]:
+def describe_idle_objects(case: Case) -> list[str]:
     """Describe a PVC that waits for its first consumer, and a workload that its autoscaler keeps at zero.
 
     https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
@@ -49,6 +51,6 @@ def waiting(case: Case) -> list[str]:
         for w in case.workloads
         if case.asked_about(w.ref, w.namespace)
         and fields.integer(w.object, "spec", "replicas") == 0
-        and (scaler := taken_over(case).get(w.ref)) is not None
+        and (scaler := find_replica_controllers(case).get(w.ref)) is not None
     ]
     return [*claims[:1], *idle[:1]]

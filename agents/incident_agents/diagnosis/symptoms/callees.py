@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import NamedTuple
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, edited, rekeyed
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, find_config_edit, find_secret_edit
 from incident_agents.diagnosis.symptoms.failure_rate import fails_since
-from incident_agents.diagnosis.symptoms.last_change import SOON, TOGETHER
-from incident_agents.diagnosis.symptoms.suffering import unready_since
-from incident_agents.diagnosis.topology.calls import above, below, calls
+from incident_agents.diagnosis.symptoms.impact import unready_since
+from incident_agents.diagnosis.symptoms.last_change import MAX_ALERT_LAG, SAME_CHANGE_WINDOW
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
 from incident_agents.diagnosis.topology.stores import kind_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -39,7 +39,7 @@ class ChangedCallee(NamedTuple):
     change: Change
 
 
-@once
+@cached_per_case
 def changed_callees(case: Case) -> Iterator[ChangedCallee]:
     """Yield the ready dependencies that changed just before an unchanged caller began to fail."""
     changes = {
@@ -47,35 +47,43 @@ def changed_callees(case: Case) -> Iterator[ChangedCallee]:
     }
     for caller in case.workloads if changes else ():
         caller_change = changes.get(caller.ref)
-        changed = below(calls(case), caller.ref).intersection(changes)
-        if not changed and not case.sick_of(caller) and len(producers := feeders(case, caller) & changes.keys()) == 1:
+        changed = transitive_callees(calls(case), caller.ref).intersection(changes)
+        if (
+            not changed
+            and not case.sick_of(caller)
+            and len(producers := find_data_producers(case, caller) & changes.keys()) == 1
+        ):
             changed = frozenset(producers)
         for callee in _filter_healthy(case, changed):
             change = changes[callee.ref]
-            if caller_change is not None and caller_change.at > change.at - TOGETHER:
+            if caller_change is not None and caller_change.at > change.at - SAME_CHANGE_WINDOW:
                 continue
             if change.at > (case.symptom_at or case.now) or _reads_changed_secret(caller, change):
                 continue
-            if suffers_since(case, caller, change.at):
+            if is_affected_since(case, caller, change.at):
                 yield ChangedCallee(caller, callee, change)
 
 
-def feeders(case: Case, reader: Workload) -> set[str]:
+def find_data_producers(case: Case, reader: Workload) -> set[str]:
     """Return the other clients of the reader's data stores, which may write to them, and their dependencies."""
     call_graph = calls(case)
     stores = {ref for ref in call_graph[reader.ref] if kind_of(case.by_ref[ref])}
     writers = {ref for ref, called in call_graph.items() if called & stores and ref != reader.ref}
-    return writers.union(*(below(call_graph, ref) for ref in writers)) - above(call_graph, reader.ref) - {reader.ref}
+    return (
+        writers.union(*(transitive_callees(call_graph, ref) for ref in writers))
+        - transitive_callers(call_graph, reader.ref)
+        - {reader.ref}
+    )
 
 
-def suffers_since(case: Case, caller: Workload, at: datetime) -> bool:
+def is_affected_since(case: Case, caller: Workload, at: datetime) -> bool:
     """Return True if the caller began to fail shortly after ``at``.
 
     Errors may start just before a revision is recorded, because ``Recreate`` stops the old pods first.
     """
     if case.sick_of(caller):
-        return (since := unready_since(case, caller)) is not None and at <= since <= at + SOON
-    return fails_since(case, caller, at - TOGETHER, SOON)
+        return (since := unready_since(case, caller)) is not None and at <= since <= at + MAX_ALERT_LAG
+    return fails_since(case, caller, at - SAME_CHANGE_WINDOW, MAX_ALERT_LAG)
 
 
 def _reads_changed_secret(caller: Workload, change: Change) -> bool:
@@ -84,18 +92,18 @@ def _reads_changed_secret(caller: Workload, change: Change) -> bool:
     return change.secret is not None and (kinds.SECRET, fields.name(change.secret[0])) in sources
 
 
-@once
+@cached_per_case
 def unchanged_callees(case: Case, caller: Workload) -> Iterator[Workload]:
     """Yield the stateless, unchanged and healthy dependencies of an unchanged caller that has no ready pods."""
     if not caller.ready and case.sick_of(caller) and is_unchanged(caller):
         for callee in _filter_healthy(case, calls(case)[caller.ref]):
             stateless = callee.kind == "Deployment" and not kind_of(callee) and not has_claims(callee.object)
-            downstream = below(calls(case), callee.ref) - {caller.ref}
+            downstream = transitive_callees(calls(case), callee.ref) - {caller.ref}
             if stateless and is_unchanged(callee) and len(_filter_healthy(case, downstream)) == len(downstream):
                 yield callee
 
 
-def suspected(case: Case) -> Iterator[str]:
+def find_suspect_dependencies(case: Case) -> Iterator[str]:
     """Yield references of the target's dependencies that look ready but may cause its failure."""
     yield from (candidate.callee.ref for candidate in changed_callees(case) if candidate.caller.ref in case.target_refs)
     for caller in (w for w in case.workloads if w.ref in case.target_refs and not case.evidence.logs):
@@ -104,9 +112,9 @@ def suspected(case: Case) -> Iterator[str]:
 
 def _find_last_change(workload: Workload) -> Change | None:
     """Return the workload's last configuration edit or release. A plain restart is not a change."""
-    if (edit := edited(workload)) is not None:
+    if (edit := find_config_edit(workload)) is not None:
         return Change(edit.at, edit)
-    released, secret = releases(workload.revisions), rekeyed(workload)
+    released, secret = releases(workload.revisions), find_secret_edit(workload)
     since = released[0].since if len(released) > 1 else None
     if secret is not None and (since is None or since < secret[1].at):
         return Change(secret[1].at, secret=secret)
@@ -119,4 +127,4 @@ def _filter_healthy(case: Case, refs: frozenset[str]) -> list[Workload]:
 
 def is_unchanged(workload: Workload) -> bool:
     """Return True if the workload has no recent release or ConfigMap edit."""
-    return not workload.recent_release and edited(workload) is None
+    return not workload.recent_release and find_config_edit(workload) is None

@@ -12,11 +12,11 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.authors import BORN, Edit, last_alteration, last_edit, tool
+from incident_commander.evidence.authors import CREATION_WINDOW, Edit, last_alteration, last_edit, tool
 from incident_commander.evidence.config_state import has_same_data
 from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.mounts import read_by
-from incident_commander.evidence.revisions import releases, same_program
+from incident_commander.evidence.revisions import has_same_template, releases
 from incident_commander.evidence.trim import applied_data
 from incident_commander.evidence.versions import versions_of
 from incident_commander.ports import Object
@@ -43,11 +43,11 @@ class ConfigEdit:
         return {"changedBy": tool(self.by), "changedKeys": ", ".join(self.keys)}
 
 
-def edited(workload: Workload) -> ConfigEdit | None:
+def find_config_edit(workload: Workload) -> ConfigEdit | None:
     """Return the last recent ConfigMap edit, unless a release followed it or no pod can have loaded it."""
     released = releases(workload.revisions)
     # A rollout that only changes a checksum annotation delivers the edit; it is not a separate release.
-    since = next((new.since for new, old in pairwise(released) if not same_program(new, old)), None)
+    since = next((new.since for new, old in pairwise(released) if not has_same_template(new, old)), None)
     began = workload.symptom_at or workload.now
     edits = [
         edit
@@ -62,7 +62,7 @@ def edited(workload: Workload) -> ConfigEdit | None:
 def was_restarted_for_edit(workload: Workload) -> bool:
     """Return True if the newest revision only restarted the pods after a ConfigMap edit."""
     history = workload.revisions
-    return len(history) > 1 and same_program(history[0], history[1]) and edited(workload) is not None
+    return len(history) > 1 and has_same_template(history[0], history[1]) and find_config_edit(workload) is not None
 
 
 def describe_helm_upgrade(workload: Workload) -> dict[str, str]:
@@ -73,7 +73,7 @@ def describe_helm_upgrade(workload: Workload) -> dict[str, str]:
     return {}
 
 
-def rekeyed(workload: Workload) -> tuple[Object, Edit] | None:
+def find_secret_edit(workload: Workload) -> tuple[Object, Edit] | None:
     """Return the most recently edited Secret that the workload's pods have loaded, with the edit."""
     names = {
         name for pod in workload.living for kind, name in read_by(fields.mapping(pod, "spec")) if kind == kinds.SECRET
@@ -119,11 +119,11 @@ def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
             at, manager = fields.moment(entry, "time"), fields.text(entry, "manager")
             if at is None or manager == FIELD_MANAGER_EXECUTOR:
                 continue
-            if at - created_at > BORN or (keys and manager != _APPLY_MANAGER):
+            if at - created_at > CREATION_WINDOW or (keys and manager != _APPLY_MANAGER):
                 yield ConfigEdit(config_map, manager, at, index, keys, at_start)
 
 
-def outdated(workload: Workload) -> str:
+def find_stale_config(workload: Workload) -> str:
     """Return the ConfigMap or Secret (``Kind/name``) that changed after all pods loaded it, or an empty string.
 
     Environment variables are read only at container start. Most applications treat certificates the same way.

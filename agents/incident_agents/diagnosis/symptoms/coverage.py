@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
@@ -22,12 +22,12 @@ _POD_COUNT_FIELDS = {
 """The status field that holds the pod count, by kind."""
 
 
-def unseen_of_all(case: Case, workloads: list[Workload]) -> str:
+def describe_unread_workloads(case: Case, workloads: list[Workload]) -> str:
     """Describe the namespace's workloads and pods that exist but were not read, or return an empty string."""
     return _describe_unread(case, workloads, _WORKLOAD_KINDS)
 
 
-def unseen_of_target(case: Case) -> str:
+def describe_unread_target_pods(case: Case) -> str:
     """Describe the target's pods that exist but were not read, or return an empty string."""
     workloads = [w for w in case.workloads if w.ref in case.target_refs]
     return _describe_unread(case, workloads, _POD_KINDS)
@@ -44,8 +44,8 @@ def _describe_unread(case: Case, workloads: list[Workload], needed: Sequence[Kin
     return f"only {read} of {expected} pods of {workload.ref} were read{more}"
 
 
-@once
-def unheard(case: Case) -> list[str]:
+@cached_per_case
+def describe_missing_logs(case: Case) -> list[str]:
     """Describe the workloads whose logs are missing: the target and related ones, or all if there is no target.
 
     Logs are needed from every unhealthy pod, or from one pod if all are healthy. Pods that never started have no logs.

@@ -10,7 +10,7 @@ from itertools import pairwise
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.levels import thrown
+from incident_commander.evidence.logs.levels import is_exception_line
 from incident_commander.evidence.logs.times import time_in
 
 _THREAD_EXCEPTION = re.compile(r"Exception in thread \"?(?P<name>[^\":]{1,80})")
@@ -28,7 +28,7 @@ class DeadThread:
     minutes: int
 
 
-def dead_thread(case: Case, workload: Workload) -> DeadThread | None:
+def find_dead_thread(case: Case, workload: Workload) -> DeadThread | None:
     """Return the uncaught thread exception after which a ready pod stopped logging. Requires log timestamps."""
     for pod in workload.ready:
         for log in case.logs(pod):
@@ -42,7 +42,9 @@ def dead_thread(case: Case, workload: Workload) -> DeadThread | None:
             continues = any(time_in(line.encode("utf-8", "replace")) is not None for line in trace)
             if last is None or continues or case.now - last < _MIN_SILENCE_AFTER_CRASH:
                 continue
-            reason = next((line for line in reversed(trace) if thrown(line.encode("utf-8", "replace"))), trace[0])
+            reason = next(
+                (line for line in reversed(trace) if is_exception_line(line.encode("utf-8", "replace"))), trace[0]
+            )
             return DeadThread(match["name"].strip(), log, reason, int((case.now - last).total_seconds() // 60))
     return None
 
@@ -56,7 +58,7 @@ class CutOff:
     minutes: int
 
 
-def cut_off(case: Case, workload: Workload) -> CutOff | None:
+def find_lost_connection(case: Case, workload: Workload) -> CutOff | None:
     """Return the lost connection after which a ready pod has been silent for much longer than usual."""
     for pod in workload.ready:
         for log in case.logs(pod):

@@ -7,15 +7,27 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.known_errors import EVERYDAY, KnownError, Told, first_of, possible_in
-from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, empty, traced, weightiest, wraps
+from incident_agents.diagnosis.symptoms.known_errors import (
+    ROUTINE_ERRORS,
+    KnownError,
+    KnownErrorMatch,
+    match_known_error,
+    prefilter_known_errors,
+)
+from incident_agents.diagnosis.symptoms.log_highlights import (
+    COMPLAINT,
+    is_shell_trace,
+    is_uninformative,
+    is_wrapper_error,
+    rank_log_lines,
+)
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.failures import failure_in
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import Kind, head_of, level_in
-from incident_commander.evidence.logs.levels import Level, relayed, thrown
+from incident_commander.evidence.logs.levels import Level, is_exception_line, relayed
 from incident_commander.ports import Object
 
 _INFO_LEVELS = (Level.TRACE, Level.DEBUG, Level.INFO)
@@ -41,7 +53,7 @@ class ExitReason:
 
     cited: Citation
     said: str
-    known: Told | None = None
+    known: KnownErrorMatch | None = None
 
     @property
     def error(self) -> KnownError | None:
@@ -85,7 +97,7 @@ class _Line:
 @dataclass(frozen=True, slots=True)
 class _LineMatch:
     line: _Line
-    result: Told
+    result: KnownErrorMatch
 
 
 def exit_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReason | None:
@@ -95,10 +107,10 @@ def exit_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReas
             matched_text = match.result.said.string
             text = match.line.text if matched_text in match.line.text else matched_text
             return _build_reason(log, match.line.text, text, match.result, limit)
-    errors = weightiest(case, pod, container, at_least=COMPLAINT)
+    errors = rank_log_lines(case, pod, container, at_least=COMPLAINT)
     for log, line in [(log, line) for log, line in errors if not _is_recoverable(line, level_in(line))][:1]:
         text = _get_full_message(log, line)
-        return _build_reason(log, line, text, first_of(EVERYDAY, text), limit)
+        return _build_reason(log, line, text, match_known_error(ROUTINE_ERRORS, text), limit)
     return None
 
 
@@ -106,7 +118,7 @@ def _is_recoverable(text: str, level: Level) -> bool:
     return level < Level.FATAL and _FALLBACK.search(text) is not None
 
 
-def _build_reason(log: Log, line: str, text: str, match: Told | None, limit: int) -> ExitReason:
+def _build_reason(log: Log, line: str, text: str, match: KnownErrorMatch | None, limit: int) -> ExitReason:
     return ExitReason(citing.of_log(log, line), gist(text, limit, about=match.said.re if match else None), match)
 
 
@@ -114,29 +126,37 @@ def _get_full_message(log: Log, line: str) -> str:
     """Return the message for an error line, using the next line if this one only introduces it."""
     index = max(n for n, text in enumerate(log.lines) if text == line) if line in log.lines else len(log.lines)
     following = next((text for text in log.lines[index + 1 : index + 3] if text.strip()), "")
-    if not following or empty(following) or head_of(following.encode("utf-8", "replace")).level in _INFO_LEVELS:
+    if (
+        not following
+        or is_uninformative(following)
+        or head_of(following.encode("utf-8", "replace")).level in _INFO_LEVELS
+    ):
         return line
     if line.endswith(":"):
         return f"{line} {following}"
-    return following if wraps(line) or line.endswith(_HEADING_SUFFIX) else line
+    return following if is_wrapper_error(line) or line.endswith(_HEADING_SUFFIX) else line
 
 
 def _find_known_error(log: Log) -> _LineMatch | None:
     """Return the known error that best explains the exit, unless an unrelated fatal error follows it."""
     tail = log.lines[-_MAX_TAIL_LINES:]
-    candidates = possible_in("\n".join(tail).lower())
+    candidates = prefilter_known_errors("\n".join(tail).lower())
     matches: list[_LineMatch] = []
     last_fatal_record = 0
     for line in _parse_lines(tail) if candidates else ():
         if (line_match := _match_line(candidates, line)) is not None:
             matches.append(line_match)
-        elif line.is_fatal and not (empty(line.text) or wraps(line.text)):
-            last_fatal_record = line.record + (_MAX_RECORD_DISTANCE if first_of(EVERYDAY, line.text) is not None else 0)
-    overriding = [error for error in EVERYDAY if any(match.result.error.unless == error.name for match in matches)]
+        elif line.is_fatal and not (is_uninformative(line.text) or is_wrapper_error(line.text)):
+            last_fatal_record = line.record + (
+                _MAX_RECORD_DISTANCE if match_known_error(ROUTINE_ERRORS, line.text) is not None else 0
+            )
+    overriding = [
+        error for error in ROUTINE_ERRORS if any(match.result.error.unless == error.name for match in matches)
+    ]
     matches += [
         _LineMatch(line, override)
         for line in (_parse_lines(tail) if overriding else ())
-        if (override := first_of(overriding, line.text))
+        if (override := match_known_error(overriding, line.text))
     ]
     names = {match.result.error.name for match in matches}
     matches = [match for match in matches if match.result.error.unless not in names]
@@ -145,7 +165,7 @@ def _find_known_error(log: Log) -> _LineMatch | None:
     same_error = [match for match in matches if recent and match.result.error is recent[-1].result.error]
     return min(
         reversed(same_error),
-        key=lambda match: (wraps(match.line.text), match.result.error.place(match.result.said)),
+        key=lambda match: (is_wrapper_error(match.line.text), match.result.error.place(match.result.said)),
         default=None,
     )
 
@@ -155,9 +175,9 @@ def _match_line(candidates: list[KnownError], line: _Line) -> _LineMatch | None:
         return None
     if line.level in _INFO_LEVELS:
         candidates = [error for error in candidates if error.quiet]
-    match = first_of(candidates, line.text)
+    match = match_known_error(candidates, line.text)
     if match is None and line.before:
-        match = first_of(candidates, f"{line.before} {line.text}")
+        match = match_known_error(candidates, f"{line.before} {line.text}")
         if match is not None and not match.said.start() < len(line.before) < match.said.end():
             return None
     return _LineMatch(line, match) if match is not None else None
@@ -167,11 +187,11 @@ def _parse_lines(tail: Sequence[str]) -> Iterator[_Line]:
     """Yield each line with the index and level of its log record."""
     level, record, before = Level.UNKNOWN, 0, ""
     for text in tail:
-        if traced(text):
+        if is_shell_trace(text):
             continue
         head = head_of(text.encode("utf-8", "replace"))
         if head.kind in (Kind.START, Kind.THROWN, Kind.CATEGORY):
             level, record = max(head.level, relayed(head.message)), record + 1
-        is_fatal = head.kind is Kind.THROWN or level is Level.FATAL or thrown(head.message)
+        is_fatal = head.kind is Kind.THROWN or level is Level.FATAL or is_exception_line(head.message)
         yield _Line(text, before, record, level, is_fatal)
         before = text

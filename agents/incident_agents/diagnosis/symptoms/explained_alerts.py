@@ -10,12 +10,18 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.working_sets import working_set
-from incident_agents.diagnosis.symptoms.alerts import alerted, fires, of_objects, of_scraping, unfounded
-from incident_agents.diagnosis.symptoms.old_jobs import failed, is_over, successor
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.symptoms.alerts import (
+    find_workload_alerts,
+    is_firing,
+    is_scrape_alert,
+    is_status_alert,
+    is_status_or_scrape_alert,
+)
+from incident_agents.diagnosis.symptoms.old_jobs import has_job_failed, is_obsolete_job, successor
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
@@ -53,7 +59,7 @@ def explanations(case: Case) -> list[str]:
     """Return one sentence per benign reason, listing its alerts and their objects."""
     by_reason: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
     for alert in case.told:
-        if fires(case, alert, any_severity=True) and (why := explanation(case, alert)) is not None:
+        if is_firing(case, alert, any_severity=True) and (why := explanation(case, alert)) is not None:
             names, objects = by_reason.setdefault(why.words, ({}, {}))
             names[alert.name] = None
             if why.subject:
@@ -69,22 +75,26 @@ def explanations(case: Case) -> list[str]:
 
 def all_explained(case: Case) -> bool:
     """Return True if alerts are firing and each has a permanent benign explanation."""
-    firing = [explanation(case, alert) for alert in case.told if fires(case, alert, any_severity=True)]
+    firing = [explanation(case, alert) for alert in case.told if is_firing(case, alert, any_severity=True)]
     return bool(firing) and all(reason is not None and reason.lasts for reason in firing)
 
 
-@once
-def unexplained(case: Case) -> Iterator[Alert]:
+@cached_per_case
+def find_unexplained_alerts(case: Case) -> Iterator[Alert]:
     """Yield the firing alerts in scope that have no benign explanation and are not about status or scraping."""
     namespace, has_no_target = case.evidence.namespace, case.evidence.target is None
-    attributed = [alert for alert, _ in alerted(case)]
+    attributed = [alert for alert, _ in find_workload_alerts(case)]
     for alert in case.alerts:
         in_scope = has_no_target and namespace in (None, alert.labels.get("namespace", namespace))
-        if (case.called or in_scope or alert in attributed) and fires(case, alert) and not unfounded(alert):
+        if (
+            (case.called or in_scope or alert in attributed)
+            and is_firing(case, alert)
+            and not is_status_or_scrape_alert(alert)
+        ):
             yield from [alert] if explanation(case, alert) is None else []
 
 
-def gone_namespace(case: Case, namespace: str | None) -> bool:
+def is_namespace_gone(case: Case, namespace: str | None) -> bool:
     """Return True if the namespace does not exist or is being deleted.
 
     Every cluster has a ``default`` namespace, so a list without it is incomplete.
@@ -106,7 +116,7 @@ def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
         yield Explanation("by design: it tests the alerting pipeline or inhibits other alerts")
         return
     objects = candidates(alert.labels)
-    if gone_namespace(case, objects.namespace):
+    if is_namespace_gone(case, objects.namespace):
         exists = case.find(kinds.NAMESPACE, "", objects.namespace or "") is not None
         state = "is being deleted" if exists else "does not exist in this cluster"
         yield Explanation(f"for namespace {objects.namespace}, which {state}")
@@ -116,7 +126,7 @@ def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
             yield from _explain_object(case, alert, ref)
     if severity_of(alert.labels) is Severity.INFO:
         yield Explanation("for information only")
-    if of_scraping(alert):
+    if is_scrape_alert(alert):
         yield from _explain_scrape_failure(case, alert, objects.refs)
     if _FAILED_PODS.search(alert.name) and not objects.refs and objects.namespace:
         yield from _explain_failed_pods(case, alert, objects.namespace)
@@ -153,7 +163,7 @@ def _explain_object(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explan
     if kind is None:
         return
     if obj is None:
-        if (kind == kinds.NODE or (kind in _TRANSIENT_KINDS and of_objects(alert))) and _is_list_complete(
+        if (kind == kinds.NODE or (kind in _TRANSIENT_KINDS and is_status_alert(alert))) and _is_list_complete(
             case, kind, ref.namespace
         ):
             yield Explanation(subject=f"{ref.kind} {ref.name}", words="which no longer exists")
@@ -171,12 +181,12 @@ def _explain_object(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explan
             )
         elif "max" in alert.name.lower() and fields.condition(obj, "ScalingLimited").get("status") == "False":
             yield Explanation(subject=f"HPA {ref.name}", words="whose metrics require no more replicas", lasts=False)
-    elif of_objects(alert) and kind in _CONTROLLER_KINDS:
+    elif is_status_alert(alert) and kind in _CONTROLLER_KINDS:
         workload = case.workload_of(obj)
         if workload is not None and workload.health.healthy:
             state = "whose pods are all ready" if workload.ready else "which is scaled to zero"
             yield Explanation(subject=f"{ref.kind} {ref.name}", words=state, lasts=False)
-    elif kind == kinds.NODE and of_objects(alert) and fields.condition(obj, "Ready").get("status") == "True":
+    elif kind == kinds.NODE and is_status_alert(alert) and fields.condition(obj, "Ready").get("status") == "True":
         yield Explanation(
             subject=f"Node {ref.name}",
             words=f"which is ready{_format_since(case, fields.condition(obj, 'Ready'))}",
@@ -199,11 +209,11 @@ def _explain_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]
             yield Explanation(
                 f"for pods that {outcome}{_format_ago(case, ended_at(pod))} and were replaced; delete them: {command}"
             )
-    elif pods.terminating(pod) and not pods.lingers(pod, case.now):
+    elif pods.terminating(pod) and not pods.is_stuck_terminating(pod, case.now):
         yield Explanation(subject=f"Pod {name}", words="which is being deleted")
     elif _may_count_page_cache(alert):
         yield from _explain_page_cache(case, pod, alert.labels.get("container", ""))
-    elif of_objects(alert) and pods.ready(pod) and not case.unwell(pod):
+    elif is_status_alert(alert) and pods.ready(pod) and not case.unwell(pod):
         restart_note = f"; {restart}" if (restart := last_restart(case, [pod])) else ""
         yield Explanation(
             subject=f"Pod {name}",
@@ -263,7 +273,7 @@ def _explain_job(case: Case, job: Object) -> Iterator[Explanation]:
         yield Explanation(subject=f"Job {name}", words="which is suspended")
     elif fields.condition(job, "Complete").get("status") == "True":
         yield Explanation(subject=f"Job {name}", words="which has completed")
-    elif failed(job):
+    elif has_job_failed(job):
         when, later = _format_ago(case, finished_at(job)), successor(case, job)
         delete = f"delete it: kubectl delete job {name} -n {fields.namespace(job)}"
         if later is not None:
@@ -271,7 +281,7 @@ def _explain_job(case: Case, job: Object) -> Iterator[Explanation]:
                 subject=f"Job {name}",
                 words=f"which failed{when}; {fields.name(later)} has completed since, so {delete}",
             )
-        elif is_over(case, job):
+        elif is_obsolete_job(case, job):
             yield Explanation(subject=f"Job {name}", words=f"which failed{when}; unless it needs a rerun, {delete}")
 
 
@@ -289,7 +299,7 @@ def _explain_scrape_failure(case: Case, alert: Alert, refs: tuple[TargetRef, ...
         yield Explanation(f"{prefix}; there is no evidence that it is down", lasts=False)
     for ref in refs:
         obj = case.object_of(ref)
-        workload = behind_service(case, obj) if obj is not None and ref.kind == "Service" else None
+        workload = find_service_backend(case, obj) if obj is not None and ref.kind == "Service" else None
         workload = workload or (case.workload_of(obj) if obj is not None else None)
         if workload is not None and workload.health.healthy:
             state = "whose pods are ready" if workload.ready else "which runs no pods"
@@ -299,7 +309,7 @@ def _explain_scrape_failure(case: Case, alert: Alert, refs: tuple[TargetRef, ...
 def _is_list_complete(case: Case, kind: Kind, namespace: str | None) -> bool:
     """Return True if the kind was fully listed, so that a missing object does not exist."""
     # Every cluster has nodes, so an empty node list means that the request failed.
-    return all_read(case.evidence, kind, namespace) and (kind != kinds.NODE or bool(case.evidence.of(kind)))
+    return is_fully_listed(case.evidence, kind, namespace) and (kind != kinds.NODE or bool(case.evidence.of(kind)))
 
 
 def ended_at(pod: Object) -> datetime | None:

@@ -9,17 +9,17 @@ from datetime import datetime, timedelta
 from itertools import pairwise
 from typing import NamedTuple
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.symptoms.alerts import fires, unfounded
-from incident_agents.diagnosis.symptoms.probe_echoes import echo
-from incident_agents.diagnosis.topology.calls import below, calls
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.symptoms.alerts import is_firing, is_status_or_scrape_alert
+from incident_agents.diagnosis.symptoms.probe_echoes import find_probe_noise
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import level_in
-from incident_commander.evidence.logs.transcript import Listened, Remark
+from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
 _REQUEST = re.compile(
     r"\b(?:GET|POST|PUT|PATCH|DELETE|HEAD)\b.{0,300}?[\s:=|\"](?P<after>[1-5]\d\d)(?![\w.-])"
@@ -32,7 +32,7 @@ _FAILED = re.compile(r"(?<![\w=\"'-])(?<!\b0 )(?:failed(?::| with\b)|failed to |
 """Error wording in scripts that have no log levels."""
 _TIMESTAMP = re.compile(r".{0,30}?\d\d:\d\d:\d\d")
 """A timestamp, which starts a log record."""
-_OFTEN, _MIN_CONSECUTIVE, _MIN_FAILURE_RATIO = 10, 5, 0.1
+_MIN_FAILURES, _MIN_CONSECUTIVE, _MIN_FAILURE_RATIO = 10, 5, 0.1
 _MAX_PAUSE_FACTOR = 10
 _PAUSE = timedelta(seconds=10)
 _MIN_RECENCY = 0.95
@@ -60,16 +60,16 @@ class Failing:
         return self.heard is not None and self.began is not None and self.heard < at <= self.began <= at + within
 
 
-@once
-def failing(case: Case, workload: Workload) -> Failing | None:
+@cached_per_case
+def measure_failures(case: Case, workload: Workload) -> Failing | None:
     """Return the workload's failure statistics, or None if failures are rare or have stopped."""
     total = failed = 0
     ends_in_failures = False
-    latest, hourly, errors = 0.0, 0.0, list[tuple[Remark, Listened]]()
+    latest, hourly, errors = 0.0, 0.0, list[tuple[LineGroup, IndexedLog]]()
     for parsed in case.listen_to(workload):
         if parsed.log.previous or parsed.log.sampled:
             continue
-        log_rate, probe_noise = 0.0, echo(case, parsed)
+        log_rate, probe_noise = 0.0, find_probe_noise(case, parsed)
         successes, failures = 0, set[int]()
         for group in parsed.remarks:
             if probe_noise is not None and probe_noise.times.issuperset(map(parsed.told_at, group.places)):
@@ -92,7 +92,7 @@ def failing(case: Case, workload: Workload) -> Failing | None:
                 successes += group.count
         hourly = max(hourly, log_rate)
         ends_in_failures = ends_in_failures or _ends_in_failures(parsed, successes, failures)
-    if (failed < _OFTEN and not ends_in_failures) or failed < _MIN_FAILURE_RATIO * total:
+    if (failed < _MIN_FAILURES and not ends_in_failures) or failed < _MIN_FAILURE_RATIO * total:
         return None
     errors.sort(key=lambda entry: -entry[0].count)
     top_group, top_log = errors[0]
@@ -104,7 +104,7 @@ def failing(case: Case, workload: Workload) -> Failing | None:
     return Failing(failed / total, hourly, citations, _find_onset(top_group, top_log), top_log.begins)
 
 
-def _ends_in_failures(parsed: Listened, successes: int, failures: set[int]) -> bool:
+def _ends_in_failures(parsed: IndexedLog, successes: int, failures: set[int]) -> bool:
     """Return True if a log with earlier successes ends in consecutive failures.
 
     This detects outages under low traffic. Successes are required because some healthy applications log only errors.
@@ -115,10 +115,10 @@ def _ends_in_failures(parsed: Listened, successes: int, failures: set[int]) -> b
 
 def fails_since(case: Case, workload: Workload, at: datetime, within: timedelta) -> bool:
     """Return True if the workload is failing and began to no more than ``within`` after ``at``."""
-    return (fails := failing(case, workload)) is not None and fails.began_after(at, within)
+    return (fails := measure_failures(case, workload)) is not None and fails.began_after(at, within)
 
 
-def _find_onset(group: Remark, parsed: Listened) -> datetime | None:
+def _find_onset(group: LineGroup, parsed: IndexedLog) -> datetime | None:
     times = [at for index in group.places if (at := parsed.told_at(index)) is not None]
     pauses = [later - earlier for earlier, later in pairwise(times)]
     if not pauses:
@@ -127,38 +127,43 @@ def _find_onset(group: Remark, parsed: Listened) -> datetime | None:
     return next((at for at, pause in zip(times[:0:-1], reversed(pauses), strict=True) if pause > max_pause), times[0])
 
 
-def _is_at_log_end(group: Remark, parsed: Listened) -> bool:
+def _is_at_log_end(group: LineGroup, parsed: IndexedLog) -> bool:
     """Return True if the error occurred in the log's last seconds. Relative recency is too strict for short logs."""
     last, log_end = parsed.told_at(group.last), parsed.told_at(len(parsed.log.lines) - 1)
     return last is not None and log_end is not None and log_end - last <= _PAUSE and parsed.recency(group.last) > 0
 
 
-@once
-def called_in_vain(case: Case) -> frozenset[str]:
+@cached_per_case
+def find_failure_path(case: Case) -> frozenset[str]:
     """Return the failing target's dependencies, followed transitively through those that also fail.
 
     If the target's pods are healthy but an alert shows an impact, return all of its transitive dependencies.
     """
     call_graph = calls(case)
     pending = [w for w in case.workloads if w.ref in case.target_refs]
-    is_alerting = case.called and any(fires(case, alert) and not unfounded(alert) for alert in case.alerts)
+    is_alerting = case.called and any(
+        is_firing(case, alert) and not is_status_or_scrape_alert(alert) for alert in case.alerts
+    )
     suspects = {
-        ref for w in pending if is_alerting and w.living and not case.sick_of(w) for ref in below(call_graph, w.ref)
+        ref
+        for w in pending
+        if is_alerting and w.living and not case.sick_of(w)
+        for ref in transitive_callees(call_graph, w.ref)
     }
     while pending:
-        if failing(case, caller := pending.pop()) is not None:
+        if measure_failures(case, caller := pending.pop()) is not None:
             new = call_graph.get(caller.ref, frozenset()) - suspects
             suspects |= new
             pending += [w for w in case.workloads if w.ref in new]
     return frozenset(suspects)
 
 
-def first_failing(case: Case) -> tuple[Workload, Failing] | None:
+def find_failure_origin(case: Case) -> tuple[Workload, Failing] | None:
     """Return the workload where failures originate: its callers fail, but its dependencies do not.
 
     If several qualify, return the one with the highest failure ratio.
     """
-    by_ref = {w.ref: (w, failures) for w in case.workloads if (failures := failing(case, w)) is not None}
+    by_ref = {w.ref: (w, failures) for w in case.workloads if (failures := measure_failures(case, w)) is not None}
     failing_callees = {ref: callees & by_ref.keys() for ref, callees in calls(case).items()} if by_ref else {}
     propagating = frozenset[str]().union(*(failing_callees.get(ref, frozenset()) for ref in by_ref))
     origins = [entry for ref, entry in by_ref.items() if ref in propagating and not failing_callees.get(ref)]
@@ -180,12 +185,14 @@ class Failure(NamedTuple):
 def deepest_failure(case: Case, workloads: Iterable[Workload]) -> Failure | None:
     """Return the error of the failing workload that is deepest in the call graph. Its callers only propagate it."""
     call_graph = calls(case)
-    for workload in sorted(workloads, key=lambda workload: (len(below(call_graph, workload.ref)), workload.ref)):
-        if (failures := failing(case, workload)) is not None:
+    for workload in sorted(
+        workloads, key=lambda workload: (len(transitive_callees(call_graph, workload.ref)), workload.ref)
+    ):
+        if (failures := measure_failures(case, workload)) is not None:
             return Failure(workload, max(failures.said, key=lambda citation: level_in(citation.value)))
     return None
 
 
 def failure_behind(case: Case, caller: Workload) -> Failure | None:
     """Return the deepest failure among the caller and its transitive dependencies."""
-    return deepest_failure(case, [caller, *(case.by_ref[ref] for ref in below(calls(case), caller.ref))])
+    return deepest_failure(case, [caller, *(case.by_ref[ref] for ref in transitive_callees(calls(case), caller.ref))])

@@ -6,8 +6,8 @@ from dataclasses import replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.coverage import unseen_of_all, unseen_of_target
-from incident_agents.diagnosis.symptoms.old_jobs import failed, followed, is_over
+from incident_agents.diagnosis.symptoms.coverage import describe_unread_target_pods, describe_unread_workloads
+from incident_agents.diagnosis.symptoms.old_jobs import has_job_failed, has_successful_successor, is_obsolete_job
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
@@ -26,7 +26,7 @@ _POD_CONTROLLERS = frozenset({"Deployment", "ReplicaSet", "StatefulSet", "Daemon
 _PARTIAL = "ReadInPart"
 
 
-def health(case: Case) -> WorkloadHealth | None:
+def assess_health(case: Case) -> WorkloadHealth | None:
     """Return the health of the target or, without one, of all workloads in scope. None if none can be assessed."""
     target = case.evidence.target
     if target is None:
@@ -38,7 +38,7 @@ def health(case: Case) -> WorkloadHealth | None:
     state = _assess(case, target, case.workload_of(case.target) if case.target is not None else None)
     if not state.healthy or target.kind not in _POD_CONTROLLERS:
         return state
-    missing = unseen_of_target(case)
+    missing = describe_unread_target_pods(case)
     return replace(state, healthy=None, reason=_PARTIAL, message=missing) if missing else state
 
 
@@ -48,7 +48,7 @@ def _assess_all(case: Case) -> WorkloadHealth | None:
         return None
     namespace = case.evidence.namespace
     workloads = [w for w in case.workloads if namespace is None or w.namespace == namespace]
-    workloads = [w for w in workloads if not any(map(pods.keeps_room, w.living))]
+    workloads = [w for w in workloads if not any(map(pods.is_overprovisioning_placeholder, w.living))]
     states = [_assess(case, w.target, w) for w in workloads if not _is_leftover(case, w.object)]
     assessed = [state for state in states if state.healthy is not None]
     starting = [state for state in states if state.reason == _STARTING and state.healthy is None]
@@ -69,7 +69,7 @@ def _assess_all(case: Case) -> WorkloadHealth | None:
         return WorkloadHealth(
             everything, True, None, _STARTING, f"{starting[0].target}: {starting[0].message}; {healthy_note}"
         )
-    if missing := unseen_of_all(case, workloads):
+    if missing := describe_unread_workloads(case, workloads):
         return WorkloadHealth(everything, True, None, _PARTIAL, f"{missing}; {healthy_note}")
     singular = "the only workload is healthy"
     summary = f"all {len(assessed)} workloads are healthy" if len(assessed) > 1 else singular
@@ -81,7 +81,7 @@ _STARTING = "Starting"
 
 def is_starting(case: Case) -> bool:
     """Return True if the target has pods that are still within their startup grace period."""
-    return (state := health(case)) is not None and state.reason == _STARTING
+    return (state := assess_health(case)) is not None and state.reason == _STARTING
 
 
 def _assess(case: Case, target: TargetRef, workload: Workload | None) -> WorkloadHealth:
@@ -124,7 +124,7 @@ def _describe_recent_pod_failure(case: Case, workload: Workload) -> str:
 
 def _is_pod_starting(case: Case, pod: Object) -> bool:
     """Return True if the pod is within its startup grace period and has had no failure."""
-    if any(problem.reason != "NotReady" or problem.restarts for problem in pods.troubles(pod)):
+    if any(problem.reason != "NotReady" or problem.restarts for problem in pods.find_container_problems(pod)):
         return False
     if pods.finished(pod) or fields.condition(pod, "PodScheduled").get("status") == "False":
         return False
@@ -153,7 +153,7 @@ def _find_replacing_controller(case: Case, pod: Object) -> Object | None:
 def _is_leftover(case: Case, obj: Object) -> bool:
     """Return True for an obsolete failed Job, or a Failed pod whose controller has a ready pod."""
     if fields.text(obj, "kind") == "Job":
-        return failed(obj) and (followed(case, obj) or is_over(case, obj))
+        return has_job_failed(obj) and (has_successful_successor(case, obj) or is_obsolete_job(case, obj))
     if fields.text(obj, "kind") != "Pod" or pods.phase(obj) != "Failed" or not (owner := _get_owner_name(obj)):
         return False
     others = (p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == fields.namespace(obj))

@@ -5,33 +5,33 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.alerts import alerted
-from incident_agents.diagnosis.symptoms.config_edits import edited
-from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
-from incident_agents.diagnosis.symptoms.suffering import felt
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
+from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
+from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.incident import Alert
 from incident_commander.evidence import fields
 
-SOON = timedelta(minutes=10)
+MAX_ALERT_LAG = timedelta(minutes=10)
 """Allows for the ``for`` duration of alerting rules."""
-TOGETHER = timedelta(seconds=30)
+SAME_CHANGE_WINDOW = timedelta(seconds=30)
 """Changes this close together are treated as one deployment."""
 
 
 def followed_by_alert(case: Case, workload: Workload, at: datetime) -> Alert | None:
     """Return the first alert if it began soon after the change, may concern the workload, and no change intervened."""
-    first = min(unexplained(case), key=lambda alert: alert.starts_at, default=None)
-    if first is None or not timedelta(0) <= first.starts_at - at <= SOON:
+    first = min(find_unexplained_alerts(case), key=lambda alert: alert.starts_at, default=None)
+    if first is None or not timedelta(0) <= first.starts_at - at <= MAX_ALERT_LAG:
         return None
-    subjects = [other for alert, other in alerted(case) if alert is first]
-    if not any(other in felt(case, workload) for other in subjects) and (
+    subjects = [other for alert, other in find_workload_alerts(case) if alert is first]
+    if not any(other in find_affected_workloads(case, workload) for other in subjects) and (
         subjects or _get_namespace(first) != workload.namespace
     ):
         return None
     others = (other for other in case.workloads if other is not workload and other.namespace == workload.namespace)
     has_later_change = any(
-        at + TOGETHER < when <= first.starts_at for other in others for when in _list_change_times(other)
+        at + SAME_CHANGE_WINDOW < when <= first.starts_at for other in others for when in _list_change_times(other)
     )
     return None if has_later_change else first
 
@@ -41,6 +41,6 @@ def _get_namespace(alert: Alert) -> str:
 
 
 def _list_change_times(workload: Workload) -> list[datetime]:
-    edit = edited(workload)
+    edit = find_config_edit(workload)
     rolled_out_at = workload.revisions[0].since if workload.revisions else fields.created(workload.object)
     return [at for at in (rolled_out_at, edit.at if edit is not None else None) if at is not None]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from incident_agents.diagnosis.absence import all_read
+from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -30,7 +30,7 @@ _PERSISTENT_LOCK = re.compile(r"\bexists?\b|already running|\bpid\b", re.IGNOREC
 _POD = re.compile(r"(?<![\w.-])[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?(?![\w-])")
 
 
-def emptied(workload: Workload, pod: Object, container: pods.Container, line: str) -> str:
+def find_resettable_dir(workload: Workload, pod: Object, container: pods.Container, line: str) -> str:
     """Return the emptyDir mount path that recreating the pod would clear of the fault, or an empty string.
 
     The fault is a lock, a full volume, or corrupt files that can be rebuilt. Files can be rebuilt if they are in a
@@ -48,9 +48,9 @@ def emptied(workload: Workload, pod: Object, container: pods.Container, line: st
     )
 
 
-def left_behind(case: Case, workload: Workload, pod: Object, container: pods.Container, line: str) -> str:
+def advise_on_stale_state(case: Case, workload: Workload, pod: Object, container: pods.Container, line: str) -> str:
     """Return advice for a stale lock or leftover files, or an empty string."""
-    if folder := emptied(workload, pod, container, line):
+    if folder := find_resettable_dir(workload, pod, container, line):
         others = ", as the healthy replicas did" if workload.ready and _DAMAGED.search(line) else ""
         return f"Delete pod {fields.name(pod)}: its replacement starts with an empty {folder}{others}"
     if _LOCK_ERROR.search(line) is None:
@@ -70,7 +70,7 @@ def left_behind(case: Case, workload: Workload, pod: Object, container: pods.Con
     return ""
 
 
-def still_held(case: Case, workload: Workload, pod: Object, line: str) -> str:
+def advise_on_held_lock(case: Case, workload: Workload, pod: Object, line: str) -> str:
     """Return advice if the pod that holds the lock is, or may be, still running. Otherwise return an empty string."""
     name, holder = _find_lock_holder(workload, pod, line) if _LOCK_ERROR.search(line) else ("", None)
     if holder is not None and any(container.running for container in pods.containers(holder)):
@@ -92,7 +92,7 @@ def _find_lock_holder(workload: Workload, pod: Object, line: str) -> tuple[str, 
 
 
 def _has_all_pods(case: Case, namespace: str) -> bool:
-    return not case.evidence.pasted or all_read(case.evidence, kinds.POD, namespace)
+    return not case.evidence.pasted or is_fully_listed(case.evidence, kinds.POD, namespace)
 
 
 def _find_mount(pod: Object, container: pods.Container, path: str) -> tuple[str, Object]:

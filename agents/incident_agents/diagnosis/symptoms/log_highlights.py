@@ -14,7 +14,7 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import Level, LogSummary, Template, failure_in, summarise
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.levels import level_of, thrown
+from incident_commander.evidence.logs.levels import is_exception_line, level_of
 from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.ports import Object
 
@@ -53,20 +53,20 @@ class _ScoredLine:
     line: str
 
 
-def fatal(line: str) -> bool:
+def is_fatal_line(line: str) -> bool:
     """Return True if the line reports an exception or a panic, or has a fatal log level."""
     raw = line.encode("utf-8", "replace")
-    return thrown(raw) or level_of(raw) >= Level.FATAL
+    return is_exception_line(raw) or level_of(raw) >= Level.FATAL
 
 
 def quote(
     case: Case, pod: Object, container: str | None = None, *, most: int = 2, at_least: int = WARNING
 ) -> list[Citation]:
     """Cite the highest-scoring lines of a pod's logs."""
-    return [citing.of_log(log, line) for log, line in weightiest(case, pod, container, at_least=at_least)[:most]]
+    return [citing.of_log(log, line) for log, line in rank_log_lines(case, pod, container, at_least=at_least)[:most]]
 
 
-def weightiest(
+def rank_log_lines(
     case: Case, pod: Object, container: str | None = None, *, at_least: int = WARNING
 ) -> list[tuple[Log, str]]:
     """Return a pod's distinct log lines by descending score, later lines first among ties.
@@ -89,14 +89,16 @@ def weightiest(
     return [(entry.log, entry.line) for entry in lines.values()]
 
 
-def last_words(case: Case, pod: Object, container: str | None = None) -> list[Citation]:
+def cite_last_lines(case: Case, pod: Object, container: str | None = None) -> list[Citation]:
     """Cite the last text line of each of a pod's logs, for containers that exited or hung without an error.
 
     A shell error near the end takes precedence, because buffered standard output can appear after it.
     """
     citations = []
     for log in case.logs(pod, container):
-        text = (line for line in reversed(log.lines) if line.strip() and "\ufffd" not in line and not traced(line))
+        text = (
+            line for line in reversed(log.lines) if line.strip() and "\ufffd" not in line and not is_shell_trace(line)
+        )
         if latest := list(islice(text, _MAX_TAIL_LINES)):
             citations.append(citing.of_log(log, next(filter(_SHELL.match, latest), latest[0])))
     return citations
@@ -109,7 +111,7 @@ _TRACED = re.compile(r"\++ \S")
 _SHELL = re.compile(r"(?:/\S{1,60}/)?(?:ba|da|a|k|z)?sh: \S")
 
 
-def loudest(case: Case) -> list[Citation]:
+def cite_top_errors(case: Case) -> list[Citation]:
     """Cite the three highest-scoring error lines of all logs, without using pod information."""
     scored = [entry for log in case.evidence.logs for entry in _score_lines(log, None) if entry.weight >= COMPLAINT]
     return [citing.of_log(entry.log, entry.line) for entry in sorted(scored, key=lambda entry: -entry.weight)[:3]]
@@ -122,7 +124,7 @@ def _score_lines(log: Log, baseline: LogSummary | None) -> Iterator[_ScoredLine]
     for template in summary.templates:
         line = _select_line(template, log)
         weight = _score_line(template, line)
-        if not weight or line.startswith(_FRAME_PREFIXES) or traced(line):
+        if not weight or line.startswith(_FRAME_PREFIXES) or is_shell_trace(line):
             continue
         weight += _NEW_LINE_BONUS if summary.compared and template in summary.new else 0
         weight += _FIRST_ERROR_BONUS if template == summary.first_error else 0
@@ -154,36 +156,36 @@ def _find_first_exception(template: Template) -> str:
     """Return the first exception of a Python exception chain, since the last may not mention it."""
     if not any(line.startswith(_CHAINED) for line in template.trace):
         return ""
-    return next((line for line in (template.last.text, *template.trace) if thrown(line.encode())), "")
+    return next((line for line in (template.last.text, *template.trace) if is_exception_line(line.encode())), "")
 
 
 def _score_line(template: Template, line: str) -> int:
     weight = _score_severity(template, line)
-    if not weight or empty(line):
+    if not weight or is_uninformative(line):
         return 0
-    if wraps(line):
+    if is_wrapper_error(line):
         return min(weight, _ERROR_WORDING_WEIGHT)
     return max(weight, _WEIGHTS[Level.FATAL]) if gist(line).lower().startswith("fatal error") else weight
 
 
-def empty(line: str) -> bool:
+def is_uninformative(line: str) -> bool:
     """Return True if the line has no words or is a generic shutdown message."""
     message = gist(line)
     return _WORD.search(message) is None or _SHUTDOWN.search(message) is not None
 
 
-def traced(line: str) -> bool:
+def is_shell_trace(line: str) -> bool:
     """Return True if the line is shell trace output (``set -x``)."""
     return _TRACED.match(line) is not None
 
 
-def mere_warning(line: str) -> bool:
+def is_harmless_warning(line: str) -> bool:
     """Return True for a warning that reports no failure, such as a deprecation notice."""
     warns = level_of(line.encode("utf-8", "replace")) is Level.WARN
     return warns and failure_in(line) is None and _ERROR_WORDING.search(line) is None
 
 
-def wraps(line: str) -> bool:
+def is_wrapper_error(line: str) -> bool:
     """Return True if the line reports a failed start without giving the reason."""
     return _WRAPPER.search(line) is not None
 

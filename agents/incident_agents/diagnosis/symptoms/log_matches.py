@@ -5,41 +5,43 @@ from __future__ import annotations
 import re
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.alerts import alerted
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.matcher import Phrases
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
-OFTEN = 2
+MIN_MATCHES = 2
 """Fewer matching lines are treated as noise."""
 
 
-def said(case: Case, workload: Workload, words: Phrases, *, often: int = OFTEN) -> list[tuple[Log, str]]:
+def find_recent_matches(
+    case: Case, workload: Workload, words: Phrases, *, often: int = MIN_MATCHES
+) -> list[tuple[Log, str]]:
     """Return the last two matches of each log that has at least ``often`` matches, including one in its second
     half.
     """
     matches = []
     for parsed in case.listen_to(workload):
         hits = sorted(index for group in parsed.heard(words) for index in group.places)
-        if len(hits) >= often and parsed.recency(hits[-1]) >= LATELY:
+        if len(hits) >= often and parsed.recency(hits[-1]) >= RECENCY_RECENT:
             matches += [(parsed.log, parsed.log.lines[index]) for index in hits[-2:]]
     return matches
 
 
-_MORE = 2.0
+_MIN_RATE_INCREASE = 2.0
 
 
-def is_everyday(case: Case, workload: Workload, before: float, lately: float) -> bool:
+def is_background_noise(case: Case, workload: Workload, before: float, lately: float) -> bool:
     """Return True if the error rate has not doubled and no alert is firing for the workload.
 
     ``before`` and ``lately`` are occurrences per hour.
     """
-    return lately < _MORE * before and all(w is not workload for _, w in alerted(case))
+    return lately < _MIN_RATE_INCREASE * before and all(w is not workload for _, w in find_workload_alerts(case))
 
 
-def last_said(
+def find_last_match(
     case: Case, pod: Object, container: str | None, words: Phrases, *, unless: re.Pattern[str] | None = None
 ) -> tuple[Log, str] | None:
     """Return the last matching line in a pod's logs, regardless of age. The previous container is searched first.
@@ -53,7 +55,7 @@ def last_said(
     return None
 
 
-def ends_late_workers(case: Case, workload: Workload) -> bool:
+def has_worker_timeouts(case: Case, workload: Workload) -> bool:
     """Return True if the server kills workers that time out, which can look like an OOM kill or an idle timeout.
 
     https://docs.gunicorn.org/en/stable/settings.html#timeout

@@ -19,7 +19,7 @@ _MAX_EMPTY_CLAIM_AGE = timedelta(days=1)
 """A PVC younger than this is assumed to have started empty."""
 
 
-class Over(NamedTuple):
+class ShadowingMount(NamedTuple):
     """A summary suffix and a remedy for a mount that hides files. Both are empty if nothing is hidden."""
 
     words: str = ""
@@ -30,7 +30,9 @@ class Over(NamedTuple):
         return {"remedy" if now else "lasting": self.remedy} if self.remedy else {}
 
 
-def mounted_over(case: Case, pod: Object, container: pods.Container, told: str, said: str, *, new: bool) -> Over:
+def find_shadowing_mount(
+    case: Case, pod: Object, container: pods.Container, told: str, said: str, *, new: bool
+) -> ShadowingMount:
     """Find the volume mount that hides a file reported as missing.
 
     ``told`` is the kubelet's message and ``said`` the container's last log line. Unless the mount is ``new`` or hides
@@ -48,17 +50,17 @@ def mounted_over(case: Case, pod: Object, container: pods.Container, told: str, 
         ):
             continue
         if executable is not None or new:
-            return Over(
+            return ShadowingMount(
                 f"; volume {volume} is mounted over {mount_path} and hides the application's files",
                 f"Mount volume {volume} at another path, or mount a single file with subPath.",
             )
         if _is_initially_empty(case, pod, volume):
-            return Over(
+            return ShadowingMount(
                 f"; the empty volume {volume} is mounted over {mount_path} and hides the image's files",
                 f"Copy {mount_path} into volume {volume} with an initContainer that uses the same image, or mount "
                 "the volume at another path.",
             )
-    return Over()
+    return ShadowingMount()
 
 
 def _is_initially_empty(case: Case, pod: Object, volume: str) -> bool:

@@ -14,12 +14,12 @@ from incident_commander.ports import Object
 _MAX_RELEVANT_AGE = timedelta(days=1)
 
 
-def failed(job: Object) -> bool:
+def has_job_failed(job: Object) -> bool:
     """Return True if the Job has the Failed condition."""
     return fields.condition(job, "Failed").get("status") == "True"
 
 
-def followed(case: Case, job: Object) -> bool:
+def has_successful_successor(case: Case, job: Object) -> bool:
     """Return True if a later Job of the same CronJob succeeded. The CronJob need not be in the evidence."""
     return successor(case, job) is not None
 
@@ -30,13 +30,13 @@ def successor(case: Case, job: Object) -> Object | None:
     later = [
         (finished, other)
         for other in (case.evidence.of(kinds.JOB) if owner is not None and failed_at is not None else ())
-        if controller(other) == owner and fields.namespace(other) == fields.namespace(job) and not failed(other)
+        if controller(other) == owner and fields.namespace(other) == fields.namespace(job) and not has_job_failed(other)
         if (finished := finished_at(other)) is not None and (failed_at is None or finished > failed_at)
     ]
     return min(later, key=lambda pair: pair[0])[1] if later else None
 
 
-def is_over(case: Case, job: Object) -> bool:
+def is_obsolete_job(case: Case, job: Object) -> bool:
     """Return True if the Job finished over a day ago, is not the target, and has no alert from the last day."""
     finished = finished_at(job)
     is_target = case.is_target(job)

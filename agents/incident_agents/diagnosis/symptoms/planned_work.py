@@ -7,7 +7,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 
 
-def planned_work(case: Case, workload: Workload) -> str:
+def describe_maintenance(case: Case, workload: Workload) -> str:
     """Describe a sign of maintenance in the namespace: another workload scaled to zero, or a new Job or bare pod."""
     for other in (w for w in case.workloads if w.namespace == workload.namespace and w is not workload):
         if fields.integer(other.object, "spec", "replicas") == 0 and case.events(other.object):

@@ -31,7 +31,7 @@ class Failure:
 _F = TypeVar("_F", bound=Failure)
 
 
-def recognised(said: str, failures: Iterable[_F]) -> tuple[_F, dict[str, str]] | None:
+def match_failure_mode(said: str, failures: Iterable[_F]) -> tuple[_F, dict[str, str]] | None:
     """Return the first failure mode that matches the message, with the captured values, such as a driver name."""
     for failure in failures:
         if (match := _get_patterns(failure.reason).search(said)) is not None:

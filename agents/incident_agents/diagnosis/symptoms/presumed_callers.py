@@ -7,8 +7,8 @@ from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.callees import is_unchanged
+from incident_agents.diagnosis.symptoms.impact import unready_since
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
-from incident_agents.diagnosis.symptoms.suffering import unready_since
 from incident_agents.diagnosis.workload import Workload
 
 _MAX_UNREADY_DELAY = timedelta(minutes=3)
@@ -20,7 +20,7 @@ def presumed_callers(case: Case, place: str, cut_at: datetime | None) -> list[Wo
     return [] if case.evidence.logs else _find_unready_targets(case, place, cut_at)
 
 
-def naming_callers(case: Case, callee: Workload, cut_at: datetime | None) -> list[Workload]:
+def find_callers_by_log(case: Case, callee: Workload, cut_at: datetime | None) -> list[Workload]:
     """Return the unchanged target if it became unready just after the callee's outage and its errors name the
     callee.
     """
@@ -41,6 +41,6 @@ def _find_unready_targets(case: Case, namespace: str, at: datetime | None) -> li
     return [w for w in targets if at and (since := unready_since(case, w)) and at <= since <= at + _MAX_UNREADY_DELAY]
 
 
-def followed_by(presumed: list[Workload]) -> str:
+def describe_presumed_caller(presumed: list[Workload]) -> str:
     """Return a summary suffix that names the presumed caller, or an empty string."""
     return f"; {presumed[0].ref} became unready immediately afterwards" if presumed else ""

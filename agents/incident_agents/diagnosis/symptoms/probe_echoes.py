@@ -13,7 +13,7 @@ from datetime import datetime
 from incident_agents.diagnosis.case import Case
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.logs.transcript import Listened
+from incident_commander.evidence.logs.transcript import IndexedLog
 
 _HANDSHAKE_KEYWORDS = (
     "handshake",
@@ -25,12 +25,12 @@ _HANDSHAKE_KEYWORDS = (
 """Aborted handshakes in TLS, PostgreSQL, SSH and MySQL."""
 _REAL_CONNECTION_ERROR = re.compile(r"connect(?:ing|ion)? to|\bdial|://|upstream|retry|timeout|timed out|certificate")
 """Errors about outgoing connections, or about a peer that did send data."""
-_OFTEN = 10
+_MIN_OCCURRENCES = 10
 _MIN_PERIODIC_RATIO = 0.8
 
 
 @dataclass(frozen=True, slots=True)
-class Echo:
+class ProbeNoise:
     """Log noise from a probe. ``times`` are the timestamps of the affected log records."""
 
     probe: str
@@ -38,7 +38,7 @@ class Echo:
     times: frozenset[datetime]
 
 
-def echo(case: Case, listened: Listened) -> Echo | None:
+def find_probe_noise(case: Case, listened: IndexedLog) -> ProbeNoise | None:
     """Return the probe noise in a ready container's log: aborted handshakes that recur at a TCP probe's period."""
     pod = case.find(kinds.POD, listened.log.namespace, listened.log.pod)
     container = pods.container(pod, listened.log.container) if pod is not None else None
@@ -49,11 +49,11 @@ def echo(case: Case, listened: Listened) -> Echo | None:
         probe: fields.integer(spec, "periodSeconds") or 10 for probe, spec in specs.items() if "tcpSocket" in spec
     }
     for group in listened.holding(_HANDSHAKE_KEYWORDS) if periods else ():
-        if group.count < _OFTEN or _REAL_CONNECTION_ERROR.search(group.low):
+        if group.count < _MIN_OCCURRENCES or _REAL_CONNECTION_ERROR.search(group.low):
             continue
         times = frozenset(at for index in group.places if (at := listened.told_at(index)) is not None)
         if _matches_probe_period({round(at.timestamp()) for at in times}, group.count, periods.values()):
-            return Echo(*next(iter(periods.items())), times)
+            return ProbeNoise(*next(iter(periods.items())), times)
     return None
 
 

@@ -9,7 +9,7 @@ _PROGRESS = re.compile(r"\b(?P<done>\d{1,9}) ?(?:/|of) ?(?P<all>\d{1,9})\b|(?<![
 _MAX_TAIL_LINES = 40
 
 
-def counting(lines: Sequence[str]) -> str:
+def find_progress_line(lines: Sequence[str]) -> str:
     """Return the last progress line if the counter is advancing and incomplete, otherwise an empty string."""
     matches = [
         (line, m) for line in lines[-_MAX_TAIL_LINES:] for m in _PROGRESS.finditer(line[:500]) if m["all"] != "0"

@@ -14,7 +14,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log, target_of
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
 _REQUEST = re.compile(
@@ -28,12 +28,12 @@ _SIZE_LIMIT_STATUSES = {
     "431": "the headers are too large",
 }
 """Statuses for exceeded size limits. These are never normal for most requests to a route."""
-_OFTEN, _MIN_REJECTED_RATIO = 10, 0.8
+_MIN_REQUESTS, _MIN_REJECTED_RATIO = 10, 0.8
 _BODY_SIZE = "nginx.ingress.kubernetes.io/proxy-body-size"
 
 
 @dataclass(frozen=True, slots=True)
-class Refusing:
+class RejectedRequests:
     """Rejected requests on one route. ``by`` is the Ingress named in the log, or else the pod that wrote it."""
 
     by: TargetRef
@@ -42,14 +42,14 @@ class Refusing:
     said: tuple[Citation, ...]
 
 
-def refusing(case: Case) -> Refusing | None:
+def find_rejected_requests(case: Case) -> RejectedRequests | None:
     """Return the route with the most rejections. Routes that always failed are ignored, except for size limits."""
     return case.once(
         "refusing", lambda: max(_iter_rejections(case), key=lambda rejection: rejection.count, default=None)
     )
 
 
-def _iter_rejections(case: Case) -> Iterator[Refusing]:
+def _iter_rejections(case: Case) -> Iterator[RejectedRequests]:
     for log in case.evidence.logs:
         pod = case.find(kinds.POD, log.namespace, log.pod)
         if pod is None or log.previous or log.sampled:
@@ -65,7 +65,7 @@ def _iter_rejections(case: Case) -> Iterator[Refusing]:
                     else ""
                 )
                 summary = f"most {route} requests return {status}{detail}"
-                yield Refusing(source, len(indices), summary, (citing.of_log(log, line),))
+                yield RejectedRequests(source, len(indices), summary, (citing.of_log(log, line),))
 
 
 def _iter_rejected_routes(case: Case, log: Log) -> Iterator[tuple[str, str, list[int]]]:
@@ -81,9 +81,11 @@ def _iter_rejected_routes(case: Case, log: Log) -> Iterator[tuple[str, str, list
         for status, count in Counter(status for _, status in responses if status.startswith("4")).most_common(1):
             indices = [index for index, code in responses if code == status]
             since = [code for index, code in responses if index >= indices[0]]
-            is_abnormal = len(responses) - len(since) >= _OFTEN or status in _SIZE_LIMIT_STATUSES
+            is_abnormal = len(responses) - len(since) >= _MIN_REQUESTS or status in _SIZE_LIMIT_STATUSES
             is_ongoing = (
-                count >= _OFTEN and count >= _MIN_REJECTED_RATIO * len(since) and parsed.recency(indices[-1]) >= NOW
+                count >= _MIN_REQUESTS
+                and count >= _MIN_REJECTED_RATIO * len(since)
+                and parsed.recency(indices[-1]) >= RECENCY_CURRENT
             )
             if is_abnormal and is_ongoing:
                 yield route, status, indices

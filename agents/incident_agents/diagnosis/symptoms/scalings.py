@@ -36,7 +36,7 @@ def scalings(case: Case, deployment: Object) -> list[Scaling]:
     ]
 
 
-def growth(case: Case, workload: Workload) -> list[Scaling]:
+def list_scale_ups(case: Case, workload: Workload) -> list[Scaling]:
     """Return the latest consecutive scale-ups from a non-zero size, newest first. Empty after a recent rollout."""
     scale_ups = takewhile(lambda scaling: scaling.up and scaling.before > 0, scalings(case, workload.object))
     return [] if workload.recent_rollout else list(scale_ups)

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.finding import LONGEST
-from incident_agents.diagnosis.symptoms.known_errors import Told
+from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
+from incident_agents.diagnosis.symptoms.known_errors import KnownErrorMatch
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import pods
 from incident_commander.evidence.owners import claims_of
 
 
-def sharing(workload: Workload, told: Told | None) -> tuple[str, dict[str, str]]:
+def describe_shared_claim(workload: Workload, told: KnownErrorMatch | None) -> tuple[str, dict[str, str]]:
     """Return a summary suffix and scale-down advice if replicas share a PVC that needs exclusive access."""
     if told is None or not told.error.single:
         return "", {}
@@ -22,4 +22,4 @@ def sharing(workload: Workload, told: Told | None) -> tuple[str, dict[str, str]]
     )
     remedy = scale_down + told.advice["remedy"]
     suffix = f"; {len(claims_by_pod)} replicas share PVC {min(shared)}"
-    return suffix, {"remedy": remedy if len(remedy) <= LONGEST else scale_down.strip()}
+    return suffix, {"remedy": remedy if len(remedy) <= MAX_FACT_LENGTH else scale_down.strip()}

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
 _DURATIONS = (
     re.compile(r"\bduration: (?P<ms>\d{1,9})(?:\.\d+)? ms\b"),
@@ -42,7 +42,7 @@ class Statements:
     one: bool = False
 
 
-@once
+@cached_per_case
 def slow_statements(case: Case, workload: Workload) -> Statements:
     """Return the workload's recent slow statements. The result is empty if there are only a few."""
     slowest, lines, counts = 0, list[tuple[Log, str]](), list[int]()
@@ -56,7 +56,7 @@ def slow_statements(case: Case, workload: Workload) -> Statements:
             ]
             slow_indices += indices
             counts.append(0 if _COMMIT.search(group.line) else len(indices))
-        if len(slow_indices) >= _MIN_SLOW_STATEMENTS and parsed.recency(max(slow_indices)) >= LATELY:
+        if len(slow_indices) >= _MIN_SLOW_STATEMENTS and parsed.recency(max(slow_indices)) >= RECENCY_RECENT:
             slowest = max(slowest, *(_parse_milliseconds(log.lines[p]) for p in slow_indices))
             lines += [(log, log.lines[p]) for p in sorted(slow_indices)[-2:]]
     top_count = max(counts, default=0)
@@ -65,7 +65,7 @@ def slow_statements(case: Case, workload: Workload) -> Statements:
     )
 
 
-def only_statement(workload: Workload) -> str:
+def make_statement_ref(workload: Workload) -> str:
     """Return a pseudo-reference for the database's single slow statement, used to link findings."""
     return f"Statement/{workload.ref}"
 

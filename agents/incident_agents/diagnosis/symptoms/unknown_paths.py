@@ -7,7 +7,7 @@ from incident_commander.evidence.logs.lexicon import phrases
 UNKNOWN = phrases("UnknownPath")
 
 
-def refused(line: str) -> str:
+def extract_unknown_path(line: str) -> str:
     """Return the unknown path in a log line, or an empty string.
 
     Quoted text is searched too: loggers quote requests.

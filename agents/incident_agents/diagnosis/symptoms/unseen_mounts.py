@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.known_errors import Told
+from incident_agents.diagnosis.symptoms.known_errors import KnownErrorMatch
 from incident_commander.evidence import fields
 from incident_commander.evidence.owners import controller
 from incident_commander.ports import Object
@@ -26,7 +26,7 @@ _EMPTY_DIR_REMEDY = (
 )
 
 
-def likely_advice(case: Case, pod: Object, told: Told | None) -> dict[str, str]:
+def likely_advice(case: Case, pod: Object, told: KnownErrorMatch | None) -> dict[str, str]:
     """Return ``remedy`` and ``avoid`` facts inferred from the path and the type of pod, or an empty dict."""
     mounts = any(fields.items(container, "volumeMounts") for container in fields.items(pod, "spec", "containers"))
     if told is None or not case.evidence.pasted or mounts or fields.items(pod, "spec", "volumes"):

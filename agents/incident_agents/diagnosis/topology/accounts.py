@@ -6,7 +6,7 @@ import re
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.configuration import variables
-from incident_agents.diagnosis.topology.makers import custom
+from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
@@ -18,7 +18,7 @@ _ACCOUNT_KIND = re.compile(r"(?:User|Account|Role|Grants?|Permissions?|ACLs?)$")
 
 def account_of(case: Case, workload: Workload) -> Object | None:
     """Return the account resource that a workload references by environment variable or generated Secret."""
-    accounts = [obj for obj in custom(case) if _ACCOUNT_KIND.search(fields.text(obj, "kind"))]
+    accounts = [obj for obj in iter_custom_resources(case) if _ACCOUNT_KIND.search(fields.text(obj, "kind"))]
     if not accounts:
         return None
     spec = fields.mapping(workload.object, "spec", "template", "spec") or fields.mapping(workload.object, "spec")

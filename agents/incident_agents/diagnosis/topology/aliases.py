@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.configuration import settings
-from incident_agents.diagnosis.topology.names import words
+from incident_agents.diagnosis.topology.names import name_keywords
 from incident_agents.diagnosis.workload import Workload
 
-OF_ADDRESSES = frozenset(
+GENERIC_ADDRESS_WORDS = frozenset(
     {"endpoint", "target", "backend", "upstream", "base", "root", "client", "remote", "internal", "external", "public"}
     | {"grpc", "rpc", "tcp", "connection", "string", "domain", "location", "hostname", "path", "dsn"}
     | {"baseurl", "baseuri", "default", "primary", "main", "prod", "production", "staging", "dev", "test", "k8s"}
@@ -17,7 +17,7 @@ OF_ADDRESSES = frozenset(
 """Generic words in address setting names, which identify no particular Service."""
 
 
-@once
+@cached_per_case
 def hosts_by_word(case: Case, place: str) -> dict[str, set[str]]:
     """Map each word in a namespace's address setting names to the hosts in those settings."""
     index: dict[str, set[str]] = {}
@@ -30,7 +30,7 @@ def hosts_by_word(case: Case, place: str) -> dict[str, set[str]]:
 def alias(case: Case, said: frozenset[str], unless: Workload) -> str:
     """Return the short hostname that other workloads configure under any keyword in ``said``, if it is unique."""
     matches = [
-        (keywords & said - OF_ADDRESSES, host.split(".")[0])
+        (keywords & said - GENERIC_ADDRESS_WORDS, host.split(".")[0])
         for caller, keywords, host in _list_named_hosts(case)
         if caller != unless
     ]
@@ -38,9 +38,9 @@ def alias(case: Case, said: frozenset[str], unless: Workload) -> str:
     return next(iter(hosts)) if len(hosts) == 1 else ""
 
 
-@once
+@cached_per_case
 def _list_named_hosts(case: Case) -> Iterator[tuple[Workload, frozenset[str], str]]:
     for workload in case.workloads:
         for setting in settings(case, workload):
             if setting.sure:
-                yield workload, words(setting.name), setting.address.host
+                yield workload, name_keywords(setting.name), setting.address.host

@@ -3,23 +3,23 @@
 from __future__ import annotations
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.configuration import scripted, settings
+from incident_agents.diagnosis.topology.configuration import find_script_addresses, settings
 from incident_agents.diagnosis.topology.file_servers import file_servers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence.addresses import Complaint, is_ip
+from incident_commander.evidence.addresses import LoggedConnectionError, is_ip
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
 
-def complaints(case: Case, service: Object) -> list[tuple[Workload, Citation]]:
+def find_client_errors(case: Case, service: Object) -> list[tuple[Workload, Citation]]:
     """Return the clients that log connection errors for a Service, with citations. Its own pods are excluded."""
     errors = case.complaints_about.get(reference(service), ())
     return [(workload, citing.of_log(error.log, error.line)) for workload, error in errors]
 
 
-def asked_port(said: Complaint) -> int | None:
+def requested_port(said: LoggedConnectionError) -> int | None:
     """Return the Service port in a connection error; None for an IP address, where it may be a pod's port."""
     return None if is_ip(said.address.host) else said.address.port
 
@@ -27,12 +27,14 @@ def asked_port(said: Complaint) -> int | None:
 def known_services(case: Case, workload: Workload) -> dict[str, Object]:
     """Return the Services in a workload's configuration or logs, keyed by reference."""
     logged = (case.service_at(error.address, workload.namespace) for error in case.complaints[workload.ref])
-    return configured(case, workload) | {reference(service): service for service in logged if service is not None}
+    return find_configured_services(case, workload) | {
+        reference(service): service for service in logged if service is not None
+    }
 
 
-def configured(case: Case, workload: Workload) -> dict[str, Object]:
+def find_configured_services(case: Case, workload: Workload) -> dict[str, Object]:
     """Return the Services in a workload's configuration or that serve its volumes, keyed by reference."""
-    addresses = (*(setting.address for setting in settings(case, workload)), *scripted(case, workload))
+    addresses = (*(setting.address for setting in settings(case, workload)), *find_script_addresses(case, workload))
     services = (case.service_at(address, workload.namespace) for address in addresses)
     return {
         reference(service): service for service in (*services, *file_servers(case, workload)) if service is not None

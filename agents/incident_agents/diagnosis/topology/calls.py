@@ -6,9 +6,9 @@ import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import TypeVar
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.evidence import graph
 from incident_commander.evidence.evidence import reference
@@ -18,12 +18,12 @@ _SERVICE = re.compile(r"^\[?Service\]?: *(?P<name>[a-z0-9][-a-z0-9.]{0,252})", r
 _CALLERS = re.compile(r"called by[^:]*: *(?P<names>[a-z0-9][-a-z0-9., ]{0,1000})", re.IGNORECASE)
 
 
-@once
+@cached_per_case
 def calls(case: Case) -> dict[str, frozenset[str]]:
     """Map each workload's reference to the workloads that it calls."""
     callees: dict[str, set[str]] = {w.ref: set() for w in case.workloads}
     for workload in case.workloads:
-        backends = (behind_service(case, service) for service in known_services(case, workload).values())
+        backends = (find_service_backend(case, service) for service in known_services(case, workload).values())
         callees[workload.ref] |= {other.ref for other in backends if other is not None and other is not workload}
     for caller, called in (*_parse_noted_calls(case), *_list_graph_calls(case)):
         if caller in callees and called in callees and caller != called:
@@ -35,7 +35,7 @@ def _list_graph_calls(case: Case) -> Iterator[tuple[str, str]]:
     """Yield (caller, callee) for each call edge in the evidence graph."""
     by_ref = {reference(s): s for s in case.evidence.of(kinds.SERVICE)}
     for edge in graph.calls(case.evidence, case.topology):
-        if (backend := behind_service(case, by_ref.get(edge.target))) is not None:
+        if (backend := find_service_backend(case, by_ref.get(edge.target))) is not None:
             yield edge.source, backend.ref
 
 
@@ -54,17 +54,17 @@ def _parse_noted_calls(case: Case) -> list[tuple[str, str]]:
     return pairs
 
 
-def above(called: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
+def transitive_callers(called: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
     """Return the direct and transitive callers of a workload."""
-    return reached(ref, lambda node: {caller for caller, others in called.items() if node in others})
+    return find_reachable(ref, lambda node: {caller for caller, others in called.items() if node in others})
 
 
-def below(called: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
+def transitive_callees(called: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
     """Return the direct and transitive dependencies of a workload."""
-    return reached(ref, lambda node: called.get(node, frozenset()))
+    return find_reachable(ref, lambda node: called.get(node, frozenset()))
 
 
-def reached(start: _T, next_to: Callable[[_T], Iterable[_T]]) -> frozenset[_T]:
+def find_reachable(start: _T, next_to: Callable[[_T], Iterable[_T]]) -> frozenset[_T]:
     """Return all graph nodes reachable from ``start``, excluding ``start``."""
     visited, todo = {start}, [start]
     while todo:

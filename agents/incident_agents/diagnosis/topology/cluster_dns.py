@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
 
 NAMES = ("kube-dns", "coredns")
 """The name or ``k8s-app`` label of cluster DNS in all distributions."""
 
 
-@once
+@cached_per_case
 def cluster_dns(case: Case) -> Workload | None:
     """Return the cluster DNS Deployment, or None if it is not in the evidence."""
     for workload in (w for w in case.workloads if w.kind == "Deployment"):

@@ -8,14 +8,14 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from incident_agents.diagnosis.case import Case, grouped, once
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.addresses import Address, in_value
+from incident_commander.evidence.addresses import Address, parse_config_addresses
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.graph import OF_CALLERS
+from incident_commander.evidence.graph import ALLOWED_CLIENT_SETTINGS
 from incident_commander.evidence.mounts import of_environment, of_volume
 from incident_commander.evidence.placeholders import variable as variable_of
 from incident_commander.ports import Object
@@ -64,7 +64,7 @@ class Setting:
 _DEFAULT_PORTS = {"http": 80, "https": 443}
 
 
-@once
+@cached_per_case
 def settings(case: Case, workload: Workload) -> list[Setting]:
     """Return the addresses configured in the workload's newest pod, or in its template if it has no pods.
 
@@ -85,19 +85,19 @@ def settings(case: Case, workload: Workload) -> list[Setting]:
     return [*results, *_read_file_settings(case, workload)]
 
 
-@once
-def given(case: Case, place: str) -> Mapping[str, Sequence[tuple[Workload, Setting]]]:
+@cached_per_case
+def settings_by_host(case: Case, place: str) -> Mapping[str, Sequence[tuple[Workload, Setting]]]:
     """Group a namespace's (workload, setting) pairs by the first label of the configured host."""
     pairs = ((w, setting) for w in case.workloads if w.namespace == place for setting in settings(case, w))
-    return grouped(pairs, lambda pair: pair[1].address.host.split(".")[0])
+    return group_by(pairs, lambda pair: pair[1].address.host.split(".")[0])
 
 
-def ports_given(case: Case, service: Object) -> Sequence[tuple[Workload, int]]:
+def configured_ports(case: Case, service: Object) -> Sequence[tuple[Workload, int]]:
     """Return each client of a Service with the port that it is configured to use."""
     return _index_client_ports(case).get(reference(service), ())
 
 
-@once
+@cached_per_case
 def _index_client_ports(case: Case) -> dict[str, list[tuple[Workload, int]]]:
     index: dict[str, list[tuple[Workload, int]]] = {}
     for workload in case.workloads:
@@ -117,7 +117,7 @@ def _locate_pod_spec(workload: Workload) -> tuple[Object | None, tuple[str, ...]
     return None, ()
 
 
-@once
+@cached_per_case
 def variables(case: Case, workload: Workload) -> dict[str, str]:
     """Return the readable environment variables of all the workload's containers."""
     subject, base = _locate_pod_spec(workload)
@@ -125,14 +125,19 @@ def variables(case: Case, workload: Workload) -> dict[str, str]:
     return {name: value for spec in specs for name, value in _read_environment(case, workload.namespace, spec).items()}
 
 
-@once
-def scripted(case: Case, workload: Workload) -> Iterator[Address]:
+@cached_per_case
+def find_script_addresses(case: Case, workload: Workload) -> Iterator[Address]:
     """Yield the addresses of URLs in containers' inline scripts. They indicate calls but are not settings."""
     subject, base = _locate_pod_spec(workload)
     for spec in fields.items(subject, *base, "containers") if subject is not None else ():
         for text in (*fields.words(spec, "command"), *fields.words(spec, "args")):
             lines = (line for line in text.split("\n") if "://" in line and not line.lstrip().startswith("#"))
-            yield from (address for line in lines if "\n" in text for address in in_value(line[:_MAX_VALUE_LENGTH]))
+            yield from (
+                address
+                for line in lines
+                if "\n" in text
+                for address in parse_config_addresses(line[:_MAX_VALUE_LENGTH])
+            )
 
 
 def files(case: Case, workload: Workload) -> Iterator[Object]:
@@ -191,7 +196,7 @@ def _read_file_settings(case: Case, workload: Workload) -> Iterator[Setting]:
 _SET = re.compile(r"set (?P<key>[^=\s]{1,200})=(?P<value>\S{1,600})(?: unless \S+)?")
 
 
-@once
+@cached_per_case
 def _index_readers(case: Case) -> dict[tuple[str, str], set[str]]:
     """Map each ConfigMap's (namespace, name) to the workloads that mount it."""
     index: dict[tuple[str, str], set[str]] = {}
@@ -234,14 +239,19 @@ def _resolve_value(case: Case, namespace: str, variable: dict[str, Any]) -> str:
 
 
 def _parse_setting(name: str, text: str, cite: Callable[[], Citation]) -> Iterator[Setting]:
-    if not text or len(text) > _MAX_VALUE_LENGTH or OF_CALLERS.search(name) or "ADVERTISED" in name.upper():
+    if (
+        not text
+        or len(text) > _MAX_VALUE_LENGTH
+        or ALLOWED_CLIENT_SETTINGS.search(name)
+        or "ADVERTISED" in name.upper()
+    ):
         return  # advertised and client addresses are not dependencies
     first = text.split("\n", 1)[0]
     parts = first.split(",")[:10]
     if "://" in first and len(parts) > 1:  # mongodb://one:27017,two:27017/app
         parts[1:] = [part.split("/", 1)[0] for part in parts[1:] if "://" not in part]
     for part in parts:
-        for address in in_value(part):
+        for address in parse_config_addresses(part):
             explicit = address.port is not None or "://" in part
             if explicit or _NON_HOST_NAMES.search(name) is None:
                 certain = explicit or _HOST_NAMES.search(name) is not None

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
@@ -33,8 +33,8 @@ _WEAK = frozenset(("csi", "ingress", "aws", "azure", "gcp", "gke"))
 _MIN_SUBSTRING_LENGTH = 4
 
 
-@once
-def responsible(case: Case, key: str) -> Iterator[Workload]:
+@cached_per_case
+def find_controllers(case: Case, key: str) -> Iterator[Workload]:
     """Yield the workloads that best match a controller role or name, DaemonSets last."""
     if key in _ROLE_PATTERNS:
         matches = [w for w in case.workloads if _ROLE_PATTERNS[key].search(title(case, w))]
@@ -48,13 +48,13 @@ def responsible(case: Case, key: str) -> Iterator[Workload]:
     yield from sorted(matches, key=lambda w: w.kind == "DaemonSet")
 
 
-def keepers(case: Case, obj: Object) -> list[Workload]:
+def find_resource_controllers(case: Case, obj: Object) -> list[Workload]:
     """Return a custom resource's controllers by API group, excluding the similarly named workloads they manage."""
     group = fields.text(obj, "apiVersion").partition("/")[0]
-    return [w for w in responsible(case, group) if _CONTROLS.search(title(case, w)) is not None]
+    return [w for w in find_controllers(case, group) if _CONTROLS.search(title(case, w)) is not None]
 
 
-def controls(case: Case, workload: Workload) -> bool:
+def is_controller(case: Case, workload: Workload) -> bool:
     """Return True for an operator, controller or manager, whose errors usually concern the objects it manages."""
     return _CONTROLS.search(title(case, workload)) is not None
 
@@ -62,7 +62,7 @@ def controls(case: Case, workload: Workload) -> bool:
 _CONTROLS = re.compile(r"operator|controller|manager")
 
 
-@once
+@cached_per_case
 def title(case: Case, workload: Workload) -> str:
     """Return the workload's name and untagged image names as one lowercase string, for keyword matching."""
     spec = fields.mapping(workload.object, "spec", "template", "spec") or fields.mapping(workload.object, "spec")
@@ -85,23 +85,23 @@ _STARTUP_TAINT = re.compile(
 )
 
 
-def awaited(node: Object) -> str:
+def find_startup_taint(node: Object) -> str:
     """Return the key of a startup taint that is still on the node, or an empty string."""
     keys = (fields.text(taint, "key") for taint in fields.items(node, "spec", "taints"))
-    return next(filter(goes_by_itself, keys), "")
+    return next(filter(is_startup_taint, keys), "")
 
 
-def goes_by_itself(taint: str) -> bool:
+def is_startup_taint(taint: str) -> bool:
     """Return True for a startup taint, which a controller removes once the node is initialised."""
     return _STARTUP_TAINT.fullmatch(taint) is not None
 
 
-def opener(case: Case, node: Object) -> list[Workload]:
+def find_taint_removers(case: Case, node: Object) -> list[Workload]:
     """Return the controllers responsible for removing the node's startup taint."""
-    key = awaited(node)
+    key = find_startup_taint(node)
     if not key:
         return []
-    return responsible(case, CLOUD if key.startswith("node.cloudprovider.kubernetes.io/") else key)
+    return find_controllers(case, CLOUD if key.startswith("node.cloudprovider.kubernetes.io/") else key)
 
 
 _METRICS_UNAVAILABLE = re.compile(
@@ -112,11 +112,11 @@ _METRICS_UNAVAILABLE = re.compile(
 """https://github.com/kubernetes/kubernetes/blob/master/pkg/controller/podautoscaler/metrics/client.go"""
 
 
-def without_figures(case: Case, message: str) -> tuple[str, list[Workload]]:
+def advise_on_missing_metrics(case: Case, message: str) -> tuple[str, list[Workload]]:
     """Return advice for an HPA that cannot reach the metrics API, and the unhealthy metrics servers."""
     if _METRICS_UNAVAILABLE.search(message) is None:
         return "", []
-    servers = responsible(case, METRICS)
+    servers = find_controllers(case, METRICS)
     unhealthy = [w for w in servers if case.sick_of(w) or not w.ready]
     if unhealthy:
         return f"Fix {unhealthy[0].ref}: it serves the metrics API and is unhealthy.", unhealthy

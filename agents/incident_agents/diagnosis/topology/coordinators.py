@@ -12,7 +12,7 @@ from incident_commander.evidence.owners import claims_of
 _NAMES = re.compile(r"zookeeper|keeper|(?<![a-z])etcd|consul")
 
 
-def forgetful(case: Case, member: Workload) -> Workload | None:
+def find_ephemeral_coordinator(case: Case, member: Workload) -> Workload | None:
     """Return a coordination service in the member's namespace that has no persistent storage, or None."""
     others = (w for w in case.workloads if w.namespace == member.namespace and w is not member and w.living)
     coordinators = (w for w in others if _NAMES.search(title(case, w)) is not None)

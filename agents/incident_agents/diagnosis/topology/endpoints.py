@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.case import Case, grouped, once
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
@@ -13,15 +13,15 @@ from incident_commander.ports import Object
 
 def ready(case: Case, service: Object) -> int | None:
     """Count a Service's ready endpoints. Return None if neither EndpointSlices nor Endpoints were read."""
-    if _slices(case, service) or all_read(case.evidence, kinds.ENDPOINT_SLICE, fields.namespace(service)):
+    if _slices(case, service) or is_fully_listed(case.evidence, kinds.ENDPOINT_SLICE, fields.namespace(service)):
         return ready_endpoints(service, {kinds.ENDPOINT_SLICE.resource: _slices(case, service)})
     endpoints = case.find(kinds.ENDPOINTS, fields.namespace(service), fields.name(service))
-    if endpoints is not None or all_read(case.evidence, kinds.ENDPOINTS, fields.namespace(service)):
+    if endpoints is not None or is_fully_listed(case.evidence, kinds.ENDPOINTS, fields.namespace(service)):
         return sum(len(fields.items(part, "addresses")) for part in fields.items(endpoints, "subsets"))
     return None
 
 
-def cited(case: Case, service: Object) -> list[Citation]:
+def cite_endpoints(case: Case, service: Object) -> list[Citation]:
     """Cite a Service's endpoint addresses and ports."""
     if parts := _slices(case, service):
         return [citing.of_object(parts[0], field) for field in ("endpoints", "ports")]
@@ -29,7 +29,7 @@ def cited(case: Case, service: Object) -> list[Citation]:
     return [citing.of_object(endpoints, "subsets")] if endpoints is not None else []
 
 
-def resolved(case: Case, service: Object, port: str) -> bool:
+def is_port_resolved(case: Case, service: Object, port: str) -> bool:
     """Return True if the named Service port has a port number in the endpoints.
 
     Kubernetes omits a port whose named ``targetPort`` no container declares:
@@ -47,10 +47,10 @@ def _slices(case: Case, service: Object) -> list[Object]:
     return _index_slices(case).get((fields.namespace(service), fields.name(service)), [])
 
 
-@once
+@cached_per_case
 def _index_slices(case: Case) -> dict[tuple[str, str], list[Object]]:
     """Group EndpointSlices by their Service's namespace and name."""
     label = ("metadata", "labels", "kubernetes.io/service-name")
-    return grouped(
+    return group_by(
         case.evidence.of(kinds.ENDPOINT_SLICE), lambda part: (fields.namespace(part), fields.text(part, *label))
     )

@@ -6,14 +6,14 @@ import enum
 import ipaddress
 import re
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.configuration import settings
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.addresses import hosts, is_ip
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
 _PUBLIC_TLDS = frozenset({"com", "net", "org", "io", "dev", "ai", "app", "co", "cloud", "eu", "example", "gov", "edu"})
 _INTERNAL_LABELS = frozenset({"svc", "local", "localdomain", "localhost", "cluster", "consul", "test", "pod", "arpa"})
@@ -37,7 +37,7 @@ TELEMETRY = phrases("Telemetry")
 """Telemetry export errors, which do not affect serving."""
 
 
-class Failing(enum.StrEnum):
+class CallFailure(enum.StrEnum):
     """How calls fail. The values are those of the fact ``reason``."""
 
     LIMITED = "RateLimited"
@@ -50,16 +50,16 @@ class Failing(enum.StrEnum):
     @property
     def slow(self) -> bool:
         """Whether the dependency is reachable but slow or rate limiting."""
-        return self in (Failing.LIMITED, Failing.LATE)
+        return self in (CallFailure.LIMITED, CallFailure.LATE)
 
 
 _CATEGORIES = {
-    Failing.LIMITED: ("RateLimited",),
-    Failing.BROKEN: ("CircuitOpen",),
-    Failing.UNRESOLVED: ("DNSFailure",),
-    Failing.LATE: ("Timeout",),
-    Failing.ERRORS: ("ServerError",),
-    Failing.UNREACHED: (
+    CallFailure.LIMITED: ("RateLimited",),
+    CallFailure.BROKEN: ("CircuitOpen",),
+    CallFailure.UNRESOLVED: ("DNSFailure",),
+    CallFailure.LATE: ("Timeout",),
+    CallFailure.ERRORS: ("ServerError",),
+    CallFailure.UNREACHED: (
         "ConnectionRefused",
         "ConnectionReset",
         "ConnectionLost",
@@ -74,13 +74,13 @@ FAILED = phrases(*(meaning for meanings in _CATEGORIES.values() for meaning in m
 _PROXIED = phrases("ProxyFailed")
 
 
-def failing(line: str) -> Failing | None:
+def classify_call_failure(line: str) -> CallFailure | None:
     """Classify the call failure in a log line. Return None if there is none or it is a telemetry export."""
     failure = next((kind for kind, patterns in PHRASES.items() if patterns.match(line) is not None), None)
     return failure if failure is None or TELEMETRY.search(line) is None else None
 
 
-def called(line: str) -> list[str]:
+def extract_called_hosts(line: str) -> list[str]:
     """Return the lowercase hosts of outbound calls in a log line, excluding client addresses."""
     if _PROXIED.match(line) is not None:
         return []
@@ -101,16 +101,16 @@ _SUCCESS_STATUS = re.compile(r"(?<![\w.:/-])20[0-6](?![\w.:/-]| ?ms\b)")
 """An HTTP success status."""
 
 
-def answering(case: Case, host: str) -> tuple[Log, str] | None:
+def find_successful_call(case: Case, host: str) -> tuple[Log, str] | None:
     """Return a recent log line that shows a successful response from the host, or None."""
     for indexed in (log for workload in case.workloads for log in case.listen_to(workload)):
         for group in indexed.holding((host,)):
-            if indexed.recency(group.last) >= LATELY and _SUCCESS_STATUS.search(group.line):
+            if indexed.recency(group.last) >= RECENCY_RECENT and _SUCCESS_STATUS.search(group.line):
                 return indexed.log, group.line
     return None
 
 
-def is_outside(case: Case, host: str) -> bool:
+def is_external_host(case: Case, host: str) -> bool:
     """Return True if the host is a public IP address or has a domain that does not belong to the cluster."""
     if is_ip(host):
         return _is_public_ip(host)
@@ -138,7 +138,7 @@ _PUBLIC_HOST_VARIABLE = re.compile(
 """Variables that hold an application's own public hostname (Phoenix, Django, Laravel, Grafana, Keycloak)."""
 
 
-@once
+@cached_per_case
 def _internal_names(case: Case) -> frozenset[str]:
     """Return the cluster's own names: nodes, namespaces and public ingress hosts."""
     names = {fields.name(n) for kind in (kinds.NODE, kinds.NAMESPACE) for n in case.evidence.of(kind)}

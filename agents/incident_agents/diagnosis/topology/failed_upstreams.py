@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import is_ip
@@ -23,7 +23,7 @@ _MAX_LINES = 200
 """Lines retained per upstream address."""
 
 
-def undelivered(case: Case, pod: Object, port: int) -> list[Citation]:
+def cite_failed_requests(case: Case, pod: Object, port: int) -> list[Citation]:
     """Cite failed requests to a pod's port from container logs and saved load balancer logs."""
     address = fields.text(pod, "status", "podIP")
     if not address or fields.flag(pod, "spec", "hostNetwork"):
@@ -46,10 +46,10 @@ def statuses(case: Case, pod: Object, port: int) -> list[tuple[bool, Citation]]:
     responses = [
         (status["code"] < "4", citing.of_log(log, line)) for log, line, status in matches if status is not None
     ]
-    return responses[-_RECENT_REQUESTS:] or [(False, cited) for cited in undelivered(case, pod, port)]
+    return responses[-_RECENT_REQUESTS:] or [(False, cited) for cited in cite_failed_requests(case, pod, port)]
 
 
-@once
+@cached_per_case
 def _index_by_peer(case: Case) -> dict[str, Sequence[tuple[Log | Note, str]]]:
     """Index failed request lines by upstream ``address:port``."""
     index: dict[str, dict[tuple[int, str], tuple[Log | Note, str]]] = {}

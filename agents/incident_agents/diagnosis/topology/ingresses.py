@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
@@ -19,7 +19,7 @@ def backends(ingress: Object) -> Iterator[tuple[str, dict[str, Any]]]:
                 yield fields.text(rule, "host"), service
 
 
-def leading_to(case: Case, service: Object) -> Iterator[Object]:
+def find_ingresses_for(case: Case, service: Object) -> Iterator[Object]:
     """Yield the Ingresses that route to a Service."""
     for ingress in case.evidence.of(kinds.INGRESS):
         named = {fields.text(backend, "name") for _, backend in backends(ingress)}
@@ -27,7 +27,7 @@ def leading_to(case: Case, service: Object) -> Iterator[Object]:
             yield ingress
 
 
-@once
+@cached_per_case
 def upstreams(case: Case) -> dict[str, Object]:
     """Map ingress-nginx upstream names (``NAMESPACE-SERVICE-PORT``) to their Ingress."""
     index: dict[str, Object] = {}

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from difflib import SequenceMatcher
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
@@ -18,7 +18,7 @@ _GENERIC_WORDS = frozenset(
 )
 
 
-def words(name: str) -> frozenset[str]:
+def name_keywords(name: str) -> frozenset[str]:
     """Return a name's keywords in lowercase singular form, without generic words."""
     parts = re.split(r"[^a-z0-9]+", name.lower())
     stripped = {part.removesuffix("service") or part for part in parts}
@@ -29,27 +29,27 @@ def _singular(word: str) -> str:
     return word[:-1] if len(word) > 3 and word.endswith("s") and not word.endswith("ss") else word
 
 
-@once
+@cached_per_case
 def services(case: Case, place: str) -> dict[str, tuple[Object, frozenset[str]]]:
     """Return a namespace's Services and their keywords by name, omitting keywords that most of them share."""
     by_name = {fields.name(s): s for s in case.services(place)}
-    counted = Counter(word for name in by_name for word in words(name))
+    counted = Counter(word for name in by_name for word in name_keywords(name))
     common = {word for word, n in counted.items() if n > max(2, len(by_name) / 2)}
-    return {name: (service, words(name) - common) for name, service in by_name.items()}
+    return {name: (service, name_keywords(name) - common) for name, service in by_name.items()}
 
 
-def meant(case: Case, place: str, said: frozenset[str]) -> list[str]:
+def match_services(case: Case, place: str, said: frozenset[str]) -> list[str]:
     """Return the namespace's Services whose keywords are all in ``said``, most specific first."""
-    return fitting(services(case, place), said)
+    return match_keywords(services(case, place), said)
 
 
-def fitting(known: Mapping[str, tuple[Object, frozenset[str]]], said: frozenset[str]) -> list[str]:
+def match_keywords(known: Mapping[str, tuple[Object, frozenset[str]]], said: frozenset[str]) -> list[str]:
     """Return the names in ``known`` whose keywords are all in ``said``, most specific first."""
     matches = [(len(keywords), name) for name, (_, keywords) in known.items() if keywords and keywords <= said]
     return [name for _, name in sorted(matches, reverse=True)]
 
 
-def written(host: str, port: int | None) -> str:
+def format_address(host: str, port: int | None) -> str:
     """Format an address as ``host:port``, or ``host`` without a port."""
     return f"{host}:{port}" if port else host
 
@@ -85,7 +85,7 @@ _GATEWAY = re.compile(r"(?:^|-)(?:api)?gw(?:-|$)")
 """Common abbreviations of "gateway"."""
 
 
-def passes_on(workload: Workload) -> bool:
+def has_gateway_name(workload: Workload) -> bool:
     """Return True if the workload's name or image identifies a gateway."""
     names = (workload.name, workload.image.rsplit("/", 1)[-1])
     return _GATEWAY.search(names[0]) is not None or any(marker in n.lower() for n in names for marker in _GATEWAYS)

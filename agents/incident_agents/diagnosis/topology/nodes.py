@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
 
-def known(case: Case) -> list[Object]:
+def list_nodes(case: Case) -> list[Object]:
     """Return the nodes or, if they were not read (as with namespaced RBAC), stubs from pods' node names."""
     if case.evidence.asked(kinds.NODE):
         return list(case.evidence.of(kinds.NODE))
@@ -24,7 +24,7 @@ def on_node(case: Case, node: Object) -> list[Object]:
     return [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") == fields.name(node)]
 
 
-def memory_ran_out(case: Case, node: str) -> list[Object]:
+def find_system_oom_events(case: Case, node: str) -> list[Object]:
     """Return a node's SystemOOM Events, which exclude kills at a container's memory limit.
 
     https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/oom/oom_watcher_linux.go
@@ -36,7 +36,7 @@ def memory_ran_out(case: Case, node: str) -> list[Object]:
 _MULTI_ATTACH = re.compile(r'Multi-Attach error for volume "(?P<volume>[^"]{1,253})"')
 
 
-def kept_waiting(case: Case, node: Object) -> list[tuple[Object, Object]]:
+def find_pods_blocked_on_volumes(case: Case, node: Object) -> list[tuple[Object, Object]]:
     """Return the pods blocked by a volume still attached to this NotReady node, with their Multi-Attach Events."""
     if not _is_down(node):
         return []
@@ -64,17 +64,17 @@ def _has_volume(case: Case, node: Object, volume: str, target_node: str) -> bool
     return fields.name(node) in attached or (not attached and down == {fields.name(node)})
 
 
-def touched(case: Case, node: Object) -> frozenset[str]:
+def find_affected_refs(case: Case, node: Object) -> frozenset[str]:
     """Return the references affected by a node failure: the node, its failing pods and their workloads."""
     affected = [p for p in on_node(case, node) if not pods.ready(p) and pods.phase(p) not in ("Succeeded", "")]
     affected += [p for p in on_node(case, node) if fields.text(p, "status", "reason") == "Evicted"]
-    affected += [p for p, _ in kept_waiting(case, node)]
+    affected += [p for p, _ in find_pods_blocked_on_volumes(case, node)]
     workloads = {w.ref for p in affected if (w := case.workload_of(p)) is not None}
     return frozenset({reference(node), *(reference(p) for p in affected), *workloads})
 
 
-@once
-def placed(case: Case) -> dict[str, set[str]]:
+@cached_per_case
+def workloads_by_node(case: Case) -> dict[str, set[str]]:
     """Map each node's reference to the workloads with pods on it."""
     index: dict[str, set[str]] = {}
     for workload in case.workloads:
@@ -86,12 +86,12 @@ def placed(case: Case) -> dict[str, set[str]]:
 _VICTIM = re.compile(r"victim process: (?P<name>[^,\s]{1,64})")
 
 
-def killed_for_node(case: Case, pod: Object, container: str) -> bool:
+def was_killed_by_node_oom(case: Case, pod: Object, container: str) -> bool:
     """Return True if the container was killed by a node-level OOM, in which case its own limit is irrelevant.
 
     Assumes that the process is named after its container.
     https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/oom
     """
-    events = memory_ran_out(case, fields.text(pod, "spec", "nodeName"))
+    events = find_system_oom_events(case, fields.text(pod, "spec", "nodeName"))
     victims = {match["name"] for e in events if (match := _VICTIM.search(fields.text(e, "message"))) is not None}
     return container in victims

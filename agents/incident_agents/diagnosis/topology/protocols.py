@@ -23,7 +23,7 @@ class Protocol(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Served:
+class PortProtocol:
     """The protocol served on a pod's ``port``.
 
     ``shown`` is False if it was inferred only from a name. ``complains`` is True if the server logs errors about plain
@@ -46,7 +46,7 @@ _NAMES = {"https": Protocol.HTTPS, "grpc": Protocol.GRPC}
 """``http`` is omitted because ports often have that name regardless of protocol."""
 
 
-def served(case: Case, service: Object, asked: int | str | None, pod: Object) -> Served | None:
+def detect_protocol(case: Case, service: Object, asked: int | str | None, pod: Object) -> PortProtocol | None:
     """Return the protocol that a ready pod serves on Service port ``asked`` (number or name), or None."""
     for n, port in enumerate(fields.items(service, "spec", "ports")):
         if asked is None or asked not in (port.get("port"), port.get("name")):
@@ -59,7 +59,8 @@ def served(case: Case, service: Object, asked: int | str | None, pod: Object) ->
         declared = _NAMES.get(name.partition("-")[0]) if "web" not in name else None
         cited = citing.of_object(service, f"spec.ports[{n}]")
         return next(
-            _observe_protocols(case, pod, number), Served(declared, number, cited, shown=False) if declared else None
+            _observe_protocols(case, pod, number),
+            PortProtocol(declared, number, cited, shown=False) if declared else None,
         )
     return None
 
@@ -71,24 +72,24 @@ def _resolve_port(container: pods.Container, port: object) -> int | None:
     return fields.integer(next(matches, None), "containerPort")
 
 
-def _observe_protocols(case: Case, pod: Object, port: int) -> Iterator[Served]:
+def _observe_protocols(case: Case, pod: Object, port: int) -> Iterator[PortProtocol]:
     observed = list(_infer_from_probes(pod, port))
     for log in (log for log in case.logs(pod) if not log.previous):
         lines = (group.line for group in case.listen(log).holding(("https://",)))
         listening = (line for line in lines if str(port) in _LISTENS.findall(line[:500]))
-        observed += [Served(Protocol.HTTPS, port, citing.of_log(log, line)) for line in listening]
+        observed += [PortProtocol(Protocol.HTTPS, port, citing.of_log(log, line)) for line in listening]
     for result in observed:
         tls_errors = (case.listen(log).heard(_PLAIN) for log in case.logs(pod) if result.protocol is Protocol.HTTPS)
-        yield Served(
+        yield PortProtocol(
             result.protocol, port, result.cited, complains=sum(r.count for groups in tls_errors for r in groups) > 1
         )
 
 
-def _infer_from_probes(pod: Object, port: int) -> Iterator[Served]:
+def _infer_from_probes(pod: Object, port: int) -> Iterator[PortProtocol]:
     for container in pods.containers(pod):
         for probe in ("readinessProbe", "livenessProbe", "startupProbe"):
             for handler, config in fields.mapping(container.spec, probe).items():
                 if handler in ("httpGet", "grpc") and _resolve_port(container, fields.value(config, "port")) == port:
                     secure = fields.text(config, "scheme") == "HTTPS"
                     protocol = Protocol.GRPC if handler == "grpc" else Protocol.HTTPS if secure else Protocol.HTTP
-                    yield Served(protocol, port, citing.of_object(pod, f"{container.spec_path}.{probe}"))
+                    yield PortProtocol(protocol, port, citing.of_object(pod, f"{container.spec_path}.{probe}"))

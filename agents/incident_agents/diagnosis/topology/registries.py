@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.ingresses import backends
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.addresses import Address
@@ -22,7 +22,7 @@ _PUBLIC = re.compile(
 )
 
 
-def serving(case: Case, image: str) -> frozenset[str]:
+def find_registry_workloads(case: Case, image: str) -> frozenset[str]:
     """Return the workloads that serve an image's registry; empty for a public registry.
 
     Matches the host against Ingresses and Services, and falls back to workloads that run a registry image.
@@ -39,8 +39,8 @@ def _find_backends(case: Case, host: str) -> Iterator[str]:
     for ingress in case.evidence.of(kinds.INGRESS):
         for ref in (backend for rule_host, backend in backends(ingress) if rule_host == host):
             service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(ref, "name"))
-            if service is not None and (workload := behind_service(case, service)) is not None:
+            if service is not None and (workload := find_service_backend(case, service)) is not None:
                 yield workload.ref
     service = case.service_at(Address(host, None), "")
-    if service is not None and (workload := behind_service(case, service)) is not None:
+    if service is not None and (workload := find_service_backend(case, service)) is not None:
         yield workload.ref

@@ -7,16 +7,16 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology import names
 from incident_agents.diagnosis.topology.configuration import files, settings, variables
-from incident_agents.diagnosis.topology.names import written
+from incident_agents.diagnosis.topology.names import format_address
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.addresses import in_value
+from incident_commander.evidence.addresses import parse_config_addresses
 from incident_commander.evidence.documents import put
-from incident_commander.evidence.placeholders import filled, variable
+from incident_commander.evidence.placeholders import expand_placeholders, variable
 from incident_commander.evidence.routes.structure import of_document
 from incident_commander.ports import Object
 
@@ -41,7 +41,7 @@ class Entry:
     @property
     def host(self) -> str:
         """The first label of the upstream host."""
-        return next((address.host.split(".")[0] for address in in_value(self.to)), "")
+        return next((address.host.split(".")[0] for address in parse_config_addresses(self.to)), "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,30 +59,30 @@ class Route:
         return self.cite()
 
 
-@once
-def routed(case: Case, workload: Workload) -> Iterator[Route]:
+@cached_per_case
+def list_routes(case: Case, workload: Workload) -> Iterator[Route]:
     """Yield a Route for every address in the workload's configuration."""
     namespace = workload.namespace
-    for entry in (entry for entries in configured(case, workload) for entry in entries):
-        address = next(iter(in_value(entry.to)), None)
+    for entry in (entry for entries in read_route_entries(case, workload) for entry in entries):
+        address = next(iter(parse_config_addresses(entry.to)), None)
         service = case.service_at(address, namespace) if address is not None else None
         yield Route(entry.said, entry.to, service, entry.cite)
     for setting in settings(case, workload):
-        to = written(setting.address.host, setting.address.port)
+        to = format_address(setting.address.host, setting.address.port)
         yield Route(setting.name, to, case.service_at(setting.address, namespace), setting.cite)
 
 
-@once
-def passes_on(case: Case, workload: Workload) -> bool:
+@cached_per_case
+def is_gateway(case: Case, workload: Workload) -> bool:
     """Return True if the workload has a gateway's name or image, or routes paths to several hosts."""
-    if names.passes_on(workload):
+    if names.has_gateway_name(workload):
         return True
-    with_paths = {e.host for entries in configured(case, workload) for e in entries if "/" in e.named}
+    with_paths = {e.host for entries in read_route_entries(case, workload) for e in entries if "/" in e.named}
     return len(with_paths - {""}) > 1
 
 
-@once
-def configured(case: Case, workload: Workload) -> Iterator[list[Entry]]:
+@cached_per_case
+def read_route_entries(case: Case, workload: Workload) -> Iterator[list[Entry]]:
     """Yield a list of route entries for each configuration file, and one for the environment."""
     environment = {variable(name): value for name, value in variables(case, workload).items()}
     for config_map in files(case, workload):
@@ -104,10 +104,12 @@ def _parse_env_routes(case: Case, workload: Workload) -> list[Entry]:
     cited = {s.address: s.cite for s in settings(case, workload)}
 
     def cite(to: str) -> Citation:
-        return next(cited[address] for address in in_value(to) if address in cited)()
+        return next(cited[address] for address in parse_config_addresses(to) if address in cited)()
 
     entries = _parse_entries(of_document(document), {}, cite)
-    return [replace(e, to=e.to.removeprefix("http://")) for e in entries if {*in_value(e.to)} & cited.keys()]
+    return [
+        replace(e, to=e.to.removeprefix("http://")) for e in entries if {*parse_config_addresses(e.to)} & cited.keys()
+    ]
 
 
 def _parse_entries(lines: list[str], environment: dict[str, str], cite: Callable[[str], Citation]) -> list[Entry]:
@@ -124,7 +126,7 @@ def _parse_entries(lines: list[str], environment: dict[str, str], cite: Callable
             one_of_many = n + 1 < len(tokens) and tokens[n + 1][0] == "to" and [w for w, _ in before].count("path") > 1
             # Traefik lists all paths before all addresses, so they cannot be paired.
             named = "" if after_address or one_of_many else _route_label(before)
-            to = filled(value, environment)
+            to = expand_placeholders(value, environment)
             entries.append(Entry(" ".join(v for _, v in before[-3:]), to, partial(cite, value), named))
             after_address = True
         elif word == "path" and after_address and "/" not in entries[-1].said:

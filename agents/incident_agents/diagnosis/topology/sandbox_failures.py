@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.symptoms.known_errors import told_by_product
-from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
+from incident_agents.diagnosis.symptoms.known_errors import match_product_error
+from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
 from incident_commander.evidence.logs.gist import gist
 
 _CHECK_CNI_POD = "Check the CNI pod on that node: kubectl get pods -A -o wide --field-selector spec.nodeName={node}"
@@ -56,7 +56,7 @@ _FAILURES = (
 
 def sandbox_failure(said: str, node: str) -> Failure | None:
     """Classify a sandbox error message and return its description and advice for the node, or None if unknown."""
-    match, signature = recognised(said, _FAILURES), told_by_product(said)
+    match, signature = match_failure_mode(said, _FAILURES), match_product_error(said)
     if match is None:
         return (
             Failure("", f"node {node or '?'} reports: {gist(said)}", signature.advice["remedy"])

@@ -20,7 +20,7 @@ _WELL_KNOWN_PORTS = {25, 53, 3306, 27017}
 """Ports always treated as TCP (``wellKnownPorts`` in istio/istio, ``pkg/config/kube/conversion.go``)."""
 
 
-def meshed(workload: Workload) -> bool:
+def has_istio_sidecar(workload: Workload) -> bool:
     """Return True if the workload's pod has an Istio sidecar, as a regular or native sidecar container."""
     return any(
         fields.text(container, "name") == SIDECAR
@@ -30,7 +30,7 @@ def meshed(workload: Workload) -> bool:
     )
 
 
-def untold(behind: Workload, service: Object, number: int | None) -> tuple[int, str] | None:
+def find_undeclared_protocol(behind: Workload, service: Object, number: int | None) -> tuple[int, str] | None:
     """Return (port, protocol to declare) if a server-first Service port declares no protocol.
 
     Istio detects the protocol from the client's first bytes, so the connection hangs if the server must send first:

@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
-from incident_commander.evidence.addresses import Address, Complaint
+from incident_commander.evidence.addresses import Address, LoggedConnectionError
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.owners import selects
@@ -49,7 +49,7 @@ def kind_of(workload: Workload) -> str:
 
 def kind_of_service(case: Case, service: Object) -> str:
     """Return a Service's datastore type from its backend, or else from its name and ports."""
-    backend = behind_service(case, service)
+    backend = find_service_backend(case, service)
     if backend is not None and (kind := kind_of(backend)):
         return kind
     name, offered = fields.name(service), {*ports_of(service)}
@@ -72,23 +72,25 @@ _DATASTORE_WORDS = re.compile(
 )
 
 
-def is_said(name: str) -> bool:
+def is_datastore_name(name: str) -> bool:
     """Return True if a variable or Service name refers to a database, cache or broker."""
     return _DATASTORE_WORDS.search(name) is not None or any(pattern.search(name) for _, pattern, _ in _KINDS)
 
 
-def not_of(case: Case, workload: Workload, place: str, names: list[str]) -> list[str]:
+def exclude_own_services(case: Case, workload: Workload, place: str, names: list[str]) -> list[str]:
     """Filter out the names of Services whose backend is the workload itself."""
     return [
-        n for n in names if (s := case.find(kinds.SERVICE, place, n)) is None or behind_service(case, s) is not workload
+        n
+        for n in names
+        if (s := case.find(kinds.SERVICE, place, n)) is None or find_service_backend(case, s) is not workload
     ]
 
 
-Callers = dict[str, tuple[Workload, list[Complaint]]]
+Callers = dict[str, tuple[Workload, list[LoggedConnectionError]]]
 """Client workloads and their connection errors, keyed by reference."""
 
 
-def complaining(case: Case, words: Phrases) -> dict[str, tuple[Object, Callers]]:
+def group_errors_by_service(case: Case, words: Phrases) -> dict[str, tuple[Object, Callers]]:
     """Group the connection errors that match ``words`` by Service reference and client, excluding DNS failures."""
     by_service: dict[str, tuple[Object, Callers]] = {}
     for workload in case.workloads:
@@ -96,14 +98,14 @@ def complaining(case: Case, words: Phrases) -> dict[str, tuple[Object, Callers]]
             if error.of_name or words.search(error.line) is None:
                 continue
             service = case.service_at(error.address, workload.namespace)
-            if service is not None and behind_service(case, service) is not workload:
+            if service is not None and find_service_backend(case, service) is not workload:
                 callers = by_service.setdefault(reference(service), (service, {}))[1]
                 callers.setdefault(workload.ref, (workload, []))[1].append(error)
     return by_service
 
 
-@once
-def behind_service(case: Case, service: Object | None) -> Workload | None:
+@cached_per_case
+def find_service_backend(case: Case, service: Object | None) -> Workload | None:
     """Return a Service's backend workload, even if it currently has no pods."""
     if service is None:
         return None
@@ -121,11 +123,11 @@ def used_by(case: Case, workload: Workload, kind: str) -> list[tuple[Object | No
     """
     named = known_services(case, workload).values()
     if chosen := _filter_by_kind(case, named, kind) or _filter_by_kind(case, case.services(workload.namespace), kind):
-        return [(s, behind_service(case, s)) for s in chosen]
+        return [(s, find_service_backend(case, s)) for s in chosen]
     return [(None, w) for w in case.workloads if kind_of(w) == kind and w.namespace == workload.namespace]
 
 
-def named(case: Case, workload: Workload, kind: str) -> bool:
+def references_datastore(case: Case, workload: Workload, kind: str) -> bool:
     """Return True if the workload's configuration or logs name a datastore of this type."""
     return bool(_filter_by_kind(case, known_services(case, workload).values(), kind))
 
@@ -134,7 +136,7 @@ def _filter_by_kind(case: Case, services: Iterable[Object], kind: str) -> list[O
     return [service for service in services if kind_of_service(case, service) == kind]
 
 
-def leads_past(case: Case, service: Object, address: Address) -> bool:
+def bypasses_service(case: Case, service: Object, address: Address) -> bool:
     """Return True if the address reaches a pod directly through a headless Service, bypassing its ports."""
     if fields.text(service, "spec", "clusterIP") != "None":
         return False

@@ -6,20 +6,20 @@ import json
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.configuration import settings
-from incident_agents.diagnosis.topology.makers import custom
+from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
 
-def watcher(case: Case, workload: Workload) -> Object | None:
+def find_probing_resource(case: Case, workload: Workload) -> Object | None:
     """Return the newest custom resource whose spec contains a ``host:port`` that the workload also calls."""
     called = {
         f"{setting.address.host}:{setting.port}" for setting in settings(case, workload) if setting.port is not None
     }
     matches = [
         obj
-        for obj in (custom(case) if called else ())
+        for obj in (iter_custom_resources(case) if called else ())
         if (spec := json.dumps(fields.mapping(obj, "spec"), default=str)) and any(address in spec for address in called)
     ]
     return max(matches, key=lambda obj: fields.text(obj, "metadata", "creationTimestamp"), default=None)

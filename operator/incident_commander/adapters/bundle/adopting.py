@@ -22,7 +22,7 @@ OWNERS: Mapping[str, tuple[Kind, ...]] = {
 """Possible owner kinds by ``Kind.resource``, direct owners first."""
 
 
-def adopted(objects: Sequence[Any], owners: Mapping[Kind, Sequence[Any]]) -> list[Any]:
+def infer_owners(objects: Sequence[Any], owners: Mapping[Kind, Sequence[Any]]) -> list[Any]:
     """Return the objects with each one's sole matching controller as owner, unless any already has an owner."""
     known = [o for o in objects if isinstance(o, dict)]
     if any(fields.items(o, "metadata", "ownerReferences") for o in known):

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import BinaryIO, TypeVar
 
 from incident_commander.adapters.bundle.capture_time import end_of, latest, newest_fact, plausible
-from incident_commander.adapters.bundle.folder import Bounds, Broken, Folder
+from incident_commander.adapters.bundle.folder import Bounds, BundleFileError, Folder
 from incident_commander.adapters.bundle.layout import (
     ALERTS,
     CHANGES,
@@ -45,7 +45,7 @@ from incident_commander.errors import BundleError, LogsUnavailable
 from incident_commander.evidence import fields
 from incident_commander.evidence.gaps import CAPTURE_PREFIX
 from incident_commander.evidence.versions import from_json
-from incident_commander.ports import LogPlace, Object, Series, Version
+from incident_commander.ports import LogRef, Object, Series, Version
 
 _MAX_SERIES = 20_000
 _MAX_NOTE_BYTES = 256 * 1024
@@ -141,10 +141,10 @@ class Bundle:
             self._findings.append("the capture time is unknown; ages are counted from now")
         return newest or datetime.now(UTC)
 
-    def _find_last_log_time(self, source: LogPlace) -> datetime | None:
+    def _find_last_log_time(self, source: LogRef) -> datetime | None:
         try:
             return end_of(self.log_end(source, _LOG_TAIL_BYTES))
-        except Broken:  # reported when the full log is read
+        except BundleFileError:  # reported when the full log is read
             return None
 
     @property
@@ -162,48 +162,48 @@ class Bundle:
         return self._objects.custom
 
     def objects(self, kind: Kind) -> list[Object]:
-        """Return all objects of a kind. Raises ``Broken``."""
+        """Return all objects of a kind. Raises ``BundleFileError``."""
         return self._objects.of(kind)
 
     @contextmanager
-    def log(self, place: LogPlace) -> Iterator[BinaryIO]:
+    def log(self, place: LogRef) -> Iterator[BinaryIO]:
         """See ``ports.Recording``."""
         path = log_path(place)
         try:
             file = self._folder.open(path)
-        except Broken as error:
+        except BundleFileError as error:
             raise LogsUnavailable(str(error)) from error
         with file:
             if not is_utf8(file.read(MARK_BYTES)):
                 try:
                     content = self._folder.read(path)
-                except Broken as error:
+                except BundleFileError as error:
                     raise LogsUnavailable(f"{error}; logs of this size must be UTF-8") from error
                 yield BytesIO(text_of(content).encode("utf-8", "replace"))
                 return
             file.seek(0)
             yield file
 
-    def log_end(self, place: LogPlace, limit_bytes: int) -> str:
-        """Return the tail of a log, starting at a line boundary. Raises ``Broken``."""
+    def log_end(self, place: LogRef, limit_bytes: int) -> str:
+        """Return the tail of a log, starting at a line boundary. Raises ``BundleFileError``."""
         content, size = self._folder.tail(log_path(place), limit_bytes)
         text = text_of(content)
         return text if len(content) == size else text.split("\n", 1)[-1]
 
     @cached_property
-    def _log_places(self) -> tuple[LogPlace, ...]:
+    def _log_places(self) -> tuple[LogRef, ...]:
         sources = []
         for path in self._folder.files(LOGS, depth=3):
             _, namespace, pod, file = path.split("/")
             for suffix, previous in ((PREVIOUS, True), (".log", False)):
                 if file.endswith(suffix):
-                    sources.append(LogPlace(namespace, pod, file.removesuffix(suffix), previous))
+                    sources.append(LogRef(namespace, pod, file.removesuffix(suffix), previous))
                     break
             else:
                 self._findings.append(f"{path}: neither NAME.log nor NAME.previous.log, so it was not read")
         return tuple(sources)
 
-    def log_places(self) -> Sequence[LogPlace]:
+    def log_places(self) -> Sequence[LogRef]:
         """See ``ports.Recording``."""
         return self._log_places
 
@@ -302,6 +302,6 @@ class Bundle:
     def _read_or_report(self, read: Callable[[], _T]) -> _T | None:
         try:
             return read()
-        except Broken as error:
+        except BundleFileError as error:
             self._findings.append(str(error))
             return None

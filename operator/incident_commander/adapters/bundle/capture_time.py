@@ -8,7 +8,7 @@ from typing import Any
 
 from incident_commander.api.incident import Alert
 from incident_commander.evidence import fields
-from incident_commander.evidence.logs.times import names_zone, time_in
+from incident_commander.evidence.logs.times import has_time_zone, time_in
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object, Series
 
@@ -69,7 +69,7 @@ def newest_fact(
 def end_of(log: str, *, any_zone: bool = False) -> datetime | None:
     """Return a log's last timestamp. Those without a time zone may be hours off and need ``any_zone``."""
     heads = (line[:_TIMESTAMP_PREFIX_LENGTH].encode("ascii", "replace") for line in reversed(log.splitlines()))
-    candidates = (head for head in heads if any_zone or names_zone(head))
+    candidates = (head for head in heads if any_zone or has_time_zone(head))
     return next((at for head in candidates if (at := time_in(head)) is not None), None)
 
 

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from incident_commander.adapters.bundle.adopting import OWNERS, adopted
+from incident_commander.adapters.bundle.adopting import OWNERS, infer_owners
 from incident_commander.adapters.bundle.bundle import Bundle
-from incident_commander.adapters.bundle.folder import Broken
+from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.read_only import ReadOnly
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import Invalid, LogsUnavailable, NotFound, NotRecorded
 from incident_commander.evidence import fields as read
 from incident_commander.evidence.gaps import NOT_IN_BUNDLE
 from incident_commander.evidence.selectors import matches_fields, matches_labels, parse_fields, parse_labels
-from incident_commander.ports import LogPlace, Object
+from incident_commander.ports import LogRef, Object
 
 Objects = list[Object]
 """An alias, because the ``list`` method shadows the builtin."""
@@ -53,19 +53,19 @@ class BundleCluster(ReadOnly):
             raise NotRecorded(NOT_IN_BUNDLE)
         try:
             objects = self._bundle.objects(kind)
-        except Broken as error:
+        except BundleFileError as error:
             raise Invalid(str(error)) from error
         if kind.resource not in OWNERS:
             return objects
         if kind.resource not in self._adopted:
             owners = {owner: self._load_if_valid(owner) for owner in OWNERS[kind.resource]}
-            self._adopted[kind.resource] = adopted(objects, owners)
+            self._adopted[kind.resource] = infer_owners(objects, owners)
         return self._adopted[kind.resource]
 
     def _load_if_valid(self, kind: Kind) -> Objects:
         try:
             return self._bundle.objects(kind) if self._bundle.asked(kind) else []
-        except Broken:
+        except BundleFileError:
             return []
 
     async def logs(
@@ -80,8 +80,8 @@ class BundleCluster(ReadOnly):
     ) -> str:
         """Return the tail of a recorded log."""
         try:
-            text = self._bundle.log_end(LogPlace(namespace, pod, container, previous), limit_bytes)
-        except Broken as error:
+            text = self._bundle.log_end(LogRef(namespace, pod, container, previous), limit_bytes)
+        except BundleFileError as error:
             raise LogsUnavailable(str(error)) from error
         lines = text.splitlines()
         return "\n".join(lines[-tail_lines:])

@@ -18,7 +18,7 @@ _LOG_PATH_FORMAT = "logs/NAMESPACE/POD/CONTAINER.log"
 _FLAGS = os.O_RDONLY | getattr(os, "O_NOFOLLOW", 0) | getattr(os, "O_NONBLOCK", 0) | getattr(os, "O_CLOEXEC", 0)
 
 
-class Broken(IncidentCommanderError):
+class BundleFileError(IncidentCommanderError):
     """A file of a bundle that cannot be used; the message names it and says why."""
 
 
@@ -108,18 +108,18 @@ class Folder:
             return None
 
     def read(self, path: str) -> bytes:
-        """Read a whole file. Raises ``Broken`` if it is missing, not a regular file or too large."""
+        """Read a whole file. Raises ``BundleFileError`` if it is missing, not a regular file or too large."""
         limit = min(self._bounds.file_bytes, self._bounds.total_bytes - self._bytes)
         content, size = self._take(path, limit + 1, from_end=False)
         if len(content) > limit:
-            raise Broken(f"{path}: file too large ({size} bytes, at most {limit})")
+            raise BundleFileError(f"{path}: file too large ({size} bytes, at most {limit})")
         return content
 
     def tail(self, path: str, most: int) -> tuple[bytes, int]:
-        """Return the last ``most`` bytes and the total file size. Raises ``Broken``."""
+        """Return the last ``most`` bytes and the total file size. Raises ``BundleFileError``."""
         left = self._bounds.total_bytes - self._bytes
         if left <= 0:
-            raise Broken(f"{path}: not read, the bundle has more than {self._bounds.total_bytes} bytes")
+            raise BundleFileError(f"{path}: not read, the bundle has more than {self._bounds.total_bytes} bytes")
         return self._take(path, min(most, left), from_end=True)
 
     def _take(self, path: str, most: int, *, from_end: bool) -> tuple[bytes, int]:
@@ -130,23 +130,23 @@ class Folder:
                     file.seek(-most, os.SEEK_END)
                 content = file.read(max(0, most))
             except OSError as error:
-                raise Broken(f"{path}: cannot be read: {error.strerror}") from error
+                raise BundleFileError(f"{path}: cannot be read: {error.strerror}") from error
         self._bytes += len(content)
         return content, size
 
     def open(self, path: str) -> BinaryIO:
-        """Open a regular file inside the directory. The caller must limit its reads. Raises ``Broken``."""
+        """Open a regular file inside the directory. The caller must limit its reads. Raises ``BundleFileError``."""
         if os.path.isabs(path) or ".." in path.split("/"):
-            raise Broken(f"{path}: leads out of the bundle")
+            raise BundleFileError(f"{path}: leads out of the bundle")
         try:
             if not (self._root / path).resolve().is_relative_to(self._real):
-                raise Broken(f"{path}: leads out of the bundle")
+                raise BundleFileError(f"{path}: leads out of the bundle")
             file = os.fdopen(os.open(self._root / path, _FLAGS), "rb")
         except FileNotFoundError as error:
-            raise Broken(f"{path}: not in the bundle") from error
+            raise BundleFileError(f"{path}: not in the bundle") from error
         except (OSError, ValueError, RuntimeError) as error:
-            raise Broken(f"{path}: cannot be opened: {getattr(error, 'strerror', None) or error}") from error
+            raise BundleFileError(f"{path}: cannot be opened: {getattr(error, 'strerror', None) or error}") from error
         if not stat.S_ISREG(os.fstat(file.fileno()).st_mode):
             file.close()
-            raise Broken(f"{path}: not a regular file, so it was not opened")
+            raise BundleFileError(f"{path}: not a regular file, so it was not opened")
         return file

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from incident_commander.api.kinds import Kind
-from incident_commander.ports import LogPlace
+from incident_commander.ports import LogRef
 
 VERSION = 1
 MANIFEST, ALERTS, CHANGES = "bundle.json", "alerts.json", "changes.json"
@@ -24,7 +24,7 @@ def objects_path(kind: Kind) -> str:
     return f"{OBJECTS}/{kind.resource}.json"
 
 
-def log_path(place: LogPlace) -> str:
+def log_path(place: LogRef) -> str:
     """Return the path of a container's log."""
     suffix = PREVIOUS if place.previous else ".log"
     return f"{LOGS}/{place.namespace}/{place.pod}/{place.container}{suffix}"

@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from incident_commander.adapters.bundle.folder import Broken
+from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.parsing import MAX_DEPTH, MAX_VALUES, json_of, text_of, too_deep
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
@@ -43,13 +43,13 @@ class Saved:
 def objects_by_kind(path: str, content: bytes) -> Saved:
     """Parse a file and group its objects by kind.
 
-    Raises ``Broken`` when it is neither JSON nor YAML, or would exhaust memory or stack.
+    Raises ``BundleFileError`` when it is neither JSON nor YAML, or would exhaust memory or stack.
     """
     by_kind: dict[Kind, list[Object]] = {}
     unsupported: dict[str, None] = {}
     documents = _parse_documents(path, content)
     if not documents or not all(isinstance(document, dict | list) for document in documents):
-        raise Broken(f"{path}: no Kubernetes objects; `kubectl get` prints them with -o yaml or -o json")
+        raise BundleFileError(f"{path}: no Kubernetes objects; `kubectl get` prints them with -o yaml or -o json")
     for item in _flatten_lists(documents):
         type_meta = str(item.get("apiVersion", "")), str(item.get("kind", ""))
         kind = kinds.kind_of(*type_meta) or kinds.custom_kind(*type_meta, namespaced=bool(fields.namespace(item)))
@@ -57,10 +57,10 @@ def objects_by_kind(path: str, content: bytes) -> Saved:
             unsupported[str(item.get("kind") or "something without a kind")[:100]] = None
         else:
             by_kind.setdefault(kind, []).append({**item, "apiVersion": kind.api_version})
-    return Saved(by_kind, list(unsupported), any(_cut_off(document) for document in documents))
+    return Saved(by_kind, list(unsupported), any(_is_truncated(document) for document in documents))
 
 
-def _cut_off(document: Any) -> bool:
+def _is_truncated(document: Any) -> bool:
     """Return True if a List lacks ``kind``, which kubectl prints last. Truncated YAML often still parses."""
     return isinstance(document, dict) and {"apiVersion", "items"} <= document.keys() and "kind" not in document
 
@@ -84,7 +84,7 @@ def _parse_documents(path: str, content: bytes) -> list[Any]:
         return [json_of(path, content)]
     text = text_of(content)
     if text.count("\n") + text.count(",") > MAX_VALUES:
-        raise Broken(f"{path}: more than {MAX_VALUES} values")
+        raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
     try:
         _check_yaml_size(path, text)
         documents = [document for document in yaml.load_all(text, Loader=ObjectLoader) if document is not None][
@@ -93,20 +93,20 @@ def _parse_documents(path: str, content: bytes) -> list[Any]:
     except (yaml.YAMLError, ValueError, OverflowError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         where = f"line {mark.line + 1}: " if mark is not None else ""
-        raise Broken(f"{path}: not YAML: {where}{getattr(error, 'problem', None) or error}") from error
+        raise BundleFileError(f"{path}: not YAML: {where}{getattr(error, 'problem', None) or error}") from error
     if too_deep(documents):
-        raise Broken(f"{path}: nested deeper than {MAX_DEPTH} levels")
+        raise BundleFileError(f"{path}: nested deeper than {MAX_DEPTH} levels")
     return documents
 
 
 def _check_yaml_size(path: str, text: str) -> None:
-    """Raise ``Broken`` if the YAML is too large or too deep once its aliases are expanded."""
+    """Raise ``BundleFileError`` if the YAML is too large or too deep once its aliases are expanded."""
     count, sizes = 0, dict[str | None, int]()
     opened: list[tuple[str | None, int]] = []
     for event in yaml.parse(text, Loader=yaml.CSafeLoader):
         if isinstance(event, yaml.AliasEvent):
             if event.anchor not in sizes:
-                raise Broken(f"{path}: alias {event.anchor} is undefined or recursive")
+                raise BundleFileError(f"{path}: alias {event.anchor} is undefined or recursive")
             count += sizes[event.anchor]
         elif isinstance(event, yaml.CollectionEndEvent):
             anchor, before = opened.pop()
@@ -118,6 +118,6 @@ def _check_yaml_size(path: str, text: str) -> None:
             else:
                 sizes[event.anchor] = 1
         if len(opened) > MAX_DEPTH:
-            raise Broken(f"{path}: nested deeper than {MAX_DEPTH} levels")
+            raise BundleFileError(f"{path}: nested deeper than {MAX_DEPTH} levels")
         if count > MAX_VALUES:
-            raise Broken(f"{path}: more than {MAX_VALUES} values")
+            raise BundleFileError(f"{path}: more than {MAX_VALUES} values")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import cached_property
 
-from incident_commander.adapters.bundle.folder import Broken, Folder
+from incident_commander.adapters.bundle.folder import BundleFileError, Folder
 from incident_commander.adapters.bundle.layout import OBJECTS, objects_path, stem
 from incident_commander.adapters.bundle.mixed import SUFFIXES, objects_by_kind
 from incident_commander.adapters.bundle.parsing import objects_of
@@ -37,7 +37,7 @@ class Objects:
         return tuple(self._cut_off)
 
     def of(self, kind: Kind) -> list[Object]:
-        """Return all objects of a kind. Raises ``Broken``."""
+        """Return all objects of a kind. Raises ``BundleFileError``."""
         if kind.resource not in self._cache:
             path = objects_path(kind)
             # Files named after custom kinds are loaded as mixed files.
@@ -53,7 +53,7 @@ class Objects:
         for resource in self.resources:
             try:
                 objects = self.of(by_resource[resource])
-            except Broken:
+            except BundleFileError:
                 continue
             yield from (o for o in objects if isinstance(o, dict))
 
@@ -77,7 +77,7 @@ class Objects:
     def _load_mixed_file(self, path: str) -> dict[Kind, list[Object]]:
         try:
             saved = objects_by_kind(path, self._folder.read(path))
-        except Broken as error:
+        except BundleFileError as error:
             self._findings.append(str(error))
             return {}
         of_kinds, unsupported = saved.of_kinds, saved.strange

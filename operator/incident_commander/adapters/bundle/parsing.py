@@ -7,7 +7,7 @@ import json
 import re
 from typing import Any
 
-from incident_commander.adapters.bundle.folder import Broken
+from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.prometheus.alertmanager import read_alerts
 from incident_commander.adapters.prometheus.answers import parse_result
 from incident_commander.api.incident import Alert
@@ -52,20 +52,20 @@ def encoding_of(start: bytes) -> str:
 
 
 def json_of(path: str, content: bytes) -> Any:
-    """Parse a JSON file. Raises ``Broken`` if it is invalid, too large or too deep."""
+    """Parse a JSON file. Raises ``BundleFileError`` if it is invalid, too large or too deep."""
     text = text_of(content)
     if text.count(",") + text.count("[") + text.count("{") > MAX_VALUES:
-        raise Broken(f"{path}: more than {MAX_VALUES} values")
+        raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
     try:
         document = json.loads(text)
     except RecursionError as error:
-        raise Broken(f"{path}: nested too deeply") from error
+        raise BundleFileError(f"{path}: nested too deeply") from error
     except json.JSONDecodeError as error:
-        raise Broken(f"{path}: not JSON: line {error.lineno}, column {error.colno}: {error.msg}") from error
+        raise BundleFileError(f"{path}: not JSON: line {error.lineno}, column {error.colno}: {error.msg}") from error
     except ValueError as error:
-        raise Broken(f"{path}: not JSON: {error}") from error
+        raise BundleFileError(f"{path}: not JSON: {error}") from error
     if too_deep(document):
-        raise Broken(f"{path}: nested deeper than {MAX_DEPTH} levels")
+        raise BundleFileError(f"{path}: nested deeper than {MAX_DEPTH} levels")
     return _replace_surrogates(document) if _SURROGATE.search(text) else document
 
 
@@ -107,7 +107,9 @@ def objects_of(path: str, kind: Kind, content: bytes) -> list[Object]:
     elif isinstance(document, list):
         items = document
     else:
-        raise Broken(f"{path}: neither a List nor a {kind.kind}, as `kubectl get {kind.resource} -o json` prints it")
+        raise BundleFileError(
+            f"{path}: neither a List nor a {kind.kind}, as `kubectl get {kind.resource} -o json` prints it"
+        )
     return [
         {"apiVersion": kind.api_version, "kind": kind.kind, **item} if isinstance(item, dict) else item
         for item in items
@@ -121,13 +123,15 @@ def series_of(path: str, content: bytes) -> list[Series]:
     """Parse a Prometheus ``query`` or ``query_range`` response, or just its ``data``."""
     response = json_of(path, content)
     if isinstance(response, dict) and response.get("status") == "error":
-        raise Broken(f"{path}: Prometheus returned an error: {response.get('errorType')}: {response.get('error')}")
+        raise BundleFileError(
+            f"{path}: Prometheus returned an error: {response.get('errorType')}: {response.get('error')}"
+        )
     data = response.get("data", response) if isinstance(response, dict) else response
     try:
         parsed = parse_result(data)
         return [Series({str(k): str(v) for k, v in series.labels.items()}, series.points) for series in parsed]
     except (AttributeError, KeyError, TypeError, ValueError) as error:
-        raise Broken(f"{path}: not a Prometheus response ({type(error).__name__}: {error})") from error
+        raise BundleFileError(f"{path}: not a Prometheus response ({type(error).__name__}: {error})") from error
 
 
 def alerts_of(path: str, content: bytes) -> tuple[list[Alert], int]:
@@ -139,7 +143,7 @@ def alerts_of(path: str, content: bytes) -> tuple[list[Alert], int]:
     for key in ("data", "alerts"):
         payload = payload.get(key, payload) if isinstance(payload, dict) else payload
     if not isinstance(payload, list):
-        raise Broken(f"{path}: expected a list of alerts from Alertmanager (GET /api/v2/alerts) or Prometheus")
+        raise BundleFileError(f"{path}: expected a list of alerts from Alertmanager (GET /api/v2/alerts) or Prometheus")
     active = [_normalise_start(entry) for entry in payload if not _is_inactive(entry)]
     alerts = read_alerts(active)
     return alerts, len(active) - len(alerts)

@@ -9,7 +9,7 @@ from incident_commander.adapters.bundle.read_only import ReadOnly
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import NotFound
 from incident_commander.evidence import fields as read
-from incident_commander.ports import Cluster, Extended, LogPlace, Metrics, Object, Query, Series
+from incident_commander.ports import Cluster, Extended, LogRef, Metrics, Object, Query, Series
 
 Objects = list[Object]
 """An alias, because the ``list`` method shadows the builtin."""
@@ -21,7 +21,7 @@ class RecordingCluster(ReadOnly):
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._objects: dict[Kind, dict[tuple[str, str], Object]] = {}
-        self.logs_read: dict[LogPlace, str] = {}
+        self.logs_read: dict[LogRef, str] = {}
 
     def answers(self) -> Iterator[tuple[Kind, Objects]]:
         """Yield each listed kind with its recorded objects."""
@@ -60,7 +60,7 @@ class RecordingCluster(ReadOnly):
         text = await self._cluster.logs(
             namespace, pod, container, previous=previous, tail_lines=tail_lines, limit_bytes=limit_bytes
         )
-        self.logs_read[LogPlace(namespace, pod, container, previous)] = text
+        self.logs_read[LogRef(namespace, pod, container, previous)] = text
         return text
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:

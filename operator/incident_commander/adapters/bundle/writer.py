@@ -30,7 +30,7 @@ from incident_commander.errors import BundleError
 from incident_commander.evidence.redaction.objects import redact_object, redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.versions import to_json
-from incident_commander.ports import LogPlace, Object, Series, Version
+from incident_commander.ports import LogRef, Object, Series, Version
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.:-]{0,252}")
 """Names that are safe as file names."""
@@ -45,7 +45,7 @@ class Record:
     source: str
     target: TargetRef | None = None
     objects: Mapping[Kind, Sequence[Object]] = field(default_factory=dict)
-    logs: Mapping[LogPlace, str] = field(default_factory=dict)
+    logs: Mapping[LogRef, str] = field(default_factory=dict)
     series: Mapping[str, Sequence[Series]] = field(default_factory=dict)
     alerts: Sequence[Mapping[str, Any]] | None = None
     notes: Mapping[str, str] = field(default_factory=dict)
@@ -109,10 +109,10 @@ def _write_contents(root: Path, record: Record, redactor: Redactor) -> None:
         if _NAME.fullmatch(name):
             _write(root, f"{EXTRA}/{name}.txt", "\n".join(redactor.lines(text.split("\n"))))
     # The manifest is written last and marks the bundle as complete.
-    _write(root, MANIFEST, _manifest(record, redactor))
+    _write(root, MANIFEST, _build_manifest(record, redactor))
 
 
-def _manifest(record: Record, redactor: Redactor) -> dict[str, Any]:
+def _build_manifest(record: Record, redactor: Redactor) -> dict[str, Any]:
     manifest: dict[str, Any] = {
         "version": VERSION,
         "capturedAt": format_time(record.captured_at),

@@ -14,11 +14,11 @@ import aiohttp
 import structlog
 
 from incident_commander.adapters.destinations.http import TIMEOUT_SECONDS
-from incident_commander.adapters.options import address, installed, secret
+from incident_commander.adapters.options import address, require_installed, secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import NotListening
 from incident_commander.evidence import fields
-from incident_commander.ports import Answer, Options, Press
+from incident_commander.ports import Options, Press, PressHandler
 
 if TYPE_CHECKING:
     from slack_sdk.socket_mode.aiohttp import SocketModeClient
@@ -41,9 +41,9 @@ class SlackButtons:
         self._options = options
         self._slots = asyncio.Semaphore(_MAX_CONCURRENT_CLICKS)
 
-    async def listen(self, answer: Answer) -> None:
+    async def listen(self, answer: PressHandler) -> None:
         """See ``ports.Chat``. The client reconnects when Slack requests it or the connection stalls."""
-        installed("slack_sdk", "slack")
+        require_installed("slack_sdk", "slack")
         from slack_sdk.errors import SlackApiError
         from slack_sdk.socket_mode.aiohttp import SocketModeClient
         from slack_sdk.web.async_client import AsyncWebClient
@@ -72,7 +72,7 @@ class SlackButtons:
             await client.close()
 
     async def _handle_envelope(
-        self, client: SocketModeClient, web: AsyncWebClient, request: SocketModeRequest, answer: Answer
+        self, client: SocketModeClient, web: AsyncWebClient, request: SocketModeRequest, answer: PressHandler
     ) -> None:
         """Acknowledge an envelope before handling its clicks, because Slack allows only three seconds."""
         from slack_sdk.socket_mode.response import SocketModeResponse
@@ -82,7 +82,7 @@ class SlackButtons:
             return
         async with self._slots:
             for press in presses(request.payload):
-                await _tell(web, request.payload, await answer(press))
+                await _send_reply(web, request.payload, await answer(press))
 
 
 def presses(payload: Mapping[str, Any]) -> Iterator[Press]:
@@ -112,7 +112,7 @@ async def _wait_until_disconnected(client: SocketModeClient) -> None:
         disconnected_seconds = 0.0 if await client.is_connected() else disconnected_seconds + _POLL_SECONDS
 
 
-async def _tell(web: AsyncWebClient, payload: Mapping[str, Any], reply: str) -> None:
+async def _send_reply(web: AsyncWebClient, payload: Mapping[str, Any], reply: str) -> None:
     """Reply only to the user who clicked: https://docs.slack.dev/reference/methods/chat.postEphemeral."""
     from slack_sdk.errors import SlackClientError
 

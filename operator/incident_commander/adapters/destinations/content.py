@@ -12,8 +12,8 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.ports import Notice
 
-MOST_LINES = 12
-LONGEST_LINE = 500
+MAX_LINES = 12
+MAX_LINE_LENGTH = 500
 _MAX_MESSAGE_LENGTH = 800
 """Longer than other lines, because an escalation's message holds both the cause and the advice."""
 _MAX_LINKS, _MAX_LINK_LENGTH = 4, 1000
@@ -61,7 +61,7 @@ _UNRESOLVED_OUTCOME_EVENTS = {"Recommended": "Recommended"} | dict.fromkeys(("Es
 _USER_DECISIONS = ("Rejected", "RolledBack")
 
 
-def meaning(notice: Notice) -> tuple[str, Stage]:
+def classify_notice(notice: Notice) -> tuple[str, Stage]:
     """Return the notification's title and stage. An outcome that still needs action does not resolve a page."""
     event = notice.event
     if event == "Ended":
@@ -76,7 +76,7 @@ def meaning(notice: Notice) -> tuple[str, Stage]:
 
 @dataclass(frozen=True, slots=True)
 class Content:
-    """A notification as at most ``MOST_LINES`` lines of plain text. Each destination escapes its own markup."""
+    """A notification as at most ``MAX_LINES`` lines of plain text. Each destination escapes its own markup."""
 
     stage: Stage
     tone: Tone
@@ -109,7 +109,7 @@ class Content:
 
 def content(notice: Notice, *, buttons: bool = False) -> Content:
     """Build the content of a notification. With ``buttons``, omit the commands for decisions."""
-    title, stage = meaning(notice)
+    title, stage = classify_notice(notice)
     cause = notice.cause if notice.cause != Cause.UNKNOWN else ""
     subject = ", ".join(filter(None, [cause or notice.alert, notice.target or notice.name]))
     location = f" in {notice.namespace}" if notice.namespace else ""
@@ -140,7 +140,7 @@ def content(notice: Notice, *, buttons: bool = False) -> Content:
         message=message,
         wanted=next_step,
         facts=_trim_facts(
-            facts, MOST_LINES - 1 - sum(map(bool, (message, next_step, links, footer))) - len(command_lines)
+            facts, MAX_LINES - 1 - sum(map(bool, (message, next_step, links, footer))) - len(command_lines)
         ),
         about=line(" · ".join(filter(None, footer))),
         commands=command_lines,
@@ -162,7 +162,7 @@ def commands(notice: Notice) -> list[str]:
     return [f"kubectl incident {decision.lower()} {arguments}" for decision in ("Show", *decisions, *report)]
 
 
-def line(text: str, most: int = LONGEST_LINE) -> str:
+def line(text: str, most: int = MAX_LINE_LENGTH) -> str:
     """Reduce text to one printable line, which prevents header injection and bidirectional overrides."""
     plain = "".join(character for character in " ".join(text.split()) if character.isprintable())
     return plain if len(plain) <= most else f"{plain[: most - 1].rstrip()}…"

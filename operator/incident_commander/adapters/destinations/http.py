@@ -86,7 +86,7 @@ async def _post(request: Request) -> bytes:
             raise NotDelivered(
                 f"{host} returned HTTP {response.status}: {detail}",
                 final=response.status not in _RETRYABLE_STATUSES and response.status < 500,
-                retry_after=seconds(response.headers.get("Retry-After", "")),
+                retry_after=parse_retry_after(response.headers.get("Retry-After", "")),
             )
     except TimeoutError as error:
         raise NotDelivered(f"{host} did not respond within {TIMEOUT_SECONDS} s") from error
@@ -94,7 +94,7 @@ async def _post(request: Request) -> bytes:
         raise NotDelivered(f"{host}: {type(error).__name__}") from error
 
 
-def seconds(retry_after: str) -> float:
+def parse_retry_after(retry_after: str) -> float:
     """Parse Retry-After, which is seconds or a date (RFC 9110 §10.2.3). Return 0 if it is invalid."""
     if retry_after.isascii() and retry_after.isdigit():
         return float(retry_after)

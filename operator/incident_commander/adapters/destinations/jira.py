@@ -4,9 +4,9 @@ https://developer.atlassian.com/cloud/jira/service-desk-ops/rest/v2/api-group-in
 https://jira.atlassian.com/browse/JSDCLOUD-14179 says that an alert is found by its alias there too.
 """
 
-from incident_commander.adapters.destinations.opsgenie import alerts
+from incident_commander.adapters.destinations.opsgenie import build_alert_driver
 
-DRIVER = alerts(
+DRIVER = build_alert_driver(
     "jira",
     "the key of an API integration in a team's operations",
     "https://api.atlassian.com/jsm/ops/integration",

@@ -21,7 +21,7 @@ import structlog
 
 from incident_commander.adapters.destinations import http
 from incident_commander.adapters.destinations.content import Content, Tone, content, line
-from incident_commander.adapters.options import chosen, required, secret
+from incident_commander.adapters.options import parse_choice, required, secret
 from incident_commander.adapters.tls import ClientTls
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Driver, File, Notice, Options
@@ -173,7 +173,7 @@ def _format_reply(code: int, text: bytes | str) -> str:
 
 
 def _load_config(options: Options) -> tuple[_Server, Address, list[Address]]:
-    encryption = chosen(options, "encryption", *_PORTS)
+    encryption = parse_choice(options, "encryption", *_PORTS)
     port = options.get("port", str(_PORTS[encryption]))
     if not port.isascii() or not port.isdigit() or not 0 < int(port) < 65536:
         raise ConfigurationError(f"port is {port!r}; it must be a number from 1 to 65535")
@@ -184,10 +184,12 @@ def _load_config(options: Options) -> tuple[_Server, Address, list[Address]]:
     login = (options["user"], secret(options, "passwordFile")) if "user" in options else None
     if login is not None and tls is None:
         raise ConfigurationError("a password requires encryption: set encryption to starttls or tls, or remove user")
-    return _Server(required(options, "host"), int(port), tls, encryption == "tls", login), *people(options)
+    return _Server(required(options, "host"), int(port), tls, encryption == "tls", login), *parse_sender_and_recipients(
+        options
+    )
 
 
-def people(options: Options) -> tuple[Address, list[Address]]:
+def parse_sender_and_recipients(options: Options) -> tuple[Address, list[Address]]:
     """Return the sender and the recipients. Raises ``ConfigurationError``."""
     sender, *more = _parse_addresses(options, "from")
     if more:

@@ -38,7 +38,7 @@ _CONFIRM_SECONDS = 2.0
 _log = structlog.get_logger("incident_commander.notifier")
 
 
-def alerts(name: str, key_of: str, url: str, url_for: str) -> Driver[Poster]:
+def build_alert_driver(name: str, key_of: str, url: str, url_for: str) -> Driver[Poster]:
     """Build the driver for a service that implements the Opsgenie Alert API at ``url``."""
     settings = {"apiKeyFile": f"a file containing {key_of}", "url": f"the API URL; {url_for}"}
 
@@ -106,7 +106,7 @@ def _escape_tags(text: str) -> str:
     return re.sub(r"<(?=[a-zA-Z/!?])", "\N{SINGLE LEFT-POINTING ANGLE QUOTATION MARK}", text)
 
 
-DRIVER = alerts(
+DRIVER = build_alert_driver(
     "opsgenie",
     "the key of an API integration",
     "https://api.opsgenie.com",

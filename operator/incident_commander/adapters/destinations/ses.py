@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.destinations import amazon
-from incident_commander.adapters.destinations.mail import message, people
+from incident_commander.adapters.destinations.mail import message, parse_sender_and_recipients
 from incident_commander.adapters.options import required
 from incident_commander.ports import Driver, File, Notice, Options
 
@@ -35,7 +35,7 @@ class SesMail:
         await self._send(notice, key, file)
 
     async def _send(self, notice: Notice, key: str, file: File | None) -> None:
-        sender, to = people(self._options)
+        sender, to = parse_sender_and_recipients(self._options)
         raw = message(notice, key, sender, to, file).as_bytes()
         recipients = {"ToAddresses": [address.addr_spec for address in to]}
         region = self._options["region"]
@@ -47,7 +47,7 @@ class SesMail:
 def _validate_options(options: Options) -> None:
     aws.check(options)
     required(options, "region")
-    people(options)
+    parse_sender_and_recipients(options)
 
 
 DRIVER: Driver[SesMail] = Driver("ses", _SETTINGS, SesMail, _validate_options)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.adapters.destinations.content import commands, meaning
+from incident_commander.adapters.destinations.content import classify_notice, commands
 from incident_commander.adapters.destinations.http import Poster
 from incident_commander.adapters.destinations.webhook import SETTINGS, check, webhook
 from incident_commander.api.meta import format_time
@@ -12,7 +12,7 @@ from incident_commander.ports import Driver, Notice
 def slack_body(notice: Notice) -> dict[str, str]:
     """Build a payload with only ``text``, which every Slack-compatible receiver displays."""
     incident = [f"{notice.namespace}/{notice.name}"] if notice.name else []
-    title, _ = meaning(notice)
+    title, _ = classify_notice(notice)
     lines = [
         " · ".join([f"*{title}*", notice.severity, *incident, *filter(None, [notice.target, notice.cluster])]),
         notice.message,

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any
 import aiohttp
 
 from incident_commander.adapters.destinations import http
-from incident_commander.adapters.destinations.content import Content, Stage, Tone, content, line, meaning
-from incident_commander.adapters.options import address, installed, required, secret
+from incident_commander.adapters.destinations.content import Content, Stage, Tone, classify_notice, content, line
+from incident_commander.adapters.options import address, require_installed, required, secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Driver, File, Notice, Options
@@ -79,7 +79,7 @@ class SlackApp:
         channel, _, parent_ts = thread.rpartition(":")
         if parent_ts and await _update_message(client, {"channel": channel, "ts": parent_ts, **message}):
             # Edits do not notify users, so a reply that needs action is also broadcast to the channel.
-            needs_action = meaning(notice)[1] is Stage.CALL
+            needs_action = classify_notice(notice)[1] is Stage.CALL
             await post(channel=channel, thread_ts=parent_ts, reply_broadcast=needs_action, **_build_reply(notice))
             return thread
         response = await post(channel=to, **message)
@@ -155,7 +155,7 @@ def _convert_api_error(method: str, error: SlackApiError) -> _Refused:
     refused = _Refused(
         f"Slack refused {method}: {detail}",
         final=not retryable and reason != "",
-        retry_after=http.seconds(response.headers.get("Retry-After", "")),
+        retry_after=http.parse_retry_after(response.headers.get("Retry-After", "")),
     )
     refused.reason = reason
     return refused
@@ -233,7 +233,7 @@ def _escape_markup(text: str) -> str:
 
 def _load_config(options: Options) -> tuple[AsyncWebClient, str, bool]:
     """Return the client, the channel for new messages, and whether buttons are enabled."""
-    installed("slack_sdk", "slack")
+    require_installed("slack_sdk", "slack")
     from slack_sdk.web.async_client import AsyncWebClient
 
     url = address(options.get("url", "https://slack.com/api/"))

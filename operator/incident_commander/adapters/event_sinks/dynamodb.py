@@ -8,7 +8,7 @@ from typing import Any
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.event_sinks import amazon
-from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
+from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 
 _MAX_UNCOMPRESSED_BYTES = 300_000
 """Larger events are compressed, because a full Incident can approach the 400 KB item limit."""
@@ -38,7 +38,7 @@ class Table:
         existing = await self._call("get_item", Key=key, ConsistentRead=True, ProjectionExpression="digest") or {}
         return str(existing.get("Item", {}).get("digest", {}).get("S", ""))
 
-    async def read(self) -> AsyncIterator[KeptEvent]:
+    async def read(self) -> AsyncIterator[StoredEvent]:
         """See ``ports.EventSink``. Scans are unordered, so each Incident's events are queried separately."""
         incidents: dict[str, None] = {}
         async for item in self._paginate("scan", ProjectionExpression="incident"):
@@ -49,7 +49,7 @@ class Table:
                 "query", KeyConditionExpression="incident = :incident", ExpressionAttributeValues=values
             ):
                 number = int(item["number"]["N"])
-                yield KeptEvent(f"item {incident} {number}", _decode_event(item.get("event", {})), incident, number)
+                yield StoredEvent(f"item {incident} {number}", _decode_event(item.get("event", {})), incident, number)
 
     async def _paginate(self, operation: str, **arguments: Any) -> AsyncIterator[Mapping[str, Any]]:
         start: dict[str, Any] = {}

@@ -13,7 +13,7 @@ from typing import BinaryIO, TextIO
 from incident_commander.adapters.bundle.parsing import MARK_BYTES, encoding_of
 from incident_commander.adapters.options import required
 from incident_commander.errors import ConfigurationError, NotDelivered
-from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
+from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 
 _HEAD = re.compile(rb'"id":"([^"]+)/(\d{1,9})".*?"digest":"sha256:([0-9a-f]{64})"')
 """The ID and digest of an event. ``history.audit`` writes both before any free text that could match."""
@@ -38,7 +38,7 @@ class File:
         except OSError as error:
             raise NotDelivered(f"{self._path}: {error.strerror or error}") from error
 
-    async def read(self) -> AsyncIterator[KeptEvent]:
+    async def read(self) -> AsyncIterator[StoredEvent]:
         """See ``ports.EventSink``."""
         number = 0
         try:
@@ -46,7 +46,7 @@ class File:
                 while lines := await asyncio.to_thread(file.readlines, _READ_BATCH_BYTES):
                     for line in lines:
                         number += 1
-                        yield KeptEvent(f"line {number}", line.rstrip("\n"))
+                        yield StoredEvent(f"line {number}", line.rstrip("\n"))
         except OSError as error:
             raise NotDelivered(f"{self._path}: {error.strerror or error}") from error
 

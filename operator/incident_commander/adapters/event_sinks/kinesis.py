@@ -13,7 +13,7 @@ from typing import Any
 from incident_commander.adapters import aws
 from incident_commander.adapters.event_sinks import amazon
 from incident_commander.errors import NotDelivered
-from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
+from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 
 _MAX_TRACKED_INCIDENTS = 10_000
 
@@ -39,7 +39,7 @@ class Stream:
             self._last.popitem(last=False)
         return event.digest
 
-    async def read(self) -> AsyncIterator[KeptEvent]:
+    async def read(self) -> AsyncIterator[StoredEvent]:
         """See ``ports.EventSink``."""
         raise NotDelivered(
             "events cannot be read back from Kinesis; verify a copy stored by a consumer, such as a file"

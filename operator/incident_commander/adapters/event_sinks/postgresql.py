@@ -12,9 +12,9 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from incident_commander.adapters.event_sinks.libpq import connect_arguments
-from incident_commander.adapters.options import installed, secret
+from incident_commander.adapters.options import require_installed, secret
 from incident_commander.errors import ConfigurationError, NotDelivered
-from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
+from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 
 _TIMEOUT_SECONDS = 10.0
 _PAGE_ROWS = 100
@@ -37,7 +37,7 @@ class Rows:
             inserted = await connection.fetchval(f"{insert} ON CONFLICT DO NOTHING RETURNING digest", *row)
             return str(inserted or await connection.fetchval(select, *row[:2]))
 
-    async def read(self) -> AsyncIterator[KeptEvent]:
+    async def read(self) -> AsyncIterator[StoredEvent]:
         """See ``ports.EventSink``. Pages by primary key: a cursor needs a named statement, which breaks PgBouncer."""
         select = f"SELECT incident, number, event FROM {self._table}"  # noqa: S608
         page = f"ORDER BY incident, number LIMIT {_PAGE_ROWS}"
@@ -45,7 +45,7 @@ class Rows:
             rows = await server.fetch(f"{select} {page}")
             while rows:
                 for incident, number, event in rows:
-                    yield KeptEvent(f"row {incident} {number}", event or "", incident, number)
+                    yield StoredEvent(f"row {incident} {number}", event or "", incident, number)
                 rows = await server.fetch(f"{select} WHERE (incident, number) > ($1, $2) {page}", *rows[-1][:2])
 
     @contextlib.asynccontextmanager
@@ -100,7 +100,7 @@ def _table(options: Options) -> str:
 
 
 def _check(options: Options) -> None:
-    installed("asyncpg", "postgresql")
+    require_installed("asyncpg", "postgresql")
     connect_arguments(_read_url(options), options.get("caFile"), _TIMEOUT_SECONDS)
     _table(options)
 

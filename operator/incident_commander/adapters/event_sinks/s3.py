@@ -15,7 +15,7 @@ from incident_commander.adapters import aws
 from incident_commander.adapters.event_sinks import amazon
 from incident_commander.adapters.options import required
 from incident_commander.errors import ConfigurationError, NotDelivered
-from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
+from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 
 _ALREADY_EXISTS_CODES = frozenset({"PreconditionFailed"})
 _CONFLICT_CODES = frozenset({"ConditionalRequestConflict"})
@@ -52,7 +52,7 @@ class Bucket:
                 return str(existing.get("Metadata", {}).get("digest", ""))
         raise NotDelivered(f"{key} is being written by another client")
 
-    async def read(self) -> AsyncIterator[KeptEvent]:
+    async def read(self) -> AsyncIterator[StoredEvent]:
         """See ``ports.EventSink``. Keys are listed in their order."""
         continuation: dict[str, Any] = {}
         while True:
@@ -67,12 +67,12 @@ class Bucket:
                 return
             continuation = {"ContinuationToken": page["NextContinuationToken"]}
 
-    async def _get(self, key: str) -> KeptEvent:
+    async def _get(self, key: str) -> StoredEvent:
         incident, _, name = key.removeprefix(self._prefix).rpartition("/")
         number = name.removesuffix(".json")
         response = await self._call("get_object", Key=key, read=lambda result: {"text": result["Body"].read()}) or {}
         text = response["text"].decode(errors="replace")
-        return KeptEvent(key, text, incident, int(number) if number.isascii() and number.isdigit() else 0)
+        return StoredEvent(key, text, incident, int(number) if number.isascii() and number.isdigit() else 0)
 
     def _build_lock_arguments(self) -> dict[str, Any]:
         """Return the Object Lock arguments. In compliance mode, even the root user cannot delete an object early."""

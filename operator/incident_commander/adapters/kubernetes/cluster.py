@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from incident_commander import errors
-from incident_commander.adapters.kubernetes.following import News, follow
+from incident_commander.adapters.kubernetes.following import WatchEvent, follow
 from incident_commander.adapters.kubernetes.recent import RecentLists
 from incident_commander.adapters.kubernetes.transport import Identity, RequestObserver, Transport, decode
 from incident_commander.api.kinds import POD, Kind, custom_kind
@@ -120,7 +120,7 @@ class KubernetesCluster:
                     raise
         raise errors.Unavailable(f"GET {path}: the list changed faster than it could be read", reason="Expired")
 
-    def follow(self, kind: Kind, *, labels: str = "", metadata_only: bool = False) -> AsyncIterator[News]:
+    def follow(self, kind: Kind, *, labels: str = "", metadata_only: bool = False) -> AsyncIterator[WatchEvent]:
         """List the objects and then watch them for changes."""
         return follow(self._transport, self._identity, kind, labels=labels, metadata_only=metadata_only)
 

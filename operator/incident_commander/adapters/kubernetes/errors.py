@@ -25,7 +25,7 @@ def error_from_answer(
     """
     api_status = status_object(body)
     reason = str(api_status.get("reason") or "Unknown")
-    message = f"{request}: {status} {reason}: {_message(api_status, body)}"
+    message = f"{request}: {status} {reason}: {_extract_message(api_status, body)}"
     if status == 429 and _has_cause(api_status, "DisruptionBudget"):
         return errors.DisruptionRefused(message)
     if status == 429 or (status == 503 and "Retry-After" in headers):
@@ -68,7 +68,7 @@ def status_object(body: bytes) -> dict[str, Any]:
     return document if isinstance(document, dict) and document.get("kind") == "Status" else {}
 
 
-def _message(api_status: Mapping[str, Any], body: bytes) -> str:
+def _extract_message(api_status: Mapping[str, Any], body: bytes) -> str:
     text = str(api_status.get("message") or body.decode("utf-8", "replace").strip() or "no message")
     return text if len(text) <= _MAX_MESSAGE_LENGTH else text[:_MAX_MESSAGE_LENGTH] + "…"
 

@@ -22,10 +22,10 @@ _PAGE_SIZE = 50
 """Pages are small because a ConfigMap can be 1 MiB."""
 _WATCH_SECONDS = 300
 _GONE = 410
-_PAUSE_SECONDS, _MAX_BACKOFF_SECONDS = 1.0, 30.0
+_MIN_BACKOFF_SECONDS, _MAX_BACKOFF_SECONDS = 1.0, 30.0
 
 
-class Happened(enum.StrEnum):
+class WatchEventType(enum.StrEnum):
     """The type of a list or watch event."""
 
     LISTED = "Listed"
@@ -35,16 +35,16 @@ class Happened(enum.StrEnum):
     DELETED = "Deleted"
 
 
-class News(NamedTuple):
+class WatchEvent(NamedTuple):
     """A list or watch event and its objects."""
 
-    what: Happened
+    what: WatchEventType
     objects: Sequence[Object] = ()
 
 
 async def follow(
     transport: Transport, identity: Identity, kind: Kind, *, labels: str = "", metadata_only: bool = False
-) -> AsyncIterator[News]:
+) -> AsyncIterator[WatchEvent]:
     """List and watch indefinitely. A failed list raises ``ClusterError``; interrupted watches resume with backoff."""
     lists = replace(identity, accept=METADATA_ONLY.format("List")) if metadata_only else identity
     watches = replace(identity, accept=METADATA_ONLY.format("")) if metadata_only else identity
@@ -61,24 +61,26 @@ async def follow(
                 page = decode(f"GET {kind.path()}", await transport.read(lists, kind.path(), query))
                 meta = page.get("metadata") or {}
                 token, since = meta.get("continue") or "", str(meta.get("resourceVersion") or "0")
-                yield News(Happened.LISTED, page.get("items") or [])
+                yield WatchEvent(WatchEventType.LISTED, page.get("items") or [])
         except Conflict as error:
             if error.status != _GONE:
                 raise
             raise Unavailable(f"GET {kind.path()}: changed faster than it could be listed", reason="Expired") from error
-        yield News(Happened.ALL_LISTED)
-        backoff = _PAUSE_SECONDS
+        yield WatchEvent(WatchEventType.ALL_LISTED)
+        backoff = _MIN_BACKOFF_SECONDS
         while since:
             try:
                 async for event in _watch(transport, watches, kind, {**selector, "resourceVersion": since}):
-                    backoff = _PAUSE_SECONDS
+                    backoff = _MIN_BACKOFF_SECONDS
                     obj: Object = event.get("object") or {}
                     if event.get("type") == "ERROR":
                         since = "" if obj.get("code") == _GONE else since
                         break
                     since = str((obj.get("metadata") or {}).get("resourceVersion") or since)
                     if event.get("type") != "BOOKMARK":
-                        yield News(Happened.DELETED if event.get("type") == "DELETED" else Happened.CHANGED, [obj])
+                        yield WatchEvent(
+                            WatchEventType.DELETED if event.get("type") == "DELETED" else WatchEventType.CHANGED, [obj]
+                        )
             except Conflict as error:
                 since = "" if error.status == _GONE else since
             except (Throttled, Unavailable):

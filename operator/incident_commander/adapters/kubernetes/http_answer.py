@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Reached:
+class ServiceResponse:
     """An HTTP response. ``through`` is ``directly`` or ``through the API server``."""
 
     status: int

@@ -25,7 +25,7 @@ _ADVICE = "Set KUBECONFIG or --kubeconfig to a file that kubectl accepts, or run
 Settings = dict[str, Any]
 
 
-def located(named: str | None, context: str | None) -> str | None:
+def find_kubeconfig(named: str | None, context: str | None) -> str | None:
     """Return the kubeconfig path list in ``$KUBECONFIG`` format, or None to use the pod's ServiceAccount."""
     paths = named or os.environ.get("KUBECONFIG")
     if not paths and context is None and os.environ.get("KUBERNETES_SERVICE_HOST"):

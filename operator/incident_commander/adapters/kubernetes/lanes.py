@@ -6,7 +6,7 @@ import asyncio
 from collections import deque
 
 
-class Lanes:
+class SoftConcurrencyLimit:
     """A context manager that delays a request by up to ``seconds`` while ``at_once`` requests are in flight.
 
     The delay is bounded so that hung requests cannot block Lease renewal.

@@ -11,7 +11,7 @@ SLOW_SECONDS = 1.0
 _log = structlog.get_logger("incident_commander.adapters.answering")
 
 
-class Answering:
+class ReachabilityMonitor:
     """A ``transport.Listener`` that tracks API server reachability. ``clock`` must be monotonic."""
 
     def __init__(self, clock: Callable[[], float]) -> None:

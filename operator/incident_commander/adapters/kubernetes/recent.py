@@ -32,7 +32,7 @@ class _Snapshot:
 _snapshot: ContextVar[_Snapshot | None] = ContextVar("look", default=None)
 
 
-def one_look(told: Object | None = None) -> None:
+def start_read_snapshot(told: Object | None = None) -> None:
     """Start a snapshot in which the current task and its children read each list only once.
 
     Otherwise a reconcile slowed by CPU pressure would outlive the cache and add load. ``told`` is the Incident from the
@@ -47,7 +47,7 @@ def one_look(told: Object | None = None) -> None:
 
 
 class RecentLists:
-    """A cache that retains lists for ``seconds``, or for the duration of a ``one_look`` snapshot.
+    """A cache that retains lists for ``seconds``, or for the duration of a ``start_read_snapshot`` snapshot.
 
     ``kinds`` restricts caching to those kinds. Entries are evicted on expiry, because lists can be large.
     """

@@ -11,7 +11,7 @@ from yarl import URL
 
 from incident_commander import errors
 from incident_commander.adapters.http_body import body_of
-from incident_commander.adapters.kubernetes.http_answer import Reached
+from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.proxy import environment_proxy
@@ -26,14 +26,14 @@ _SERVICE = re.compile(r"^(?P<name>[a-z0-9-]+)\.(?P<namespace>[a-z0-9-]+)(\.svc(\
 _POD = re.compile(r"^(?P<name>[a-z0-9.-]+)\.(?P<namespace>[a-z0-9-]+)\.pod$")
 
 
-class Reach:
+class ServiceClient:
     """A GET-only HTTP client that follows at most one same-origin redirect."""
 
     def __init__(self, transport: Transport, user_agent: str) -> None:
         self._transport = transport
         self._identity = Identity(user_agent=user_agent)
 
-    async def get(self, url: str, access: PrometheusAccess | None = None) -> Reached:
+    async def get(self, url: str, access: PrometheusAccess | None = None) -> ServiceResponse:
         """GET a URL directly or through the API server, and return the response whatever its status.
 
         ``access`` supplies Prometheus credentials and headers. The API server forwards headers except ``Authorization``
@@ -59,9 +59,11 @@ class Reach:
                 f"{url}: directly: {direct}; through the API server: {error}",
                 reason=NOT_FROM_HERE if error.status in (0, 401, 403) else error.reason,
             ) from error
-        return Reached(status, body[:_MAX_RESPONSE_BYTES], "through the API server")
+        return ServiceResponse(status, body[:_MAX_RESPONSE_BYTES], "through the API server")
 
-    async def _get_directly(self, url: str, access: PrometheusAccess | None, headers: dict[str, str]) -> Reached:
+    async def _get_directly(
+        self, url: str, access: PrometheusAccess | None, headers: dict[str, str]
+    ) -> ServiceResponse:
         tls = access.tls() if access is not None and (access.ca_file or access.ca) else True
         async with aiohttp.ClientSession(timeout=_TIMEOUT, headers=headers) as session:
             get = partial(session.get, ssl=tls, proxy=environment_proxy(url), allow_redirects=False)
@@ -71,7 +73,7 @@ class Reach:
                 response.release()
                 response = await get(location)
             async with response:
-                return Reached(response.status, await body_of(response, _MAX_RESPONSE_BYTES), "directly")
+                return ServiceResponse(response.status, await body_of(response, _MAX_RESPONSE_BYTES), "directly")
 
 
 def proxy_path(url: str) -> str | None:

@@ -22,8 +22,8 @@ from kubernetes.aio.config import ConfigException, load_incluster_config, load_k
 from incident_commander import errors
 from incident_commander.adapters.kubernetes.encoding import encode
 from incident_commander.adapters.kubernetes.errors import error_from_answer, status_object
-from incident_commander.adapters.kubernetes.kubeconfig import Kubeconfig, located
-from incident_commander.adapters.kubernetes.lanes import Lanes
+from incident_commander.adapters.kubernetes.kubeconfig import Kubeconfig, find_kubeconfig
+from incident_commander.adapters.kubernetes.lanes import SoftConcurrencyLimit
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.adapters.tls import ClientTls
 
@@ -93,7 +93,7 @@ class Transport:
         self._reload = reload
         self._tls = _tls(configuration)
         self._connections: aiohttp.ClientSession | None = None
-        self._read_limit = Lanes(_MAX_CONCURRENT_READS, _MAX_QUEUE_SECONDS)
+        self._read_limit = SoftConcurrencyLimit(_MAX_CONCURRENT_READS, _MAX_QUEUE_SECONDS)
         self.listener: Listener = _ignore_outcome
         self._unreachable_at = -_RESTART_GRACE_SECONDS
 
@@ -105,7 +105,7 @@ class Transport:
         Raises ``ConfigurationError`` that says where it looked.
         """
         configuration = Configuration()
-        where = located(kubeconfig, context)
+        where = find_kubeconfig(kubeconfig, context)
         if where is None:
             try:
                 load_incluster_config(client_configuration=configuration)

@@ -26,7 +26,7 @@ def region(options: Options) -> str:
     return name
 
 
-async def answered(
+async def invoke_aws(
     options: Options,
     service: str,
     operation: str,
@@ -49,7 +49,7 @@ async def answered(
         raise NotAnswered(str(error), charged=error.code in _BILLED_TIMEOUT_CODES) from error
 
 
-def in_one_text(question: Question) -> str:
+def build_single_prompt(question: Question) -> str:
     """Build a single prompt for services that support neither system prompts nor schemas."""
     form = f"Answer with one JSON object of this schema, and nothing else:\n{json.dumps(question.schema)}"
     return f"{question.system}\n{form}\n\n{question.evidence}"

@@ -6,19 +6,19 @@ import json
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import answered, region
+from incident_commander.adapters.llm.asking_aws import invoke_aws, region
 from incident_commander.adapters.llm.bedrock_catalogue import default_reasoning_tokens, price_of
 from incident_commander.adapters.llm.price import SETTINGS, price
 from incident_commander.adapters.llm.priced import (
     CUT_OFF,
-    PATIENCE,
     REASONING,
     REFUSED,
+    TIMEOUT_SETTINGS,
     PricedModel,
-    Said,
+    ProviderResponse,
     parse_reasoning_tokens,
 )
-from incident_commander.adapters.options import chosen, required
+from incident_commander.adapters.options import parse_choice, required
 from incident_commander.ports import Driver, Options, Question
 
 _OUTPUTS = ("schema", "tool")
@@ -35,7 +35,7 @@ _SETTINGS = {
     "output": "how JSON is enforced: schema, or tool for models without structured outputs (the default for Nova)",
     **SETTINGS,
     **REASONING,
-    **PATIENCE,
+    **TIMEOUT_SETTINGS,
     **aws.SETTINGS,
 }
 
@@ -47,7 +47,7 @@ class BedrockModel(PricedModel):
         model = options["model"]
         super().__init__(options, model, price(options, price_of(model)), default_reasoning_tokens(model))
 
-    async def _ask(self, question: Question) -> Said:
+    async def _ask(self, question: Question) -> ProviderResponse:
         arguments: dict[str, Any] = {
             "modelId": self.model,
             "system": [{"text": question.system}],
@@ -62,11 +62,11 @@ class BedrockModel(PricedModel):
         }
         if effort := self._options.get("effort"):
             arguments.setdefault("outputConfig", {})["effort"] = effort
-        response = await answered(self._options, "bedrock-runtime", "converse", arguments, question.seconds)
+        response = await invoke_aws(self._options, "bedrock-runtime", "converse", arguments, question.seconds)
         usage = response["usage"]
         text = _extract_text(response["output"]["message"]["content"])
         incomplete = _STOP_REASONS.get(response.get("stopReason", ""), "")
-        return Said(text, usage["inputTokens"], usage["outputTokens"], incomplete=incomplete)
+        return ProviderResponse(text, usage["inputTokens"], usage["outputTokens"], incomplete=incomplete)
 
 
 def _get_output_mode(options: Options) -> str:
@@ -74,7 +74,7 @@ def _get_output_mode(options: Options) -> str:
 
     Nova needs a tool: https://docs.aws.amazon.com/nova/latest/userguide/tool-choice.html.
     """
-    return chosen(options, "output", *(reversed(_OUTPUTS) if "amazon.nova" in options["model"] else _OUTPUTS))
+    return parse_choice(options, "output", *(reversed(_OUTPUTS) if "amazon.nova" in options["model"] else _OUTPUTS))
 
 
 def _build_output_config(question: Question) -> dict[str, Any]:
@@ -98,7 +98,7 @@ def _extract_text(content: list[dict[str, Any]]) -> str:
 
 
 def _check(options: Options) -> None:
-    chosen(options, "effort", *_EFFORTS)
+    parse_choice(options, "effort", *_EFFORTS)
     parse_reasoning_tokens(options)
     required(options, "model")
     region(options)

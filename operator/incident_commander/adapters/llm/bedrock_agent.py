@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import answered, in_one_text, region
+from incident_commander.adapters.llm.asking_aws import build_single_prompt, invoke_aws, region
 from incident_commander.adapters.llm.price import PRICES, price
-from incident_commander.adapters.llm.priced import PATIENCE, PricedModel, Said
+from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
 from incident_commander.adapters.options import required
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Options, Question
@@ -27,7 +27,7 @@ _SETTINGS = {
     "alias": "agent alias ID",
     "memory": "memoryId for retaining context across Incidents; by default requests are independent",
     **PRICES,
-    **PATIENCE,
+    **TIMEOUT_SETTINGS,
     **aws.SETTINGS,
 }
 
@@ -38,20 +38,20 @@ class BedrockAgent(PricedModel):
     def __init__(self, options: Options) -> None:
         super().__init__(options, f"bedrock-agent/{options['agent']}/{options['alias']}", price(options))
 
-    async def _ask(self, question: Question) -> Said:
+    async def _ask(self, question: Question) -> ProviderResponse:
         arguments = {
             "agentId": self._options["agent"],
             "agentAliasId": self._options["alias"],
             "sessionId": str(uuid.uuid4()),
-            "inputText": in_one_text(question),
+            "inputText": build_single_prompt(question),
             "enableTrace": True,  # the trace reports token usage
         }
         if "memory" in self._options:
             arguments["memoryId"] = self._options["memory"]
-        response = await answered(
+        response = await invoke_aws(
             self._options, "bedrock-agent-runtime", "invoke_agent", arguments, question.seconds, read=_read_stream
         )
-        return Said(response["text"], response["read"], response["wrote"])
+        return ProviderResponse(response["text"], response["read"], response["wrote"])
 
 
 def _read_stream(response: dict[str, Any]) -> dict[str, Any]:

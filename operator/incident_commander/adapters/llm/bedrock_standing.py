@@ -19,7 +19,7 @@ _OBSTACLES = {
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class ModelAvailability:
     """A model's lifecycle status. ``obstacles`` lists the reasons why the account cannot use it."""
 
     legacy: bool
@@ -27,7 +27,7 @@ class Standing:
     obstacles: tuple[str, ...]
 
 
-async def standing(options: Options) -> Standing:
+async def fetch_model_availability(options: Options) -> ModelAvailability:
     """Fetch the configured model's lifecycle and access status. Raises ``aws.ServiceError``."""
 
     async def ask(operation: str, **arguments: str) -> dict[str, Any]:
@@ -47,4 +47,4 @@ async def standing(options: Options) -> Standing:
     if access["agreementAvailability"]["status"] != "AVAILABLE":
         obstacles.append("its model agreement has not been accepted")
     lifecycle = details.get("modelLifecycle", {"status": "ACTIVE"})
-    return Standing(lifecycle["status"] == "LEGACY", lifecycle.get("endOfLifeTime"), tuple(obstacles))
+    return ModelAvailability(lifecycle["status"] == "LEGACY", lifecycle.get("endOfLifeTime"), tuple(obstacles))

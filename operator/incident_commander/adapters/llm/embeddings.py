@@ -20,11 +20,11 @@ from typing import Annotated, Any
 from pydantic import BaseModel, Field, ValidationError
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import answered, region
+from incident_commander.adapters.llm.asking_aws import invoke_aws, region
 from incident_commander.adapters.llm.bedrock_catalogue import price_of
-from incident_commander.adapters.llm.openai_compatible import SERVER, Refused, check_server, posted
-from incident_commander.adapters.llm.price import READING, price_of_reading
-from incident_commander.adapters.llm.priced import PATIENCE, PricedModel, Said
+from incident_commander.adapters.llm.openai_compatible import SERVER, Refused, check_server, post_model_request
+from incident_commander.adapters.llm.price import INPUT_PRICE_SETTINGS, price_of_reading
+from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
 from incident_commander.adapters.options import required
 from incident_commander.errors import NotAnswered
 from incident_commander.ports import Driver, Options, Question
@@ -53,7 +53,7 @@ class ComparingModel(PricedModel):
 
     embeds = True
 
-    async def _ask(self, question: Question) -> Said:
+    async def _ask(self, question: Question) -> ProviderResponse:
         texts = json.loads(question.evidence[question.evidence.index("[") : question.evidence.rindex("]") + 1])
         inputs = [text for text in texts if text]
         embeddings = await self.embedded(inputs, question.seconds)
@@ -63,7 +63,7 @@ class ComparingModel(PricedModel):
             raise NotAnswered(f"{self.model}: {error}", charged=True) from error
         likenesses = (round(sum(map(mul, first, other)), _DIGITS) for other in others)
         scores = [next(likenesses) if text else None for text in texts[1:]]
-        return Said(json.dumps({"likenesses": scores}), embeddings.tokens, 0)
+        return ProviderResponse(json.dumps({"likenesses": scores}), embeddings.tokens, 0)
 
     @abc.abstractmethod
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
@@ -116,7 +116,7 @@ class Endpoint(ComparingModel):
 
     async def _request_embeddings(self, texts: Sequence[str], seconds: float) -> Embedded:
         body = {"model": self.model, "input": [*texts]}
-        content = await posted(self._options, "embeddings", body, seconds, _MAX_RESPONSE_BYTES)
+        content = await post_model_request(self._options, "embeddings", body, seconds, _MAX_RESPONSE_BYTES)
         try:
             response = _Response.model_validate_json(content)
         except ValidationError as error:
@@ -143,7 +143,7 @@ class Titan(ComparingModel):
 
     async def _vector(self, text: str, seconds: float) -> _TitanVector:
         arguments = {"modelId": self.model, "contentType": "application/json", "body": json.dumps({"inputText": text})}
-        response = await answered(self._options, "bedrock-runtime", "invoke_model", arguments, seconds, _read)
+        response = await invoke_aws(self._options, "bedrock-runtime", "invoke_model", arguments, seconds, _read)
         try:
             return _TitanVector.model_validate_json(response["body"])
         except ValidationError as error:
@@ -166,15 +166,15 @@ def _check_titan(options: Options) -> None:
     aws.check(options)
 
 
-_ENDPOINT_SETTINGS = {**SERVER, "model": "model name on the server", **READING, **PATIENCE}
+_ENDPOINT_SETTINGS = {**SERVER, "model": "model name on the server", **INPUT_PRICE_SETTINGS, **TIMEOUT_SETTINGS}
 _TITAN_SETTINGS = {
     "region": "AWS Region, for example eu-central-1",
     "model": "model ID: amazon.titan-embed-text-v2:0",
-    **READING,
-    **PATIENCE,
+    **INPUT_PRICE_SETTINGS,
+    **TIMEOUT_SETTINGS,
     **aws.SETTINGS,
 }
 ENDPOINT: Driver[Endpoint] = Driver(
-    "openai-embeddings", _ENDPOINT_SETTINGS, Endpoint, _check_endpoint, ("url", "model", *READING)
+    "openai-embeddings", _ENDPOINT_SETTINGS, Endpoint, _check_endpoint, ("url", "model", *INPUT_PRICE_SETTINGS)
 )
 TITAN: Driver[Titan] = Driver("bedrock-embeddings", _TITAN_SETTINGS, Titan, _check_titan, ("region", "model"))

@@ -7,7 +7,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import answered, region
+from incident_commander.adapters.llm.asking_aws import invoke_aws, region
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Driver, Guardrail, Options
 
@@ -49,7 +49,7 @@ class BedrockGuardrail:
             "source": "OUTPUT" if answer else "INPUT",
             "content": [{"text": {"text": text}}],
         }
-        response = await answered(self._options, "bedrock-runtime", "apply_guardrail", arguments, _TIMEOUT_SECONDS)
+        response = await invoke_aws(self._options, "bedrock-runtime", "apply_guardrail", arguments, _TIMEOUT_SECONDS)
         if response["action"] == "NONE":
             return ""
         reasons = sorted({reason for assessment in response["assessments"] for reason in _reasons(assessment)})
@@ -63,7 +63,7 @@ class BedrockGuardrail:
             "messages": [{"role": "assistant" if answer else "user", "content": [{"text": text}]}],
             "checks": {**checks, "sensitiveInformation": {"entities": [{"type": item} for item in _SECRETS]}},
         }
-        response = await answered(
+        response = await invoke_aws(
             self._options, "bedrock-runtime", "invoke_guardrail_checks", arguments, _TIMEOUT_SECONDS
         )
         threshold = float(self._options.get("score", _DEFAULT_SCORE))

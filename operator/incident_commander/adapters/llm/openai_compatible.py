@@ -14,14 +14,14 @@ from pydantic import BaseModel, Field, ValidationError
 from incident_commander.adapters.llm.price import SETTINGS, price
 from incident_commander.adapters.llm.priced import (
     CUT_OFF,
-    PATIENCE,
     REASONING,
     REFUSED,
+    TIMEOUT_SETTINGS,
     PricedModel,
-    Said,
+    ProviderResponse,
     parse_reasoning_tokens,
 )
-from incident_commander.adapters.options import address, chosen, required, secret
+from incident_commander.adapters.options import address, parse_choice, required, secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Driver, Options, Question
@@ -42,7 +42,7 @@ _SETTINGS = {
     "limit": "output limit parameter: max_tokens, or max_completion_tokens for OpenAI's reasoning models",
     **SETTINGS,
     **REASONING,
-    **PATIENCE,
+    **TIMEOUT_SETTINGS,
 }
 _Count = Annotated[int, Field(ge=0, le=100_000_000)]
 
@@ -81,7 +81,7 @@ class Endpoint(PricedModel):
     def __init__(self, options: Options) -> None:
         super().__init__(options, options["model"], price(options))
 
-    async def _ask(self, question: Question) -> Said:
+    async def _ask(self, question: Question) -> ProviderResponse:
         shape = {"name": question.task, "strict": True, "schema": dict(question.schema)}
         body = {
             "model": self.model,
@@ -90,11 +90,11 @@ class Endpoint(PricedModel):
                 {"role": "user", "content": question.evidence},
             ],
             "response_format": {"type": "json_schema", "json_schema": shape},
-            chosen(self._options, "limit", *_LIMITS): question.max_tokens,
+            parse_choice(self._options, "limit", *_LIMITS): question.max_tokens,
         }
         if effort := self._options.get("effort"):
             body["reasoning_effort"] = effort
-        content = await posted(self._options, "chat/completions", body, question.seconds)
+        content = await post_model_request(self._options, "chat/completions", body, question.seconds)
         try:
             completion = _Completion.model_validate_json(content)
         except ValidationError as error:
@@ -102,10 +102,10 @@ class Endpoint(PricedModel):
         choice, usage = completion.choices[0], completion.usage
         incomplete = REFUSED if choice.message.refusal else _FINISH_REASONS.get(choice.finish_reason or "", "")
         read, wrote = (usage.prompt_tokens, usage.completion_tokens) if usage else (None, None)
-        return Said(choice.message.content or "", read, wrote, incomplete=incomplete)
+        return ProviderResponse(choice.message.content or "", read, wrote, incomplete=incomplete)
 
 
-async def posted(
+async def post_model_request(
     options: Options, path: str, body: Mapping[str, object], seconds: float, largest: int = _MAX_RESPONSE_BYTES
 ) -> bytes:
     """POST JSON and return the response body. Raises ``NotAnswered`` on failure or timeout."""
@@ -151,10 +151,10 @@ def check_server(options: Options) -> None:
 
 
 def _check(options: Options) -> None:
-    chosen(options, "effort", *_EFFORTS)
+    parse_choice(options, "effort", *_EFFORTS)
     parse_reasoning_tokens(options)
     check_server(options)
-    chosen(options, "limit", *_LIMITS)
+    parse_choice(options, "limit", *_LIMITS)
     price(options)
 
 

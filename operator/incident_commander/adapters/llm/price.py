@@ -14,7 +14,7 @@ PRICES = {
     "outputPrice": "US dollars per million output tokens",
     "priceDate": "the day on which you looked up these prices, for example 2026-12-22",
 }
-READING = {name: text for name, text in PRICES.items() if name != "outputPrice"}
+INPUT_PRICE_SETTINGS = {name: text for name, text in PRICES.items() if name != "outputPrice"}
 SETTINGS = {"model": "model name or ID", **PRICES}
 
 
@@ -30,7 +30,7 @@ def price(options: Options, known: Price | None = None) -> Price:
 
 def price_of_reading(options: Options, known: Price | None = None) -> Price:
     """Return the price of a model that is billed only for input tokens."""
-    if known is not None and not options.keys() & READING.keys():
+    if known is not None and not options.keys() & INPUT_PRICE_SETTINGS.keys():
         return known
     return Price(dollars(options, "inputPrice"), Decimal(0), _parse_price_date(options))
 

@@ -9,9 +9,11 @@ from dataclasses import dataclass, replace
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Options, Price, Question, Reply
 
-LONGEST = 120
+MAX_TIMEOUT_SECONDS = 120
 """Maximum request timeout in seconds."""
-PATIENCE = {"seconds": f"request timeout, up to {LONGEST}; defaults to 15 to 40, depending on the task"}
+TIMEOUT_SETTINGS = {
+    "seconds": f"request timeout, up to {MAX_TIMEOUT_SECONDS}; defaults to 15 to 40, depending on the task"
+}
 _MAX_REASONING_TOKENS = 32_000
 REASONING = {
     "effort": "the reasoning effort, for example low, or none to turn off thinking in Ollama; not sent by default",
@@ -22,7 +24,7 @@ REFUSED = "the model or its content filter refused the request"
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class ProviderResponse:
     """A provider's response. Missing token counts are billed at their maximum."""
 
     text: str
@@ -41,7 +43,7 @@ class PricedModel(abc.ABC):
         self._options = options
         self.model = model
         self.price = price
-        self._seconds = patience(options)
+        self._seconds = parse_timeout(options)
         self.reasoning_tokens = parse_reasoning_tokens(options, reasoning_tokens)
 
     async def ask(self, question: Question) -> Reply:
@@ -69,15 +71,15 @@ class PricedModel(abc.ABC):
         )
 
     @abc.abstractmethod
-    async def _ask(self, question: Question) -> Said:
+    async def _ask(self, question: Question) -> ProviderResponse:
         """Send one request within the question's timeout, without retries. Raises ``NotAnswered``."""
 
 
-def patience(options: Options) -> int:
+def parse_timeout(options: Options) -> int:
     """Return the configured timeout in seconds, or 0 if unset. Raises ``ConfigurationError``."""
     value = options.get("seconds", "0")
-    if "seconds" in options and not (value.isascii() and value.isdecimal() and 1 <= int(value) <= LONGEST):
-        raise ConfigurationError(f"seconds is {value!r}; it must be a whole number from 1 to {LONGEST}")
+    if "seconds" in options and not (value.isascii() and value.isdecimal() and 1 <= int(value) <= MAX_TIMEOUT_SECONDS):
+        raise ConfigurationError(f"seconds is {value!r}; it must be a whole number from 1 to {MAX_TIMEOUT_SECONDS}")
     return int(value)
 
 

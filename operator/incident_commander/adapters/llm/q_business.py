@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import answered, in_one_text, region
+from incident_commander.adapters.llm.asking_aws import build_single_prompt, invoke_aws, region
 from incident_commander.adapters.llm.price import price_of_a_question
-from incident_commander.adapters.llm.priced import PATIENCE, PricedModel, Said
+from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
 from incident_commander.adapters.options import required
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Options, Question
@@ -23,7 +23,7 @@ _SETTINGS = {
     "application": "ID of an application created as ANONYMOUS",
     "questionPrice": "US dollars per request",
     "priceDate": "the day on which you looked up this price, for example 2026-12-22",
-    **PATIENCE,
+    **TIMEOUT_SETTINGS,
     **aws.SETTINGS,
 }
 
@@ -34,16 +34,16 @@ class QBusiness(PricedModel):
     def __init__(self, options: Options) -> None:
         super().__init__(options, f"q-business/{options['application']}", price_of_a_question(options))
 
-    async def _ask(self, question: Question) -> Said:
+    async def _ask(self, question: Question) -> ProviderResponse:
         arguments = {
             "applicationId": self._options["application"],
-            "userMessage": in_one_text(question),
+            "userMessage": build_single_prompt(question),
             "chatMode": "RETRIEVAL_MODE",
         }
-        response = await answered(self._options, "qbusiness", "chat_sync", arguments, question.seconds)
+        response = await invoke_aws(self._options, "qbusiness", "chat_sync", arguments, question.seconds)
         references = (source.get("url") or source.get("title") for source in response.get("sourceAttributions") or [])
         sources = tuple(dict.fromkeys(filter(None, references)))
-        return Said(response.get("systemMessage", ""), sources=sources[:_MAX_SOURCES])
+        return ProviderResponse(response.get("systemMessage", ""), sources=sources[:_MAX_SOURCES])
 
 
 def _check(options: Options) -> None:

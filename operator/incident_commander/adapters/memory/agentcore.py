@@ -10,9 +10,9 @@ from functools import partial
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.memory.relevance import SETTINGS, least
+from incident_commander.adapters.memory.relevance import SETTINGS, parse_min_score
 from incident_commander.adapters.options import required
-from incident_commander.api.pattern import Pattern, pattern_in
+from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import StoreError
 from incident_commander.ports import Driver, Options, Similar
 
@@ -40,15 +40,17 @@ class AgentCoreMemory:
         criteria = {"searchQuery": text[:_MAX_QUERY_LENGTH], "topK": min(most, _MAX_RESULTS)}
         response = await self._call("retrieve_memory_records", namespacePath=_NAMESPACE_PREFIX, searchCriteria=criteria)
         records = _newest(response["memoryRecordSummaries"])
-        scored = ((pattern_in(item["content"]["text"]), item.get("score", 0.0)) for item in records)
+        scored = ((parse_pattern(item["content"]["text"]), item.get("score", 0.0)) for item in records)
         return [
-            Similar(item, score, ()) for item, score in scored if item is not None and score >= least(self._options)
+            Similar(item, score, ())
+            for item, score in scored
+            if item is not None and score >= parse_min_score(self._options)
         ]
 
     async def listed(self) -> Sequence[Pattern]:
         """See ``ports.PatternStore``."""
         texts = [record["content"]["text"] for record in _newest(await self._list_records())]
-        return [*filter(None, map(pattern_in, texts))]
+        return [*filter(None, map(parse_pattern, texts))]
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
         """See ``ports.PatternStore``. A record is deleted only after its replacement has been written."""
@@ -145,7 +147,7 @@ def _split_batches(patterns: Sequence[Pattern]) -> Iterator[Sequence[Pattern]]:
 def _check(options: Options) -> None:
     required(options, "region")
     required(options, "memory")
-    least(options)
+    parse_min_score(options)
     aws.check(options)
 
 

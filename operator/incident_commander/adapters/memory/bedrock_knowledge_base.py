@@ -13,9 +13,9 @@ from urllib.parse import quote, unquote
 from incident_commander.adapters import aws
 from incident_commander.adapters.memory.imports import post_mortem
 from incident_commander.adapters.memory.imports.entry import Unusable, link, time_in
-from incident_commander.adapters.memory.relevance import SETTINGS, least
+from incident_commander.adapters.memory.relevance import SETTINGS, parse_min_score
 from incident_commander.adapters.options import required
-from incident_commander.api.pattern import MOST_LINKS, UNDATED, Pattern
+from incident_commander.api.pattern import MAX_LINKS, UNDATED, Pattern
 from incident_commander.errors import StoreError
 from incident_commander.ports import Driver, Options, Similar
 
@@ -46,7 +46,9 @@ class KnowledgeBase:
         options, hits = self._options, await self._retrieve(text, most)
         scored = ((_parse_hit(hit), float(hit.get("score", 0))) for hit in hits)
         return [
-            Similar(pattern, score, ()) for pattern, score in scored if pattern is not None and score >= least(options)
+            Similar(pattern, score, ())
+            for pattern, score in scored
+            if pattern is not None and score >= parse_min_score(options)
         ]
 
     async def _retrieve(self, text: str, limit: int) -> list[dict[str, Any]]:
@@ -102,7 +104,7 @@ def _parse_hit(hit: Mapping[str, Any]) -> Pattern | None:
         return None
     source = address or hit.get("documentId") or text
     uid = f"knowledge-base-{hashlib.sha256(source.encode()).hexdigest()[:16]}"
-    links = list(dict.fromkeys([*link(_browser_url(address)), *page.links]))[:MOST_LINKS]
+    links = list(dict.fromkeys([*link(_browser_url(address)), *page.links]))[:MAX_LINKS]
     return page.model_copy(update={"uid": uid, "links": links, "source": "knowledge base"})
 
 
@@ -135,7 +137,7 @@ def _browser_url(address: str) -> str:
 def _check(options: Options) -> None:
     required(options, "region")
     required(options, "knowledgeBase")
-    least(options)
+    parse_min_score(options)
     aws.check(options)
 
 

@@ -13,8 +13,8 @@ from incident_commander.adapters.memory.file import PatternFile
 from incident_commander.adapters.memory.texts import NearTexts, write_index
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import StoreError
-from incident_commander.evidence.terms import ALIKE, terms
-from incident_commander.evidence.texts import near
+from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, terms
+from incident_commander.evidence.texts import find_similar_texts
 from incident_commander.ports import Similar
 
 _VERSION = version("incident-commander")
@@ -45,7 +45,9 @@ class EmbeddedStore:
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
         """See ``PatternStore``."""
         index = self.index()
-        matches = near(text, await self.listed()) if index is None else self._search_index(index, text, most)
+        matches = (
+            find_similar_texts(text, await self.listed()) if index is None else self._search_index(index, text, most)
+        )
         return sorted(matches, key=lambda match: match.share, reverse=True)[:most]
 
     def _search_index(self, index: NearTexts, text: str, most: int) -> list[Similar]:
@@ -57,7 +59,7 @@ class EmbeddedStore:
 
         nearest = index.nearest(search, most + _EXTRA_HITS)
         matches = rescore([number for number, _ in nearest[:most]])
-        threshold = min(item.share for item in matches) if len(matches) == most else ALIKE
+        threshold = min(item.share for item in matches) if len(matches) == most else MIN_TEXT_SIMILARITY
         return matches + rescore([number for number, share in nearest[most:] if share > threshold + _ROUNDING])
 
     async def listed(self) -> Sequence[Pattern]:

@@ -8,7 +8,7 @@ import sqlite3
 from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
-from incident_commander.api.pattern import Pattern, pattern_in
+from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import StoreError
 
 _VERSION = 1
@@ -78,13 +78,13 @@ class PatternFile:
                 "SELECT body FROM patterns WHERE number IN (SELECT value FROM json_each(?)) ORDER BY began DESC",
                 (json.dumps(numbers),),
             )
-            return [pattern for (body,) in rows if (pattern := pattern_in(body))]
+            return [pattern for (body,) in rows if (pattern := parse_pattern(body))]
 
     def all(self) -> Iterator[Pattern]:
         """Yield all patterns, oldest first."""
         with self._wrap_errors("read"):
             for (body,) in self._db.execute("SELECT body FROM patterns ORDER BY began, number"):
-                if pattern := pattern_in(body):
+                if pattern := parse_pattern(body):
                     yield pattern
 
     def texts(self) -> Iterator[tuple[int, str]]:

@@ -12,14 +12,14 @@ from typing import Any
 import aiohttp
 
 from incident_commander.adapters.http_body import body_of
-from incident_commander.adapters.memory.relevance import BM25_SETTINGS, least_bm25, share
+from incident_commander.adapters.memory.relevance import BM25_SETTINGS, normalise_bm25, parse_min_bm25_score
 from incident_commander.adapters.options import address, required, secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.adapters.tls import ClientTls
-from incident_commander.api.pattern import Pattern, pattern_in
+from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import ConfigurationError, StoreError
 from incident_commander.evidence import fields
-from incident_commander.evidence.terms import terms, wanted
+from incident_commander.evidence.terms import build_search_query, terms
 from incident_commander.ports import Driver, Options, Similar
 
 _SETTINGS = {
@@ -43,19 +43,19 @@ class OpenSearch:
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
         """See ``ports.PatternStore``."""
-        min_score = least_bm25(self._options)
-        query = {"match": {"text": wanted(text)}}
+        min_score = parse_min_bm25_score(self._options)
+        query = {"match": {"text": build_search_query(text)}}
         body = {"size": most, "min_score": min_score, "query": query, "_source": ["pattern"]}
         hits = await self._search(body)
-        scored = ((pattern_in(fields.text(hit, "_source", "pattern")), float(hit["_score"])) for hit in hits)
-        return [Similar(hit, share(score, min_score), ()) for hit, score in scored if hit is not None]
+        scored = ((parse_pattern(fields.text(hit, "_source", "pattern")), float(hit["_score"])) for hit in hits)
+        return [Similar(hit, normalise_bm25(score, min_score), ()) for hit, score in scored if hit is not None]
 
     async def listed(self) -> Sequence[Pattern]:
         """See ``ports.PatternStore``. Page by page: .../search-plugins/searching-data/paginate/, ``search_after``."""
         patterns: list[Pattern] = []
         body: dict[str, Any] = {"size": _BATCH_SIZE, "sort": ["_id"], "_source": ["pattern"]}
         while hits := await self._search(body):
-            patterns += filter(None, (pattern_in(fields.text(hit, "_source", "pattern")) for hit in hits))
+            patterns += filter(None, (parse_pattern(fields.text(hit, "_source", "pattern")) for hit in hits))
             body["search_after"] = hits[-1]["sort"]
         return patterns
 
@@ -131,7 +131,7 @@ def _load_ca(options: Options) -> ClientTls | None:
 def _check(options: Options) -> None:
     _load_ca(options)
     address(required(options, "url"))
-    least_bm25(options)
+    parse_min_bm25_score(options)
     if "user" in options:
         secret(options, "passwordFile")
 

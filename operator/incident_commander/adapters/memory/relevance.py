@@ -11,7 +11,7 @@ BM25 = 15.0
 """Results above this score had 90 % precision in 158 post-mortem queries."""
 
 
-def least(options: Options, usual: float = 0.5, most: float = 1.0) -> float:
+def parse_min_score(options: Options, usual: float = 0.5, most: float = 1.0) -> float:
     """Return the minimum score option. Raises ``ConfigurationError``."""
     try:
         score = float(options.get("least", usual))
@@ -22,11 +22,11 @@ def least(options: Options, usual: float = 0.5, most: float = 1.0) -> float:
     return score
 
 
-def least_bm25(options: Options) -> float:
+def parse_min_bm25_score(options: Options) -> float:
     """Return the minimum score option on the unbounded BM25 scale."""
-    return least(options, BM25, 1000.0)
+    return parse_min_score(options, BM25, 1000.0)
 
 
-def share(score: float, least_: float) -> float:
+def normalise_bm25(score: float, least_: float) -> float:
     """Normalise a BM25 score to between 0 and 1, mapping the minimum score to 0.5."""
     return score / (score + least_) if score > 0 else 0.0

@@ -12,12 +12,12 @@ from functools import partial
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.memory.relevance import BM25_SETTINGS, least_bm25, share
+from incident_commander.adapters.memory.relevance import BM25_SETTINGS, normalise_bm25, parse_min_bm25_score
 from incident_commander.adapters.options import required
-from incident_commander.api.pattern import Pattern, pattern_in
+from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import StoreError
 from incident_commander.evidence import fields
-from incident_commander.evidence.terms import terms, wanted
+from incident_commander.evidence.terms import build_search_query, terms
 from incident_commander.ports import Driver, Options, Similar
 
 _SETTINGS = {
@@ -40,27 +40,27 @@ class VectorIndex:
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
         """See ``ports.PatternStore``."""
-        query = wanted(text)[:_MAX_QUERY_LENGTH]
+        query = build_search_query(text)[:_MAX_QUERY_LENGTH]
         if not query:
             return []
         queries = [{"text": query, "metadataKey": "text"}]
         response = await self._call(
             "query_vectors", topK=min(most, _MAX_RESULTS), queryTexts=queries, returnMetadata=True, returnScores=True
         )
-        min_score, matches = least_bm25(self._options), []
+        min_score, matches = parse_min_bm25_score(self._options), []
         for vector in response["vectors"]:
             score = max(
                 (float(entry["score"]) for entry in vector.get("scores", {}).get("bm25Scores", [])), default=0.0
             )
-            pattern = pattern_in(fields.text(vector, "metadata", "pattern"))
+            pattern = parse_pattern(fields.text(vector, "metadata", "pattern"))
             if pattern is not None and score >= min_score:
-                matches.append(Similar(pattern, share(score, min_score), ()))
+                matches.append(Similar(pattern, normalise_bm25(score, min_score), ()))
         return matches
 
     async def listed(self) -> Sequence[Pattern]:
         """See ``ports.PatternStore``."""
         vectors = await aws.all_pages(partial(self._call, "list_vectors", returnMetadata=True), "vectors")
-        return [*filter(None, (pattern_in(fields.text(vector, "metadata", "pattern")) for vector in vectors))]
+        return [*filter(None, (parse_pattern(fields.text(vector, "metadata", "pattern")) for vector in vectors))]
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
         """See ``ports.PatternStore``."""
@@ -105,7 +105,7 @@ class VectorIndex:
 def _check(options: Options) -> None:
     for name in ("region", "bucket", "index"):
         required(options, name)
-    least_bm25(options)
+    parse_min_bm25_score(options)
     aws.check(options)
 
 

@@ -11,7 +11,7 @@ from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import ConfigurationError, Unavailable
 from incident_commander.evidence import fields
-from incident_commander.intake.bounds import bounded, bounded_maps
+from incident_commander.intake.bounds import bounded_maps, sanitize_text
 from incident_commander.intake.fingerprint import fingerprint
 from incident_commander.intake.target import TARGET_LABELS
 
@@ -73,13 +73,13 @@ def read_alerts(entries: Sequence[Any]) -> list[Alert]:
         )
         alerts.append(
             Alert(
-                fingerprint=bounded(fields.text(entry, "fingerprint"), 64) or fingerprint(labels),
+                fingerprint=sanitize_text(fields.text(entry, "fingerprint"), 64) or fingerprint(labels),
                 status=AlertStatus.FIRING,
                 labels=bounded_labels,
                 annotations=annotations,
                 starts_at=starts_at,
                 ends_at=fields.moment(entry, "endsAt"),
-                generator_url=bounded(fields.text(entry, "generatorURL")),
+                generator_url=sanitize_text(fields.text(entry, "generatorURL")),
             )
         )
     return alerts

@@ -15,7 +15,7 @@ from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.answers import missing, parse_result
 from incident_commander.adapters.prometheus.transport import PrometheusHttp
 from incident_commander.errors import MetricsUnavailable, QueryRefused
-from incident_commander.evidence.promql import narrowed
+from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.ports import Query, Series
 from incident_commander.settings import PREFIX, Settings
 
@@ -92,7 +92,7 @@ class PrometheusMetrics:
 
     async def _run_query(self, query: Query, endpoint: str, times: Mapping[str, str]) -> list[Series]:
         try:
-            promql = narrowed(query.promql, self._labels) if self._labels else query.promql
+            promql = inject_label_matchers(query.promql, self._labels) if self._labels else query.promql
         except QueryRefused as error:
             raise QueryRefused(f"{query.name}: cannot be restricted to this cluster's series: {error}") from error
         form = {"query": promql, "timeout": f"{self._timeout:g}s", **_DENY_PARTIAL_RESPONSE, **times}

@@ -13,7 +13,7 @@ from incident_commander.adapters.telemetry.instruments.instrument import OPEN_PH
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class PhaseStats:
     """The number of open Incidents in a phase, and the longest time spent in it."""
 
     count: int = 0
@@ -28,10 +28,10 @@ class IncidentGauges:
         self._age = incidents.OPEN_INCIDENT_AGE.make(registry)
         self._storms = incidents.OPEN_STORMS.make(registry)
 
-    def show(self, phases: Mapping[str, Standing], storms: int) -> None:
+    def show(self, phases: Mapping[str, PhaseStats], storms: int) -> None:
         """Update the gauges, setting omitted phases to zero."""
         for phase in OPEN_PHASES:
-            standing = phases.get(phase, Standing())
+            standing = phases.get(phase, PhaseStats())
             self._open.labels(phase).set(standing.count)
             self._age.labels(phase).set(standing.longest_seconds)
         self._storms.set(storms)

@@ -54,7 +54,7 @@ COMMON: Mapping[str, str] = {
 }
 """Facts available on any hypothesis about a workload or pod."""
 
-OF_SEVERAL: Mapping[str, str] = {
+SHARED_FACTS: Mapping[str, str] = {
     "changed": "what the newest revision changed in the container, of: image, command, args, env, config, resources, "
     "probes, ports, volumes, placement, network, other",
     "suggestedMemoryLimit": "twice the limit and at least 1.5 times the observed peak, rounded up to a whole MiB",

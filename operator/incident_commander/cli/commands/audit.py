@@ -57,7 +57,7 @@ def verify(
     from incident_commander.cli.work.session import session_of
 
     if not with_cluster:
-        raise typer.Exit(audit.verify_alone(source, sinks, output, session_of(ctx)))
+        raise typer.Exit(audit.verify_offline(source, sinks, output, session_of(ctx)))
     return lambda desk: audit.verify(desk, source, sinks, output)
 
 
@@ -85,5 +85,5 @@ def restore(
     from incident_commander.cli.work import audit_restore
 
     return lambda desk: audit_restore.restore(
-        desk, source, sinks, audit_restore.Wanted(days, count, operator_namespace), dry_run=dry_run
+        desk, source, sinks, audit_restore.RestoreOptions(days, count, operator_namespace), dry_run=dry_run
     )

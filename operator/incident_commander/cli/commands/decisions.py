@@ -10,6 +10,7 @@ import typer
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import (
+    ConnectionOptions,
     ContextOption,
     DigestOption,
     KubeconfigOption,
@@ -17,7 +18,6 @@ from incident_commander.cli.options import (
     NamespaceOption,
     OperatorNamespaceOption,
     ReasonOption,
-    Where,
     YesOption,
     command,
     group,
@@ -83,11 +83,11 @@ def approve(
     only to this plan's digest.
     """
     from incident_commander.cli.work.decide import Verdict, decide
-    from incident_commander.cli.work.session import carry_out
+    from incident_commander.cli.work.session import run_on_cluster
 
-    carry_out(
+    run_on_cluster(
         ctx,
-        Where(kubeconfig, context, namespace),
+        ConnectionOptions(kubeconfig, context, namespace),
         lambda desk: decide(desk, name, Verdict.APPROVE, operator_namespace, digest=digest, reason=reason, yes=yes),
     )
 

@@ -20,13 +20,13 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.commands.report import Format
 from incident_commander.cli.render.demo import sections
 from incident_commander.cli.work.failure import ExitCode
-from incident_commander.cli.work.report import Written
+from incident_commander.cli.work.report import ReportWriter
 from incident_commander.cli.work.session import fail
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
-from incident_commander.history.reports.surroundings import surroundings
+from incident_commander.history.reports.surroundings import read_report_context
 from incident_rehearsal.recording import Recording, record
 from incident_rehearsal.scenarios.resources import LIMIT_TOO_LOW
 from incident_rehearsal.scenarios.rollouts import BAD_IMAGE, CRASHING_RELEASE, UNHELPFUL_FIX
@@ -54,7 +54,7 @@ def demo(seed: int | None = None, report: Path | None = None) -> ExitCode:
     if report is None:
         return ExitCode.DONE
     try:
-        Written(_FORMATS.get(report.suffix.lower(), Format.HTML), report).write(asyncio.run(_build_report(last)))
+        ReportWriter(_FORMATS.get(report.suffix.lower(), Format.HTML), report).write(asyncio.run(_build_report(last)))
     except IncidentCommanderError as error:
         return fail(error, f"write {report}", "incident-commander")
     console.print(Text(f"Report on the second incident: {report}", style="dim"), soft_wrap=True)
@@ -65,7 +65,7 @@ async def _build_report(recording: Recording) -> Document:
     """Build the same report as ``kubectl incident report``."""
     world = recording.system.world
     cluster, now = world.cluster(ADMIN), world.clock.now()
-    context = await surroundings(
+    context = await read_report_context(
         recording.last,
         now=now,
         metrics=world.metrics(ADMIN),

@@ -57,8 +57,8 @@ def examine_cluster(
     If Prometheus is unreachable, doctor reports whether the operator's queries succeed. It uses the operator's
     Prometheus credentials unless you set INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE, _CA_FILE, _HEADERS or _HEADERS_FILE.
     """
-    from incident_commander.cli.doctor.asking import Wanted
-    from incident_commander.cli.doctor.login import own_access
+    from incident_commander.cli.doctor.inputs import DoctorOptions
+    from incident_commander.cli.doctor.login import access_from_environment
     from incident_commander.cli.doctor.report import examine_with
     from incident_commander.cli.work.session import session_of
 
@@ -66,5 +66,5 @@ def examine_cluster(
         token = token_file.read_text().strip() if token_file is not None else None
     except (OSError, UnicodeDecodeError) as error:
         raise typer.BadParameter(f"{token_file} cannot be read: {error}", param_hint="--token-file") from None
-    options = Wanted(namespace, gateway_url, prometheus_url, alertmanager_url, token, own_access())
+    options = DoctorOptions(namespace, gateway_url, prometheus_url, alertmanager_url, token, access_from_environment())
     raise typer.Exit(examine_with(options, kubeconfig, context, output, session_of(ctx)))

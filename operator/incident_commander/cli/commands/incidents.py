@@ -110,7 +110,7 @@ def similar(
     """
     from incident_commander.cli.work import memory, similar
 
-    return lambda desk: similar.similar_to(desk, name, memory.Place(operator_namespace, store), output)
+    return lambda desk: similar.similar_to(desk, name, memory.HistoryLocation(operator_namespace, store), output)
 
 
 @command(

@@ -49,7 +49,7 @@ def import_(
     """
     from incident_commander.cli.work import memory
 
-    return lambda desk: memory.bring(desk, files, about, memory.Place(operator_namespace, store))
+    return lambda desk: memory.import_history(desk, files, about, memory.HistoryLocation(operator_namespace, store))
 
 
 @command(
@@ -66,7 +66,7 @@ def export(
     """Export the incident history as JSON Lines."""
     from incident_commander.cli.work import memory
 
-    return lambda desk: memory.export(desk, about, memory.Place(operator_namespace, store))
+    return lambda desk: memory.export(desk, about, memory.HistoryLocation(operator_namespace, store))
 
 
 @command(
@@ -101,7 +101,7 @@ def delete(
             "specify at least one of NAME, -n NAMESPACE and --older-than 180d", param_hint="--namespace"
         )
     return lambda desk: memory.delete(
-        desk, memory.Chosen(about, older_than, name), yes, memory.Place(operator_namespace, store)
+        desk, memory.HistoryFilter(about, older_than, name), yes, memory.HistoryLocation(operator_namespace, store)
     )
 
 
@@ -118,4 +118,4 @@ def stats(
     """
     from incident_commander.cli.work import memory
 
-    return lambda desk: memory.stats(desk, memory.Place(operator_namespace, store), output)
+    return lambda desk: memory.stats(desk, memory.HistoryLocation(operator_namespace, store), output)

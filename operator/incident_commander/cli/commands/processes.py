@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 import typer
 
 from incident_commander.api.role import Role
-from incident_commander.cli.options import group, taking
-from incident_commander.errors import ConfigurationError, PartEnded
+from incident_commander.cli.options import group, set_signature
+from incident_commander.errors import BackgroundTaskExited, ConfigurationError
 from incident_commander.log_level import LogLevel
 
 if TYPE_CHECKING:
@@ -121,7 +121,7 @@ def _as_process_command(command: Callable[..., Parts], *without: str) -> Callabl
         parts = command(**{name: given.pop(name) for name in command_parameters})
         try:
             _serve(parts, _load_settings({**given, **parts.settings}))
-        except (ConfigurationError, PartEnded) as error:
+        except (ConfigurationError, BackgroundTaskExited) as error:
             typer.echo(f"incident-commander: {error}", err=True)
             sys.exit(2 if isinstance(error, ConfigurationError) else 1)
 
@@ -130,7 +130,7 @@ def _as_process_command(command: Callable[..., Parts], *without: str) -> Callabl
         for name, option in _SHARED_OPTIONS.items()
         if name not in without
     )
-    return taking(functools.wraps(command)(serve), (*command_parameters.values(), *shared))
+    return set_signature(functools.wraps(command)(serve), (*command_parameters.values(), *shared))
 
 
 def _load_settings(options: Mapping[str, Any]) -> Settings:

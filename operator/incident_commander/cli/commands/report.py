@@ -70,7 +70,7 @@ def report(
     from incident_commander.cli.work.gather import Addresses
     from incident_commander.cli.work.session import session_of
 
-    addresses, writer = Addresses.given(ctx, prometheus_url, None), report.Written(output, out)
+    addresses, writer = Addresses.given(ctx, prometheus_url, None), report.ReportWriter(output, out)
     if file is not None:
         raise typer.Exit(report.report_file(file, name, namespace, addresses, writer, session_of(ctx)))
     if name == _MONTH:

@@ -61,7 +61,7 @@ def guarded(namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
     """
     from incident_commander.cli.work import guarded
 
-    return guarded.prove
+    return guarded.verify_restriction
 
 
 @command(keys, "incident-commander keys list", name="list")

@@ -13,12 +13,12 @@ _SYMPTOM_WINDOW = timedelta(minutes=10)
 """A change this close to a symptom may have caused it."""
 
 
-def beside_alerts(changes: Sequence[Change]) -> list[Change]:
+def without_alerts(changes: Sequence[Change]) -> list[Change]:
     """Drop alerts, which have their own section and would crowd out other entries."""
     return [c for c in changes if c.evidence is None or c.evidence.kind is not CitationKind.ALERT]
 
 
-def chosen(changes: Sequence[Change], about: Collection[str], most: int) -> list[Change]:
+def select_changes(changes: Sequence[Change], about: Collection[str], most: int) -> list[Change]:
     """Select up to ``most`` entries in order, preferring those on the ``about`` objects or close to a symptom."""
     related = {id(c) for c in changes if _is_related(c, about)}
     symptoms = [c for c in changes if c.symptom]

@@ -8,7 +8,7 @@ from incident_agents.diagnosis.report.report import Report
 from incident_commander.cli.diagnose.sections import sections
 from incident_commander.cli.diagnose.words import VERDICTS, consequences
 from incident_commander.cli.render.text import moment, safe
-from incident_commander.history.words.markdown import code, escaped
+from incident_commander.history.words.markdown import code, escape_markdown
 
 
 def report_markdown(report: Report) -> str:
@@ -17,23 +17,23 @@ def report_markdown(report: Report) -> str:
 
 
 def _render_lines(report: Report) -> Iterator[str]:
-    yield from (f"## {VERDICTS[report.verdict]}: {escaped(report.headline)}", "")
+    yield from (f"## {VERDICTS[report.verdict]}: {escape_markdown(report.headline)}", "")
     if report.roots:
         first, step = report.roots[0], report.roots[0].next_step
-        yield from (f"{escaped(first.cause.summary, 1100)} ({first.cause.confidence}% confidence)", "")
+        yield from (f"{escape_markdown(first.cause.summary, 1100)} ({first.cause.confidence}% confidence)", "")
         if first.effects:
-            yield from (f"Explains: {escaped(consequences(first.effects), 1100)}.", "")
+            yield from (f"Explains: {escape_markdown(consequences(first.effects), 1100)}.", "")
         if first.to_change is not None:
-            yield from (f"Change: {escaped(str(first.to_change))}", "")
+            yield from (f"Change: {escape_markdown(str(first.to_change))}", "")
         if step is not None:
-            yield from (f"Next: {escaped(step.words)}{f' {code(step.command)}' if step.command else ''}", "")
+            yield from (f"Next: {escape_markdown(step.words)}{f' {code(step.command)}' if step.command else ''}", "")
         for label, text in (("Avoid", first.avoid), ("Owner", first.who)):
-            yield from (f"{label}: {escaped(text)}", "") if text else ()
-    yield f"{escaped(report.subject)}, as of {moment(report.captured_at)}"
+            yield from (f"{label}: {escape_markdown(text)}", "") if text else ()
+    yield f"{escape_markdown(report.subject)}, as of {moment(report.captured_at)}"
     for section in sections(report):
-        yield from ("", f"### {escaped(section.title)}", "")
+        yield from ("", f"### {escape_markdown(section.title)}", "")
         for line in section.lines:
             time = f"{moment(line.at)} " if line.at is not None else ""
-            yield f"- {time}{escaped(line.text, 1100)}{f': {code(line.said)}' if line.said else ''}"
+            yield f"- {time}{escape_markdown(line.text, 1100)}{f': {code(line.said)}' if line.said else ''}"
             if line.plot:
                 yield from ("", "```text", *(safe(plot_line) for plot_line in line.plot), "```", "")

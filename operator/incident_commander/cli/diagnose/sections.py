@@ -6,14 +6,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from incident_agents.diagnosis.report.alerts import rest_of
+from incident_agents.diagnosis.report.alerts import format_remainder
 from incident_agents.diagnosis.report.report import Report
 from incident_commander.api.statement import Citation, Hypothesis
-from incident_commander.cli.diagnose.choosing import beside_alerts, chosen
+from incident_commander.cli.diagnose.choosing import select_changes, without_alerts
 from incident_commander.cli.diagnose.words import consequences, counts
 from incident_commander.cli.render.text import when
 from incident_commander.evidence.series import plot
-from incident_commander.history.words.citations import where
+from incident_commander.history.words.citations import describe_source
 
 _MAX_CAUSES, _MAX_ENTRIES = 4, 40
 """Limits on the causes shown with evidence, and on timeline entries or alert groups."""
@@ -67,7 +67,7 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
         moved = zip(report.order.began, report.order.groups, strict=True)
         yield "Order of metric changes", (Line(", ".join(group), at=at) for at, group in moved)
     alerts = [Line(str(group), at=group.since) for group in report.alerts[:_MAX_ENTRIES]]
-    yield "Alerts and start times", [*alerts, *map(Line, rest_of(report.alerts, _MAX_ENTRIES))]
+    yield "Alerts and start times", [*alerts, *map(Line, format_remainder(report.alerts, _MAX_ENTRIES))]
     yield "Changes (=) and symptoms (!)", _format_changes(report)
     ruled_out = [Line(f"{e.question} ({counts(e.looked_at)})") for e in report.ruled_out if e.answered]
     yield "Ruled out", [*ruled_out, Line(f"Total examined: {counts(report.looked_at)}")] if ruled_out else ()
@@ -77,7 +77,7 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
 
 
 def _format_citations(citations: Iterable[Citation]) -> Iterator[Line]:
-    yield from (Line(where(citation), citation.value) for citation in citations)
+    yield from (Line(describe_source(citation), citation.value) for citation in citations)
 
 
 def _plot_series(report: Report) -> Iterator[Line]:
@@ -89,8 +89,8 @@ def _plot_series(report: Report) -> Iterator[Line]:
 
 
 def _format_changes(report: Report) -> Iterator[Line]:
-    changes = beside_alerts(report.changes)
-    shown = chosen(changes, report.concerned, _MAX_ENTRIES)
+    changes = without_alerts(report.changes)
+    shown = select_changes(changes, report.concerned, _MAX_ENTRIES)
     if len(changes) > len(shown):
         yield Line(f"{len(changes) - len(shown)} more (-o json)")
     yield from (Line(f"{'!' if change.symptom else '='} {change.ref}", change.text, change.at) for change in shown)

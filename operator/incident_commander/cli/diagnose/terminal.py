@@ -15,14 +15,14 @@ from incident_agents.diagnosis.report.report import Report
 from incident_agents.diagnosis.report.ruled_out import METRICS_PREFIX
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
-from incident_commander.cli.diagnose.asked import NOT_PASTED
+from incident_commander.cli.diagnose.requested_target import NOT_PASTED
 from incident_commander.cli.diagnose.sections import Line, name, sections, time_of
 from incident_commander.cli.diagnose.words import VERDICTS, consequences
 from incident_commander.cli.render.text import moment, safe, styled
 from incident_commander.evidence.changes import Change
-from incident_commander.evidence.gaps import CAPTURE_PREFIX, listed, shortened
+from incident_commander.evidence.gaps import CAPTURE_PREFIX, format_names, shorten_gap
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.history.words.citations import where
+from incident_commander.history.words.citations import describe_source
 
 _STYLE = {
     Verdict.CAUSE_FOUND: "bold red",
@@ -46,7 +46,7 @@ _LABELS = re.compile(r'\{.*\bpod="([^"]*)".*\}')
 
 def page(report: Report) -> RenderableType:
     """Render the one-screen summary."""
-    evidence = [_render_row("-", line) for line in _evidence(report)]
+    evidence = [_render_row("-", line) for line in _render_evidence(report)]
     source = f"{report.subject}, as of {moment(report.captured_at)}"
     heading = (
         [Text.assemble(("Evidence", "bold"), styled(f" ({source})", "dim"))] if evidence else [styled(source, "dim")]
@@ -54,7 +54,7 @@ def page(report: Report) -> RenderableType:
     return Group(*_render_verdict(report), *heading, *evidence, *_render_other_causes(report), *_render_footer(report))
 
 
-def whole(report: Report) -> RenderableType:
+def render_full_report(report: Report) -> RenderableType:
     """Render the full report for ``-o wide``."""
     parts = [
         *_render_verdict(report, wide=True),
@@ -92,7 +92,7 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
     if not wide:
         summary, effects = _strip_namespace(summary, report), _strip_namespace(effects, report)
     yield Text.assemble(styled(summary, limit=limit), f" ({first.cause.confidence}% confidence)")
-    if log_line := own_words(first.cause):
+    if log_line := find_log_quote(first.cause):
         yield Text.assemble(("Log: ", "bold"), styled(log_line, limit=2 * _MAX_VALUE_LENGTH))
     if effects:
         yield Text.assemble(("Explains: ", "bold"), styled(effects, limit=limit))
@@ -108,7 +108,7 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
         yield Text.assemble(("Owner: ", "bold yellow"), styled(first.who))
 
 
-def own_words(cause: Hypothesis) -> str:
+def find_log_quote(cause: Hypothesis) -> str:
     """Return the first cited log line of the failing workload, unless the summary already quotes it."""
     if cause.object is None:
         return ""
@@ -126,15 +126,17 @@ def _strip_namespace(text: str, report: Report) -> str:
     return re.sub(rf"\b([A-Z]\w+)/{re.escape(root.namespace)}/", r"\1/", text)
 
 
-def _evidence(report: Report) -> Iterator[Text]:
+def _render_evidence(report: Report) -> Iterator[Text]:
     """Yield the main citations, showing each log and value once."""
     citations = report.roots[0].cause.evidence if report.roots else report.clues
-    shown_text = " ".join((report.roots[0].cause.summary, own_words(report.roots[0].cause))) if report.roots else ""
+    shown_text = (
+        " ".join((report.roots[0].cause.summary, find_log_quote(report.roots[0].cause))) if report.roots else ""
+    )
     distinct: dict[str, Citation] = {}
     for citation in citations:
         distinct.setdefault(citation.ref if citation.kind is CitationKind.LOG else citation.value, citation)
     for citation in [*distinct.values()][:_MAX_CITATIONS]:
-        source = _strip_namespace(_LABELS.sub(r" of \1", _STATUS.sub("", where(citation))), report)
+        source = _strip_namespace(_LABELS.sub(r" of \1", _STATUS.sub("", describe_source(citation))), report)
         value = (
             gist(citation.value) if citation.kind is CitationKind.LOG else citation.value.partition(DETAIL_SEPARATOR)[0]
         )
@@ -170,7 +172,7 @@ def _render_footer(report: Report) -> Iterator[RenderableType]:
         yield Text.assemble(("Next: " if report.lead is None else "Then: ", "bold yellow"), _PASTE_MORE_HINT)
     if report.verdict is Verdict.INCONCLUSIVE:
         yield from (
-            _render_row("-", styled(f"missing evidence: {shortened(gap)}", limit=_MAX_SENTENCE_LENGTH))
+            _render_row("-", styled(f"missing evidence: {shorten_gap(gap)}", limit=_MAX_SENTENCE_LENGTH))
             for gap in gaps[:_MAX_LISTED]
         )
         yield Text("-o wide shows details.", style="dim")
@@ -181,7 +183,7 @@ def _render_footer(report: Report) -> Iterator[RenderableType]:
     for source in missing:
         by_reason.setdefault(reasons.get(source, ""), []).append(source)
     sources = "; ".join(
-        f"{listed(names, _MAX_LISTED)}{f' ({reason})' if reason else ''}" for reason, names in by_reason.items()
+        f"{format_names(names, _MAX_LISTED)}{f' ({reason})' if reason else ''}" for reason, names in by_reason.items()
     )
     caveat = (
         f" Missing evidence that could change the result: {sources.replace(', ' + METRICS_PREFIX, ', ')}."

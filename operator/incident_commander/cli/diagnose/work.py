@@ -19,9 +19,15 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli.diagnose.asked import NOT_PASTED, as_told, asked_about, refuse_unheard, with_traces
 from incident_commander.cli.diagnose.markdown import report_markdown
-from incident_commander.cli.diagnose.terminal import page, whole
+from incident_commander.cli.diagnose.requested_target import (
+    NOT_PASTED,
+    add_target_references,
+    remove_placeholders,
+    require_known_target,
+    resolve_target,
+)
+from incident_commander.cli.diagnose.terminal import page, render_full_report
 from incident_commander.cli.diagnose.texts import STDIN, texts
 from incident_commander.cli.options import Drawing, Form, Output
 from incident_commander.cli.render.graph import dot, mermaid
@@ -29,14 +35,14 @@ from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.gather import Addresses, alerts_of, prometheus
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.progress import progress
-from incident_commander.cli.work.session import Desk, console, fail
+from incident_commander.cli.work.session import CommandContext, console, fail
 from incident_commander.cli.work.targets import parse_target
 from incident_commander.errors import BundleError, IncidentCommanderError
 from incident_commander.evidence.evidence import target_of
 from incident_commander.evidence.gaps import NOT_IN_BUNDLE
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.graph import graph
-from incident_commander.evidence.scope import ASKED_LIMITS
+from incident_commander.evidence.scope import ON_DEMAND_LIMITS
 from incident_commander.history.changes.memory import Memory
 
 
@@ -58,7 +64,7 @@ def diagnose_bundle(
         gaps = [gap.replace(NOT_IN_BUNDLE, NOT_PASTED) for gap in evidence.gaps]
         evidence = replace(evidence, gaps=gaps, pasted=True)
     workup = work_up(evidence, None, evidence.captured_at)
-    return replace(workup, diagnosis=as_told(workup.diagnosis, bundle))
+    return replace(workup, diagnosis=remove_placeholders(workup.diagnosis, bundle))
 
 
 def diagnose_folder(
@@ -97,11 +103,11 @@ def _diagnose_offline(
     try:
         with progress(console(stderr=True), f"reading {source.subject}"):
             bundle = source.opened()
-            target_ref = asked_about(bundle, target, namespace, operation)
+            target_ref = resolve_target(bundle, target, namespace, operation)
             workup = diagnose_bundle(bundle, target=target_ref, namespace=namespace)
             if target_ref is not None:
-                refuse_unheard(bundle, workup.case.evidence, target_ref, operation)
-            workup = replace(workup, diagnosis=with_traces(workup.diagnosis, bundle))
+                require_known_target(bundle, workup.case.evidence, target_ref, operation)
+            workup = replace(workup, diagnosis=add_target_references(workup.diagnosis, bundle))
     except BundleError as error:
         if isinstance(error.__cause__, PermissionError):
             return fail(
@@ -134,7 +140,9 @@ def _is_object_reference(word: str) -> bool:
     return True
 
 
-async def diagnose_live(desk: Desk, target: str | None, addresses: Addresses, form: Form | Drawing) -> ExitCode:
+async def diagnose_live(
+    desk: CommandContext, target: str | None, addresses: Addresses, form: Form | Drawing
+) -> ExitCode:
     """Diagnose a live namespace, or one object in it, and print the report."""
     ref = None
     desk.trying(f"diagnose namespace {desk.namespace}")
@@ -158,7 +166,7 @@ async def diagnose_live(desk: Desk, target: str | None, addresses: Addresses, fo
                 metrics=metrics,
                 clock=SystemClock(),
                 namespace=desk.namespace,
-                limits=ASKED_LIMITS,
+                limits=ON_DEMAND_LIMITS,
                 alerts=active.alerts,
                 history=Memory(desk.cluster, desk.now, OPERATOR_NAMESPACE),
             )
@@ -183,5 +191,5 @@ def _print_report(subject: str, workup: Workup, form: Form | Drawing) -> ExitCod
     elif form is Form.MARKDOWN:
         out.file.write(report_markdown(report))
     else:
-        out.print(whole(report) if form is Form.WIDE else page(report), crop=False)
+        out.print(render_full_report(report) if form is Form.WIDE else page(report), crop=False)
     return ExitCode.DONE if report.verdict in (Verdict.CAUSE_FOUND, Verdict.HEALTHY) else ExitCode.NO

@@ -7,27 +7,27 @@ from datetime import datetime, timedelta
 
 from incident_commander.api import kinds
 from incident_commander.api.reasons import Reason
-from incident_commander.cli.doctor.asking import read, told
 from incident_commander.cli.doctor.facts import Facts, Sink, Unread
 from incident_commander.cli.doctor.finding import Finding, ok, skipped, warn
+from incident_commander.cli.doctor.inputs import find_env_value, read
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence import fields
-from incident_commander.history.audit.pending import WAITING, mark_of, waits_for
+from incident_commander.history.audit.pending import WAITING, list_pending_sinks, mark_of
 from incident_commander.ports import Cluster, Object
 from incident_commander.ports.cluster import pages
-from incident_commander.runtime.event_sinks import CONFIG_MAP, FILE, sorted_out
+from incident_commander.runtime.event_sinks import CONFIG_MAP, FILE, parse_each_sink
 
 _MAX_DELIVERY_DELAY = timedelta(minutes=10)
 """How long a finished Incident may be missing from a sink, since delivery is asynchronous."""
 
 
-async def look(cluster: Cluster, namespace: str, now: datetime) -> list[Sink]:
+async def read_sinks(cluster: Cluster, namespace: str, now: datetime) -> list[Sink]:
     """Return the delivery status of each configured sink. Raises ``ClusterError``."""
-    if not told(await cluster.list(kinds.DEPLOYMENT, namespace), "INCIDENT_COMMANDER_AUDIT_SINKS_FILE"):
+    if not find_env_value(await cluster.list(kinds.DEPLOYMENT, namespace), "INCIDENT_COMMANDER_AUDIT_SINKS_FILE"):
         return []
     stored = await cluster.get(kinds.CONFIG_MAP, namespace, CONFIG_MAP)
     try:
-        valid, invalid = sorted_out(fields.text(stored, "data", FILE))
+        valid, invalid = parse_each_sink(fields.text(stored, "data", FILE))
     except ConfigurationError as error:
         valid, invalid = {}, {CONFIG_MAP: str(error)}
     sinks = [*map(Sink, valid), *(Sink(name, failed=now, problem=problem) for name, problem in invalid.items())]
@@ -51,11 +51,11 @@ def _update_sink(sink: Sink, incident: Object, now: datetime) -> None:
     """Update the sink's delivery status from one Incident."""
     sink.took = max(filter(None, (sink.took, mark_of(incident, sink.name).at)), default=None)
     ended = fields.moment(incident, "status", "finishedAt")
-    if ended is not None and waits_for(incident, [sink.name], now):
+    if ended is not None and list_pending_sinks(incident, [sink.name], now):
         sink.lacks.append(ended)
 
 
-def recorded(facts: Facts) -> Iterator[Finding]:
+def check_audit_sinks(facts: Facts) -> Iterator[Finding]:
     """Check that each audit sink receives events."""
     if isinstance(facts.sinks, Unread):
         advice = f"request `get` permission on configmaps in {facts.namespace}, and `list` on incidents"

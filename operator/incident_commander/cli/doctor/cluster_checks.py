@@ -9,7 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.cli.doctor import needs
 from incident_commander.cli.doctor.facts import Facts, Unread
 from incident_commander.cli.doctor.finding import Finding, fail, ok, skipped, unknown, warn
-from incident_commander.evidence.gaps import listed
+from incident_commander.evidence.gaps import format_names
 from incident_commander.ports import Object
 
 _SKEW_WARN_SECONDS, _SKEW_FAIL_SECONDS = 2.0, 30.0
@@ -57,7 +57,7 @@ def features(facts: Facts) -> Iterator[Finding]:
         yield ok("Kubernetes", "supports admission policies and in-place Pod resize")
 
 
-def rights_to_install(facts: Facts) -> Iterator[Finding]:
+def check_install_permissions(facts: Facts) -> Iterator[Finding]:
     """Check the caller's permissions to install, unless the operator is already installed."""
     if facts.installed:
         return
@@ -80,7 +80,9 @@ def rights_to_install(facts: Facts) -> Iterator[Finding]:
 
 def setup_hook(facts: Facts) -> Iterator[Finding]:
     """Check for hook permissions left behind by an interrupted Helm run."""
-    reviews = [(permission, facts.rights.get(permission)) for permission in needs.of_the_setup_hook(facts.namespace)]
+    reviews = [
+        (permission, facts.rights.get(permission)) for permission in needs.setup_hook_permissions(facts.namespace)
+    ]
     leftover = [f"{permission.verb} {permission.resource}" for permission, allowed in reviews if allowed is True]
     unread = next((allowed for _, allowed in reviews if isinstance(allowed, Unread)), None)
     if leftover:
@@ -120,7 +122,7 @@ def _check_crd_versions(facts: Facts) -> Iterator[Finding]:
     if absent:
         yield fail(
             "Resources",
-            f"the CRDs are from another version and lack {listed(absent, 4)}",
+            f"the CRDs are from another version and lack {format_names(absent, 4)}",
             "kubectl apply --server-side -f crds/ (from this version; Incidents are preserved)",
         )
     else:
@@ -145,7 +147,7 @@ def installation(facts: Facts) -> Iterator[Finding]:
         )
 
 
-CHECKS = (api_server, clock, features, rights_to_install, setup_hook, resources, installation)
+CHECKS = (api_server, clock, features, check_install_permissions, setup_hook, resources, installation)
 
 
 def _missing_fields(installed: Sequence[Object], shipped: Mapping[str, Mapping[str, Any]]) -> list[str]:

@@ -9,33 +9,35 @@ from incident_commander.adapters.destinations import BY_FORMAT
 from incident_commander.api import kinds
 from incident_commander.api.notification_policy import NotificationEvent
 from incident_commander.api.statement import Severity
-from incident_commander.cli.doctor.asking import telling, told
 from incident_commander.cli.doctor.facts import Facts, Unread
 from incident_commander.cli.doctor.finding import Finding, fail, ok, skipped, warn
-from incident_commander.cli.doctor.login import mounted
+from incident_commander.cli.doctor.inputs import find_env_value, iter_env_values
+from incident_commander.cli.doctor.login import read_mounted_secret
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence import fields
-from incident_commander.notifier.policies import mistakes, otherwise, understood
-from incident_commander.notifier.preview import example, just_now, preview
+from incident_commander.notifier.policies import build_default_policy, find_policy_errors, parse_policies
+from incident_commander.notifier.preview import example, preview, replay_last_event
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import Cluster, Object
-from incident_commander.runtime.destinations import CONFIG_MAP, FILE, WEBHOOK, parsed
+from incident_commander.runtime.destinations import CONFIG_MAP, FILE, WEBHOOK, parse_destinations
 from incident_commander.settings import PREFIX, Settings
 
 _ENV_PREFIX = "INCIDENT_COMMANDER_NOTIFY_"
 
 
-async def trouble(cluster: Cluster, deployments: Sequence[Object] | Unread, namespace: str) -> str | Unread | None:
+async def validate_webhook(
+    cluster: Cluster, deployments: Sequence[Object] | Unread, namespace: str
+) -> str | Unread | None:
     """Validate the webhook URL. Return the error, an empty string if it is valid, or None if it is not set."""
-    address = told(deployments, f"{_ENV_PREFIX}URL")
-    for pod, path in telling(deployments, f"{_ENV_PREFIX}URL_FILE"):
-        address = await mounted(cluster, pod, path, namespace)
+    address = find_env_value(deployments, f"{_ENV_PREFIX}URL")
+    for pod, path in iter_env_values(deployments, f"{_ENV_PREFIX}URL_FILE"):
+        address = await read_mounted_secret(cluster, pod, path, namespace)
         if not address:
             return Unread("cannot read the Secret with the webhook URL")
     if address is None:
         return None
     try:
-        BY_FORMAT[told(deployments, f"{_ENV_PREFIX}FORMAT") or "JSON"].check({"url": address})
+        BY_FORMAT[find_env_value(deployments, f"{_ENV_PREFIX}FORMAT") or "JSON"].check({"url": address})
     except KeyError as error:
         return f"{_ENV_PREFIX}FORMAT is {error}; it must be one of {', '.join(BY_FORMAT)}"
     except ConfigurationError as error:
@@ -47,10 +49,10 @@ async def names_of(cluster: Cluster, namespace: str) -> list[str]:
     """Return the names of the configured destinations. Raises ``ClusterError`` or ``ConfigurationError``."""
     deployments = await cluster.list(kinds.DEPLOYMENT, namespace)
     names: list[str] = []
-    if told(deployments, f"{_ENV_PREFIX}DESTINATIONS_FILE"):
+    if find_env_value(deployments, f"{_ENV_PREFIX}DESTINATIONS_FILE"):
         stored = await cluster.get(kinds.CONFIG_MAP, namespace, CONFIG_MAP)
-        names += parsed(fields.text(stored, "data", FILE))
-    if told(deployments, f"{_ENV_PREFIX}URL") or told(deployments, f"{_ENV_PREFIX}URL_FILE"):
+        names += parse_destinations(fields.text(stored, "data", FILE))
+    if find_env_value(deployments, f"{_ENV_PREFIX}URL") or find_env_value(deployments, f"{_ENV_PREFIX}URL_FILE"):
         names.append(WEBHOOK)
     return names
 
@@ -59,7 +61,7 @@ async def links_in(cluster: Cluster, namespace: str) -> Mapping[str, str]:
     """Return the link templates for notifications. Raises ``ClusterError`` or ``ConfigurationError``."""
     deployments = await cluster.list(kinds.DEPLOYMENT, namespace)
     names = (f"{_ENV_PREFIX}LINKS", f"{PREFIX}CONSOLE_URL")
-    return Settings.from_environment({name: told(deployments, name) or "" for name in names}).notify_links
+    return Settings.from_environment({name: find_env_value(deployments, name) or "" for name in names}).notify_links
 
 
 def notifications(facts: Facts) -> Iterator[Finding]:
@@ -78,19 +80,19 @@ def notifications(facts: Facts) -> Iterator[Finding]:
         yield ok("Notifications", "no destination is configured, so approval requests are not sent")
 
 
-def who_is_told(facts: Facts) -> Iterator[Finding]:
+def check_routing(facts: Facts) -> Iterator[Finding]:
     """Check that the NotificationPolicies are valid and route Critical Incidents in every namespace."""
     bodies, names = facts.of(kinds.NOTIFICATION_POLICY), facts.destinations
     if isinstance(bodies, Unread) or isinstance(names, Unread) or not bodies:
         return
     advice = "preview the routing with `incident-commander notify --dry-run` (docs/notifications.md)"
-    policies, invalid = understood(bodies)
+    policies, invalid = parse_policies(bodies)
     for name in invalid:
         yield fail("Notifications", f"NotificationPolicy {name} is invalid and is ignored", advice)
     for policy in policies:
-        for problem in mistakes(policy, names, facts.now):
+        for problem in find_policy_errors(policy, names, facts.now):
             yield warn("Notifications", f"NotificationPolicy {policy.metadata.name}: {problem}", advice)
-    rules, namespaces = Rules(tuple(policies), otherwise(names)), facts.of(kinds.NAMESPACE)
+    rules, namespaces = Rules(tuple(policies), build_default_policy(names)), facts.of(kinds.NAMESPACE)
     known = () if isinstance(namespaces, Unread) else map(fields.name, namespaces)
     unrouted = [name for name in known if not _is_routed(rules, names, name, facts)]
     if names and unrouted:
@@ -103,6 +105,6 @@ def who_is_told(facts: Facts) -> Iterator[Finding]:
 def _is_routed(rules: Rules, names: Sequence[str], namespace: str, facts: Facts) -> bool:
     """Return True if a Critical Incident in the namespace reaches a destination within an hour."""
     incident = example(NotificationEvent.ESCALATED, Severity.CRITICAL, namespace, facts.now)
-    fresh = just_now(incident, names, facts.now)
+    fresh = replay_last_event(incident, names, facts.now)
     until = facts.now + timedelta(hours=1)
     return fresh is not None and any(any(preview(rules, fresh, name, facts.now, until)) for name in names)

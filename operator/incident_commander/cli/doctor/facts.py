@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
-from incident_commander.adapters.kubernetes.http_answer import Reached
+from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import GROUP
@@ -39,7 +39,7 @@ class Unread:
 
 
 @dataclass(frozen=True, slots=True)
-class Right:
+class Permission:
     """An RBAC permission. ``resource`` is ``plural[.group][/subresource]``; an empty ``user`` is the caller."""
 
     user: str
@@ -65,7 +65,7 @@ class Queries:
 
 
 @dataclass(frozen=True, slots=True)
-class Around:
+class PrometheusNetwork:
     """A Prometheus pod and the NetworkPolicies in its namespace."""
 
     pod: Object
@@ -103,8 +103,8 @@ class Facts:
     shipped: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     """Schemas of this version, by the name of their CRD."""
     breaker: Mapping[str, str] | Unread = field(default_factory=dict)
-    rights: Mapping[Right, bool | Unread] = field(default_factory=dict)
-    gateway: Reached | Unread | None = None
+    rights: Mapping[Permission, bool | Unread] = field(default_factory=dict)
+    gateway: ServiceResponse | Unread | None = None
     token: Token | Unread | None = None
     prometheus: str | None = None
     """The Prometheus URL, if configured."""
@@ -114,7 +114,7 @@ class Facts:
     """The result of each query in ``monitoring.QUESTIONS``; None for no data."""
     queries: Queries | Unread | None = None
     """None if the operator uses a different Prometheus."""
-    around: Around | None = None
+    around: PrometheusNetwork | None = None
     """None if Prometheus is not behind a readable Service in this cluster."""
     alertmanager: Mapping[str, Any] | Unread | None = None
     """Alertmanager's running configuration; None if no Alertmanager is known."""

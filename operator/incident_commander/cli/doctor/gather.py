@@ -8,13 +8,13 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
-from incident_commander.adapters.kubernetes.service_proxy import Reach
+from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.schemas import schemas
 from incident_commander.cli.doctor import audit, destinations, models, monitoring, needs
-from incident_commander.cli.doctor.asking import Wanted, read, told
-from incident_commander.cli.doctor.facts import Facts, Right, Token, Unread
+from incident_commander.cli.doctor.facts import Facts, Permission, Token, Unread
+from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
 from incident_commander.cli.work.session import whoami
 from incident_commander.errors import ClusterError
 from incident_commander.guards.gather import breaker_record
@@ -44,7 +44,7 @@ _KINDS_TO_LIST = (
 """The kinds to list, and whether to list only in the operator's namespace."""
 
 
-async def gather(cluster: Cluster, web: Reach, now: Callable[[], datetime], wanted: Wanted) -> Facts:
+async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions) -> Facts:
     """Collect the input of all checks. Raises ``ClusterError`` only if the API server is unavailable."""
     user, server_time = await _identify_caller(cluster)
     facts = Facts(now(), wanted.namespace, user, server_time, shipped=schemas())
@@ -67,7 +67,7 @@ async def gather(cluster: Cluster, web: Reach, now: Callable[[], datetime], want
     permissions = needs.installing(wanted.namespace)
     if installed:
         permissions = needs.needed(wanted.namespace) + needs.forbidden(wanted.namespace)
-    permissions += needs.of_the_setup_hook(wanted.namespace)
+    permissions += needs.setup_hook_permissions(wanted.namespace)
     reviews = await asyncio.gather(*(_review_access(cluster, slots, right) for right in permissions))
     facts = replace(
         facts,
@@ -83,12 +83,12 @@ async def gather(cluster: Cluster, web: Reach, now: Callable[[], datetime], want
         facts = replace(
             facts,
             gateway=await read(lambda: web.get(f"{gateway.rstrip('/')}/readyz")),
-            notifications=await destinations.trouble(cluster, facts.of(kinds.DEPLOYMENT), wanted.namespace),
+            notifications=await destinations.validate_webhook(cluster, facts.of(kinds.DEPLOYMENT), wanted.namespace),
             destinations=await read(lambda: destinations.names_of(cluster, wanted.namespace)),
-            language_models=await models.look(cluster, web, facts.of(kinds.DEPLOYMENT), facts),
-            sinks=await read(lambda: audit.look(cluster, wanted.namespace, facts.now)),
+            language_models=await models.check_models(cluster, web, facts.of(kinds.DEPLOYMENT), facts),
+            sinks=await read(lambda: audit.read_sinks(cluster, wanted.namespace, facts.now)),
         )
-    return await monitoring.look(facts, cluster, web, wanted)
+    return await monitoring.add_monitoring_facts(facts, cluster, web, wanted)
 
 
 async def _identify_caller(cluster: Cluster) -> tuple[str | Unread, datetime | None]:
@@ -101,7 +101,7 @@ async def _identify_caller(cluster: Cluster) -> tuple[str | Unread, datetime | N
     return identity.username or Unread("the response has no user name"), identity.server_time
 
 
-async def _review_access(cluster: Cluster, slots: asyncio.Semaphore, permission: Right) -> bool | Unread:
+async def _review_access(cluster: Cluster, slots: asyncio.Semaphore, permission: Permission) -> bool | Unread:
     resource, _, subresource = permission.resource.partition("/")
     plural, _, group = resource.partition(".")
     attributes = {"verb": permission.verb, "group": group, "resource": plural, "subresource": subresource}
@@ -132,7 +132,7 @@ async def _review_token(cluster: Cluster, token: str) -> Token:
 
 def gateway_url(namespace: str, deployments: Sequence[Object] | Unread, service: Object | Unread) -> str:
     """Return the URL of the gateway's Service, using HTTPS if the gateway has a certificate."""
-    scheme = "https" if told(deployments, _GATEWAY_CERTIFICATE) else "http"
+    scheme = "https" if find_env_value(deployments, _GATEWAY_CERTIFICATE) else "http"
     ports = [] if isinstance(service, Unread) else (service.get("spec") or {}).get("ports") or []
     port = ports[0].get("port") if ports else None
     return f"{scheme}://gateway.{namespace}.svc:{port or 8080}"

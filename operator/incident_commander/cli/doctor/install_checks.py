@@ -11,19 +11,19 @@ from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.cli.doctor import needs
-from incident_commander.cli.doctor.asking import told
-from incident_commander.cli.doctor.audit import recorded
-from incident_commander.cli.doctor.destinations import notifications, who_is_told
+from incident_commander.cli.doctor.audit import check_audit_sinks
+from incident_commander.cli.doctor.destinations import check_routing, notifications
 from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Unread, policy_of
 from incident_commander.cli.doctor.finding import Finding, fail, ok, unknown, warn
+from incident_commander.cli.doctor.inputs import find_env_value
 from incident_commander.cli.doctor.models import language_models
 from incident_commander.cli.doctor.runbooks import runbooks
 from incident_commander.cli.doctor.scope import scope, system_namespaces
-from incident_commander.consensus.envelope import key_counts
+from incident_commander.consensus.envelope import is_key_valid
 from incident_commander.consensus.membership import MIN_MEMBERS, is_quarantined, members_of, quorum
 from incident_commander.guards.breaker import list_tripped_namespaces, parse_breaker
 from incident_commander.ports import Object
-from incident_commander.runtime.lease import kept
+from incident_commander.runtime.lease import is_lease_active
 
 _EXPIRES_SOON = timedelta(days=30)
 _LEASE_GRACE = timedelta(seconds=30)
@@ -47,7 +47,7 @@ def processes(facts: Facts) -> Iterator[Finding]:
         return
     expected = ["coordinator", "executor", *(f"agent-{role}" for role in ROLES)]
     at = facts.server_time or facts.now
-    renewed = {lease["metadata"]["name"]: kept(lease, at, _LEASE_GRACE) for lease in leases}
+    renewed = {lease["metadata"]["name"]: is_lease_active(lease, at, _LEASE_GRACE) for lease in leases}
     expired = [name for name in expected if not renewed.get(name)]
     if expired:
         yield fail(
@@ -136,9 +136,9 @@ def signing(facts: Facts) -> Iterator[Finding]:
         yield ok("Keys", f"{checked} agents sign with a valid key")
 
 
-def rights(facts: Facts) -> Iterator[Finding]:
+def check_rbac(facts: Facts) -> Iterator[Finding]:
     """Check each ServiceAccount for missing and excessive permissions."""
-    hook = needs.of_the_setup_hook(facts.namespace)
+    hook = needs.setup_hook_permissions(facts.namespace)
     reviews = {r: a for r, a in facts.rights.items() if r.user and r not in hook}
     unread = next((a for a in reviews.values() if isinstance(a, Unread)), None)
     if unread is not None:
@@ -149,7 +149,7 @@ def rights(facts: Facts) -> Iterator[Finding]:
         )
         return
     needed, forbidden = needs.needed(facts.namespace), needs.forbidden(facts.namespace)
-    journaled = told(facts.of(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_CHANGES_RESOURCES") or ""
+    journaled = find_env_value(facts.of(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_CHANGES_RESOURCES") or ""
     granted = needs.journal_permissions(facts.namespace, journaled)
     needed += [permission for permission in forbidden if permission in granted]
     forbidden = [permission for permission in forbidden if permission not in granted]
@@ -221,16 +221,16 @@ CHECKS = (
     processes,
     agents,
     signing,
-    rights,
+    check_rbac,
     admission,
     runbooks,
     scope,
     system_namespaces,
     breaker,
     notifications,
-    who_is_told,
+    check_routing,
     language_models,
-    recorded,
+    check_audit_sinks,
 )
 
 
@@ -251,7 +251,7 @@ def _inspect_signing_keys(facts: Facts, agents: Sequence[Agent]) -> tuple[dict[s
     active_leases = {
         str(x["metadata"]["name"]): x
         for x in ([] if isinstance(leases, Unread) else leases)
-        if kept(x, at, _LEASE_GRACE)
+        if is_lease_active(x, at, _LEASE_GRACE)
     }
     invalid, unreported, checked = {}, [], 0
     for agent in agents:
@@ -263,7 +263,7 @@ def _inspect_signing_keys(facts: Facts, agents: Sequence[Agent]) -> tuple[dict[s
         key_id = str((lease["metadata"].get("annotations") or {}).get(ANNOTATION_KEY_ID) or "")
         if not key_id:
             unreported.append(name)
-        elif not any(key.key_id == key_id and key_counts(key, facts.now) for key in agent.spec.public_keys):
+        elif not any(key.key_id == key_id and is_key_valid(key, facts.now) for key in agent.spec.public_keys):
             invalid[name] = key_id
     return invalid, unreported, checked
 

@@ -12,8 +12,8 @@ from typing import Any
 
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.api import kinds
-from incident_commander.cli.doctor.asking import read, telling, told
 from incident_commander.cli.doctor.facts import Unread
+from incident_commander.cli.doctor.inputs import find_env_value, iter_env_values, read
 from incident_commander.evidence import fields
 from incident_commander.ports import Cluster, Object
 from incident_commander.settings import PREFIX
@@ -27,11 +27,11 @@ async def access(
     cluster: Cluster, deployments: Sequence[Object] | Unread, namespace: str, *, secret: bool
 ) -> PrometheusAccess:
     """Return the Prometheus headers set in the Deployments and, if ``secret`` is set, the credentials from Secrets."""
-    headers = _parse_pairs((told(deployments, _HEADERS) or "").split(","), "=")
+    headers = _parse_pairs((find_env_value(deployments, _HEADERS) or "").split(","), "=")
 
     async def content(setting: str) -> str:
-        for pod, path in telling(deployments, setting) if secret else ():
-            if text := await mounted(cluster, pod, path, namespace):
+        for pod, path in iter_env_values(deployments, setting) if secret else ():
+            if text := await read_mounted_secret(cluster, pod, path, namespace):
                 return text
         return ""
 
@@ -41,7 +41,7 @@ async def access(
     return PrometheusAccess(headers=headers, ca=await content(_CA_FILE))
 
 
-def own_access() -> PrometheusAccess | None:
+def access_from_environment() -> PrometheusAccess | None:
     """Return the caller's Prometheus credentials from the environment, or None."""
     token, ca, file = (
         Path(name) if (name := os.environ.get(variable)) else None
@@ -53,8 +53,10 @@ def own_access() -> PrometheusAccess | None:
 
 def cluster_labels(deployments: Sequence[Object] | Unread) -> dict[str, str]:
     """Return the labels that the operator adds to each query."""
-    shared = told(deployments, f"{PREFIX}PROMETHEUS_SHARED") != "false"
-    return _parse_pairs((told(deployments, f"{PREFIX}CLUSTER_LABELS") or "").split(","), "=") if shared else {}
+    shared = find_env_value(deployments, f"{PREFIX}PROMETHEUS_SHARED") != "false"
+    return (
+        _parse_pairs((find_env_value(deployments, f"{PREFIX}CLUSTER_LABELS") or "").split(","), "=") if shared else {}
+    )
 
 
 def _parse_pairs(entries: Iterable[str], separator: str) -> dict[str, str]:
@@ -65,7 +67,7 @@ def _parse_pairs(entries: Iterable[str], separator: str) -> dict[str, str]:
     }
 
 
-async def mounted(cluster: Cluster, pod: dict[str, Any], path: str, namespace: str) -> str:
+async def read_mounted_secret(cluster: Cluster, pod: dict[str, Any], path: str, namespace: str) -> str:
     """Return the content of a file that the pod mounts from a Secret, or an empty string if it is unavailable."""
     folder, _, file = path.rpartition("/")
     mounts = [

@@ -10,11 +10,11 @@ from datetime import timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from incident_commander.adapters.kubernetes.service_proxy import Reach
+from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.api import kinds
-from incident_commander.cli.doctor.asking import read, told
 from incident_commander.cli.doctor.facts import Facts, Unread
 from incident_commander.cli.doctor.finding import Finding, fail, ok, skipped, warn
+from incident_commander.cli.doctor.inputs import find_env_value, read
 from incident_commander.errors import ConfigurationError, NotAnswered, Unavailable
 from incident_commander.evidence import fields
 from incident_commander.ports import Cluster, LanguageModel, Object, Options
@@ -42,11 +42,11 @@ _AWS_ERROR_MESSAGES = {
 }
 
 
-async def look(
-    cluster: Cluster, web: Reach, deployments: Sequence[Object] | Unread, facts: Facts
+async def check_models(
+    cluster: Cluster, web: ServiceClient, deployments: Sequence[Object] | Unread, facts: Facts
 ) -> Mapping[str, Finding] | Unread:
     """Return a finding for each configured model, by name. Never raises."""
-    if told(deployments, "INCIDENT_COMMANDER_LANGUAGE_MODELS_FILE") is None:
+    if find_env_value(deployments, "INCIDENT_COMMANDER_LANGUAGE_MODELS_FILE") is None:
         return {}
     stored = await read(lambda: cluster.get(kinds.CONFIG_MAP, facts.namespace, _CONFIG_MAP))
     if isinstance(stored, Unread):
@@ -54,14 +54,14 @@ async def look(
     # Imported late, because most installations have no models.
     from incident_commander.adapters.options import NotInstalled
     from incident_commander.runtime.drivers import read_yaml
-    from incident_commander.runtime.language_models import products, understood
+    from incident_commander.runtime.language_models import build_model_config, products
 
     models: Mapping[str, Configured[LanguageModel]] = {}
     general_findings = {}
     try:
         configured = read_yaml(fields.text(stored, "data", _FILE))
         models = products(configured)
-        understood(_without_files(configured))
+        build_model_config(_without_files(configured))
         if guardrail := configured.get("guardrail"):
             general_findings[_GUARDRAIL] = await _check_guardrail(
                 {key: value for key, value in guardrail.items() if value}
@@ -95,7 +95,7 @@ def language_models(facts: Facts) -> Iterator[Finding]:
         yield from facts.language_models.values()
 
 
-async def _check_model(name: str, type_: str, options: Options, web: Reach, facts: Facts) -> Finding:
+async def _check_model(name: str, type_: str, options: Options, web: ServiceClient, facts: Facts) -> Finding:
     if type_ in ("bedrock", "bedrock-embeddings"):
         return await _check_bedrock_model(name, options, facts)
     if type_ in ("openai-compatible", "openai-embeddings"):
@@ -105,16 +105,16 @@ async def _check_model(name: str, type_: str, options: Options, web: Reach, fact
 
 async def _check_bedrock_model(name: str, options: Options, facts: Facts) -> Finding:
     from incident_commander.adapters import aws
-    from incident_commander.adapters.llm.bedrock_standing import standing
-    from incident_commander.adapters.options import installed
+    from incident_commander.adapters.llm.bedrock_standing import fetch_model_availability
+    from incident_commander.adapters.options import require_installed
 
     label = f"{name}: {options['model']} in {options['region']}"
     if "url" in options and _ENDPOINT_VARIABLE not in os.environ:
         reason = f"{label}: `url` is an inference endpoint, which does not report model access"
         return skipped(_CHECK, reason, f"set {_ENDPOINT_VARIABLE} to your `bedrock` endpoint and run doctor again")
     try:
-        installed("botocore", "aws")
-        status = await standing(_drop_missing_credentials(options))
+        require_installed("botocore", "aws")
+        status = await fetch_model_availability(_drop_missing_credentials(options))
     except ConfigurationError as error:
         return skipped(_CHECK, f"{label}: {error}")
     except aws.ServiceError as error:
@@ -157,7 +157,7 @@ def _drop_missing_credentials(options: Options) -> Options:
     return options if exists else {key: value for key, value in options.items() if key != "credentialsFile"}
 
 
-async def _check_openai_server(name: str, options: Options, web: Reach) -> Finding:
+async def _check_openai_server(name: str, options: Options, web: ServiceClient) -> Finding:
     """Check that an OpenAI-compatible server, such as vLLM, Ollama or llama.cpp, lists the model.
 
     See https://platform.openai.com/docs/api-reference/models/list.

@@ -13,16 +13,16 @@ from urllib.parse import quote, urlsplit
 
 import yaml
 
-from incident_commander.adapters.kubernetes.service_proxy import Reach
+from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.answers import missing
 from incident_commander.api import kinds
-from incident_commander.cli.doctor.asking import Wanted, read, told
-from incident_commander.cli.doctor.facts import Around, Facts, Queries, Unread
+from incident_commander.cli.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
+from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
 from incident_commander.cli.doctor.login import access, cluster_labels
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence import fields
-from incident_commander.evidence.promql import narrowed
+from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.ports import Cluster
 
 QUESTIONS: Mapping[str, str] = {
@@ -44,10 +44,10 @@ _QUERIES = re.compile(
 )
 
 
-async def look(facts: Facts, cluster: Cluster, web: Reach, wanted: Wanted) -> Facts:
+async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClient, wanted: DoctorOptions) -> Facts:
     """Return ``facts`` with the Prometheus and Alertmanager data added."""
     deployments = facts.of(kinds.DEPLOYMENT)
-    configured = (told(deployments, _URL) or "").rstrip("/")
+    configured = (find_env_value(deployments, _URL) or "").rstrip("/")
     url = (wanted.prometheus_url or configured).rstrip("/") or None
     if url is not None:
         is_operator_url = url == configured
@@ -58,7 +58,7 @@ async def look(facts: Facts, cluster: Cluster, web: Reach, wanted: Wanted) -> Fa
         labels = cluster_labels(deployments)
         results: dict[str, float | Unread | None] = {}
         for name, query in QUESTIONS.items():
-            results[name] = await read(partial(_query_scalar, web, url, narrowed(query, labels), login))
+            results[name] = await read(partial(_query_scalar, web, url, inject_label_matchers(query, labels), login))
             if isinstance(results["reachable"], Unread):
                 break
         facts = replace(
@@ -90,7 +90,7 @@ async def look(facts: Facts, cluster: Cluster, web: Reach, wanted: Wanted) -> Fa
     return facts
 
 
-async def _get_json(web: Reach, url: str, login: PrometheusAccess | None = None) -> Any:
+async def _get_json(web: ServiceClient, url: str, login: PrometheusAccess | None = None) -> Any:
     response = await web.get(url, login)
     if response.status in (401, 403):
         hint = f": set {_TOKEN_FILE}" if "/api/v1/" in url else ""
@@ -101,7 +101,7 @@ async def _get_json(web: Reach, url: str, login: PrometheusAccess | None = None)
         raise IncidentCommanderError(f"{url} returned {response.status} without a JSON body") from None
 
 
-async def _query_scalar(web: Reach, base: str, query: str, login: PrometheusAccess | None) -> float | None:
+async def _query_scalar(web: ServiceClient, base: str, query: str, login: PrometheusAccess | None) -> float | None:
     response = await _get_json(web, f"{base}/api/v1/query?query={quote(query)}", login)
     if not isinstance(response, dict) or response.get("status") != "success":
         raise IncidentCommanderError(f"{base} is not Prometheus or rejected the query: {str(response)[:200]}")
@@ -111,7 +111,7 @@ async def _query_scalar(web: Reach, base: str, query: str, login: PrometheusAcce
     return float(result[0]["value"][1]) if result else None
 
 
-async def _count_operator_queries(cluster: Cluster, web: Reach, namespace: str) -> Queries:
+async def _count_operator_queries(cluster: Cluster, web: ServiceClient, namespace: str) -> Queries:
     """Count the operator's successful and failed queries. Its network access may differ from doctor's."""
     pods = await cluster.list(kinds.POD, namespace, labels=_CLIENT_SELECTOR)
     urls = [f"http://{fields.name(pod)}.{namespace}.pod:8081/metrics" for pod in pods]
@@ -123,7 +123,7 @@ async def _count_operator_queries(cluster: Cluster, web: Reach, namespace: str) 
     return Queries(int(counts[b"Answered"]), int(counts[b"Failed"]))
 
 
-async def _read_network_policies(cluster: Cluster, url: str) -> Around | None:
+async def _read_network_policies(cluster: Cluster, url: str) -> PrometheusNetwork | None:
     """Return a Prometheus pod and its namespace's NetworkPolicies, if the URL points to a Service."""
     name, namespace, *rest = [*(urlsplit(url).hostname or "").split("."), ""]
     if not namespace or rest[0] not in ("", "svc"):
@@ -137,10 +137,10 @@ async def _read_network_policies(cluster: Cluster, url: str) -> Around | None:
     policies = await read(partial(cluster.list, kinds.NETWORK_POLICY, namespace))
     if isinstance(pods, Unread) or isinstance(policies, Unread) or not pods:
         return None
-    return Around(pods[0], policies)
+    return PrometheusNetwork(pods[0], policies)
 
 
-async def _discover_alertmanager(web: Reach, prometheus: str, login: PrometheusAccess | None) -> str | None:
+async def _discover_alertmanager(web: ServiceClient, prometheus: str, login: PrometheusAccess | None) -> str | None:
     """Return the URL of the first active Alertmanager that Prometheus reports."""
     response = await _get_json(web, f"{prometheus}/api/v1/alertmanagers", login)
     active = ((response or {}).get("data") or {}).get("activeAlertmanagers") or []
@@ -148,7 +148,7 @@ async def _discover_alertmanager(web: Reach, prometheus: str, login: PrometheusA
     return next((url for url in urls if url), None)
 
 
-async def _read_alertmanager_config(web: Reach, base: str) -> Mapping[str, Any]:
+async def _read_alertmanager_config(web: ServiceClient, base: str) -> Mapping[str, Any]:
     status = await _get_json(web, f"{base}/api/v2/status")
     original = str(((status or {}).get("config") or {}).get("original"))
     try:

@@ -9,7 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.cli.doctor import routes
 from incident_commander.cli.doctor.facts import Facts, Queries, Unread
 from incident_commander.cli.doctor.finding import Finding, fail, ok, skipped, unknown, warn
-from incident_commander.cli.doctor.letting_in import keeping_out
+from incident_commander.cli.doctor.network_policies import find_blocking_policy
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
@@ -135,7 +135,7 @@ def _check_network_policies(facts: Facts) -> Iterator[Finding]:
     known = () if isinstance(namespaces, Unread) else namespaces
     fallback = {"metadata": {"name": facts.namespace, "labels": {"kubernetes.io/metadata.name": facts.namespace}}}
     operator_namespace = next((namespace for namespace in known if fields.name(namespace) == facts.namespace), fallback)
-    if policy := keeping_out(facts.around.policies, facts.around.pod, caller, operator_namespace):
+    if policy := find_blocking_policy(facts.around.policies, facts.around.pod, caller, operator_namespace):
         prometheus_namespace = fields.namespace(facts.around.pod)
         yield warn(
             "Network",
@@ -189,7 +189,7 @@ def _check_route(config: Mapping[str, Any], receivers: Mapping[str, Mapping[str,
             "Alertmanager", "send_resolved is false", "set it to true so that Incidents close when alerts resolve"
         )
     first = gateway_routes[0]
-    receiver, bypassed = first.route["receiver"], routes.left_out(first)
+    receiver, bypassed = first.route["receiver"], routes.find_bypassed_receiver(first)
     if first.above and not first.route.get("continue"):
         yield warn(
             "Alertmanager",
@@ -202,7 +202,7 @@ def _check_route(config: Mapping[str, Any], receivers: Mapping[str, Mapping[str,
             f"alerts that match the route to {receiver} no longer reach receiver {bypassed}, despite `continue: true`",
             f"add a final sibling route without matchers: `- receiver: {bypassed}` (docs/alertmanager.md)",
         )
-    elif (interceptor := routes.taken_before(first, _list_active_receivers(config))) != "":
+    elif (interceptor := routes.find_intercepting_receiver(first, _list_active_receivers(config))) != "":
         yield warn(
             "Alertmanager",
             f"alerts that match the earlier route to receiver {interceptor} never reach {receiver}",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_commander.api.names import ROLES
-from incident_commander.cli.doctor.facts import Right
+from incident_commander.cli.doctor.facts import Permission
 from incident_commander.history.changes.watched import WRITERS
 
 SETUP = "setup"
@@ -47,34 +47,34 @@ _FORBIDDEN: dict[str, tuple[tuple[str, str], ...]] = {
 }
 
 
-def installing(namespace: str) -> list[Right]:
+def installing(namespace: str) -> list[Permission]:
     """Return the permissions that the caller needs to install the chart."""
-    return [Right("", verb, resource, namespace) for verb, resource in INSTALLING]
+    return [Permission("", verb, resource, namespace) for verb, resource in INSTALLING]
 
 
-def needed(namespace: str) -> list[Right]:
+def needed(namespace: str) -> list[Permission]:
     """Return the cluster-wide permissions that the operator's ServiceAccounts need."""
     return _expand_permissions(namespace, _NEEDED)
 
 
-def forbidden(namespace: str) -> list[Right]:
+def forbidden(namespace: str) -> list[Permission]:
     """Return the permissions that would let one component bypass the quorum or read Secrets."""
     return _expand_permissions(namespace, _FORBIDDEN)
 
 
-def journal_permissions(namespace: str, resources: str) -> list[Right]:
+def journal_permissions(namespace: str, resources: str) -> list[Permission]:
     """Return the permissions that the chart grants the change journal for ``changes.resources`` (comma-separated)."""
     return [
-        Right(service_account(namespace, f"agent-{writer.value}"), "list", resource)
+        Permission(service_account(namespace, f"agent-{writer.value}"), "list", resource)
         for writer in WRITERS
         for resource in resources.replace(",", " ").split()
     ]
 
 
-def of_the_setup_hook(namespace: str) -> list[Right]:
+def setup_hook_permissions(namespace: str) -> list[Permission]:
     """Return the permissions that the setup hook may hold only while Helm runs it."""
     user = service_account(namespace, SETUP)
-    return [Right(user, "create", "secrets", namespace), Right(user, "create", "agents.incidentcommander.io")]
+    return [Permission(user, "create", "secrets", namespace), Permission(user, "create", "agents.incidentcommander.io")]
 
 
 def service_account(namespace: str, name: str) -> str:
@@ -82,9 +82,11 @@ def service_account(namespace: str, name: str) -> str:
     return f"system:serviceaccount:{namespace}:{name}"
 
 
-def _expand_permissions(namespace: str, table: dict[str, tuple[tuple[str, str], ...]]) -> list[Right]:
+def _expand_permissions(namespace: str, table: dict[str, tuple[tuple[str, str], ...]]) -> list[Permission]:
     names: Sequence[tuple[str, str]] = [(name, name) for name in ("gateway", "coordinator", "executor")]
     names = [*names, *((f"agent-{role}", "agent") for role in ROLES)]
     return [
-        Right(service_account(namespace, name), verb, resource) for name, row in names for verb, resource in table[row]
+        Permission(service_account(namespace, name), verb, resource)
+        for name, row in names
+        for verb, resource in table[row]
     ]

@@ -11,13 +11,13 @@ from rich.table import Table
 from rich.text import Text
 
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
-from incident_commander.adapters.kubernetes.service_proxy import Reach
+from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
 from incident_commander.cli.doctor import cluster_checks, install_checks, monitoring_checks
-from incident_commander.cli.doctor.asking import Wanted
 from incident_commander.cli.doctor.facts import Facts
 from incident_commander.cli.doctor.finding import Finding, Verdict
 from incident_commander.cli.doctor.gather import gather
+from incident_commander.cli.doctor.inputs import DoctorOptions
 from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import ExitCode
@@ -79,7 +79,7 @@ def _render_verdict(facts: Facts, findings: Sequence[Finding]) -> Text:
 
 
 def examine_with(
-    wanted: Wanted, kubeconfig: str | None, context: str | None, output: PageOutput, session: Session
+    wanted: DoctorOptions, kubeconfig: str | None, context: str | None, output: PageOutput, session: Session
 ) -> ExitCode:
     """Connect to the cluster, run all checks and print the report."""
     try:
@@ -96,11 +96,11 @@ def examine_with(
     return ExitCode.DONE if healthy(findings) else ExitCode.NO
 
 
-async def _collect_facts(kubeconfig: str | None, context: str | None, wanted: Wanted, now: Any) -> Facts:
+async def _collect_facts(kubeconfig: str | None, context: str | None, wanted: DoctorOptions, now: Any) -> Facts:
     agent = "incident-commander-doctor"
     transport = await Transport.connect(kubeconfig, context)
     try:
         cluster = KubernetesCluster(transport, Identity(user_agent=agent))
-        return await gather(cluster, Reach(transport, agent), now, wanted)
+        return await gather(cluster, ServiceClient(transport, agent), now, wanted)
     finally:
         await transport.close()

@@ -15,7 +15,7 @@ _META_ALERTS = ("Watchdog", "InfoInhibitor", "DeadMansSwitch")
 
 
 @dataclass(frozen=True, slots=True)
-class Placed:
+class RoutePosition:
     """A route with its parent's receiver (empty at the root) and its later siblings."""
 
     route: _Route
@@ -25,19 +25,21 @@ class Placed:
     """The routes evaluated earlier at this level or above, each with its receiver."""
 
 
-def leading_to(receivers: Collection[str], top: _Route) -> list[Placed]:
+def leading_to(receivers: Collection[str], top: _Route) -> list[RoutePosition]:
     """Return the routes to any of the receivers, in evaluation order."""
-    return [placed for placed in _walk_routes(Placed(top, "", ()), "") if placed.route.get("receiver") in receivers]
+    return [
+        placed for placed in _walk_routes(RoutePosition(top, "", ()), "") if placed.route.get("receiver") in receivers
+    ]
 
 
-def left_out(placed: Placed) -> str:
+def find_bypassed_receiver(placed: RoutePosition) -> str:
     """Return the parent's receiver if this route diverts alerts from it, or an empty string."""
     if not placed.above or any(_collect_matchers(route) <= _collect_matchers(placed.route) for route in placed.after):
         return ""
     return placed.above
 
 
-def taken_before(placed: Placed, telling: Collection[str]) -> str:
+def find_intercepting_receiver(placed: RoutePosition, telling: Collection[str]) -> str:
     """Return the first receiver in ``telling`` that intercepts alerts before this route, or an empty string.
 
     Routes for meta-alerts such as Watchdog are ignored.
@@ -51,7 +53,7 @@ def taken_before(placed: Placed, telling: Collection[str]) -> str:
     return ""
 
 
-def _walk_routes(placed: Placed, parent_receiver: str) -> Iterator[Placed]:
+def _walk_routes(placed: RoutePosition, parent_receiver: str) -> Iterator[RoutePosition]:
     yield placed
     receiver = str(placed.route.get("receiver") or parent_receiver)
     children = placed.route.get("routes") or []
@@ -60,7 +62,7 @@ def _walk_routes(placed: Placed, parent_receiver: str) -> Iterator[Placed]:
             *placed.before,
             *((sibling, str(sibling.get("receiver") or receiver)) for sibling in children[: number - 1]),
         ]
-        yield from _walk_routes(Placed(child, receiver, children[number:], before), receiver)
+        yield from _walk_routes(RoutePosition(child, receiver, children[number:], before), receiver)
 
 
 def _collect_matchers(route: _Route) -> frozenset[str]:

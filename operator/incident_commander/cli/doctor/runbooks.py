@@ -9,7 +9,7 @@ from incident_commander.api.causes.facts import KNOWN
 from incident_commander.cli.doctor.facts import Facts, Unread
 from incident_commander.cli.doctor.finding import Finding, fail, ok, unknown
 from incident_commander.planning.fact_names import unknown_facts
-from incident_commander.planning.promql import unmeasurable
+from incident_commander.planning.promql import find_invalid_queries
 from incident_commander.planning.runbooks import runbooks_of
 from incident_commander.planning.step_parameters import wrong_parameters
 
@@ -27,7 +27,7 @@ def runbooks(facts: Facts) -> Iterator[Finding]:
     problems += [
         problem for runbook in parsed for problem in (*unknown_facts(runbook, KNOWN), *wrong_parameters(runbook))
     ]
-    query_problems = [problem for runbook in parsed for problem in unmeasurable(runbook)]
+    query_problems = [problem for runbook in parsed for problem in find_invalid_queries(runbook)]
     for problem in problems:
         yield fail("Runbooks", problem, "fix the Runbook: invalid Runbooks are never planned")
     for problem in query_problems:

@@ -11,7 +11,7 @@ from rich.padding import Padding
 from rich.text import Text
 
 from incident_commander.cli.render.text import duration, styled, when
-from incident_commander.evidence.edited import Edited
+from incident_commander.evidence.edited import ObjectChange
 
 _MAX_FIELDS = 12
 """Fields shown per change; -o json has all."""
@@ -21,7 +21,7 @@ _MAX_FIELDS = 12
 class ChangesView:
     """A list of changes, with one line per changed field."""
 
-    edits: Sequence[Edited]
+    edits: Sequence[ObjectChange]
     now: datetime
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
@@ -39,7 +39,7 @@ class ChangesView:
                 yield Padding(line, (0, 0, 0, 4))
 
 
-def in_a_line(edit: Edited) -> str:
+def summarize_edit(edit: ObjectChange) -> str:
     """Summarise a change and its first two fields on one line."""
     differences = [str(difference) for difference in edit.differences]
     more = f", and {len(differences) - 2} more" if len(differences) > 2 else ""
@@ -47,12 +47,12 @@ def in_a_line(edit: Edited) -> str:
     return f"{edit.ref} {_describe_edit(edit)}{f': {fields}' if fields else ''}"
 
 
-def _describe_edit(edit: Edited) -> str:
+def _describe_edit(edit: ObjectChange) -> str:
     """Describe the change and the client that made it."""
     return edit.said if edit.version.confirmed else f"{edit.said} (unconfirmed: recorded by only one agent)"
 
 
-def _render_fields(edit: Edited) -> Iterator[Text]:
+def _render_fields(edit: ObjectChange) -> Iterator[Text]:
     if reason := edit.unseen():
         yield styled(reason, "dim")
     differences = edit.differences if edit.what != "Restarted" else []

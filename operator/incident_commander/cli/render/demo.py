@@ -19,8 +19,8 @@ from incident_commander.api.kinds import AGENT
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, Decision
 from incident_commander.cli.render.text import clock, styled
-from incident_commander.consensus.certificate import flaw_of
-from incident_commander.history.words.plans import plan_rows, undo_rows, votes_in_words
+from incident_commander.consensus.certificate import explain_invalid_certificate
+from incident_commander.history.words.plans import describe_votes, plan_rows, undo_rows
 from incident_rehearsal.cluster import AuditEntry
 from incident_rehearsal.recording import Recording
 
@@ -79,7 +79,7 @@ def sections(recording: Recording) -> Iterator[Section]:
                 "Plan", fix, Group(*(styled(f"{label}: {text}" if label else text) for label, text in others))
             )
         yield Section(
-            "Votes", votes_in_words(incident.status.consensus), _render_votes(incident.status.consensus), Mood.GOOD
+            "Votes", describe_votes(incident.status.consensus), _render_votes(incident.status.consensus), Mood.GOOD
         )
         if plan is not None and certificate is not None:
             yield _render_certificate(recording, incident, plan, certificate)
@@ -155,7 +155,8 @@ def _render_certificate(recording: Recording, incident: Incident, plan: Plan, ce
     agents = [Agent.model_validate(obj) for obj in recording.system.world.api.store.scan(AGENT)]
     tampered = certificate.model_copy(update={"envelopes": [_corrupt_signature(e) for e in certificate.envelopes]})
     problem, tamper_error = (
-        flaw_of(candidate, incident, plan, agents, candidate.issued_at) for candidate in (certificate, tampered)
+        explain_invalid_certificate(candidate, incident, plan, agents, candidate.issued_at)
+        for candidate in (certificate, tampered)
     )
     verdict = f"valid: {len(certificate.envelopes)} Ed25519 signatures over this plan"
     reason = tamper_error.partition(":")[0] or "NOT REJECTED"

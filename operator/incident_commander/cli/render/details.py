@@ -23,9 +23,9 @@ from incident_commander.api.statement import Decision
 from incident_commander.cli.render.plan import plan_diff
 from incident_commander.cli.render.text import moment, safe, styled
 from incident_commander.cli.render.timeline import timeline_view
-from incident_commander.history.words.citations import where
-from incident_commander.history.words.plans import votes_in_words
-from incident_commander.history.words.story import opened_at, story
+from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.plans import describe_votes
+from incident_commander.history.words.story import merge_timeline, opened_at
 
 _CHECK = {
     CheckResult.PASS: ("✓ pass", "green"),
@@ -45,20 +45,20 @@ _Cell = str | Text
 def details(incident: Incident) -> Iterator[RenderableType]:
     """Yield the sections that ``show -o wide`` adds."""
     status = incident.status
-    sections: dict[str, Iterable[RenderableType]] = {"Evidence": _evidence(incident)}
+    sections: dict[str, Iterable[RenderableType]] = {"Evidence": _render_evidence(incident)}
     if status.explanation is not None:
         sections["Language model"] = _render_explanation(status.explanation)
     if status.plan is not None:
         sections["Plan"] = [plan_diff(status.plan)]
     if status.consensus.round or status.consensus.history:
-        sections["Votes"] = _votes(status.consensus)
+        sections["Votes"] = _render_votes(status.consensus)
     if status.execution.attempts or any(not g.allowed for g in status.execution.guards):
         sections["Execution"] = _render_execution(status.execution)
     if status.verification is not None:
         sections["Verification"] = _render_verification(status.verification, ended=status.phase.terminal)
     if status.told:
         sections["Notifications"] = [_build_table(_list_deliveries(status))]
-    sections["Timeline"] = [timeline_view(story(incident), opened_at(incident), limit=120)]
+    sections["Timeline"] = [timeline_view(merge_timeline(incident), opened_at(incident), limit=120)]
     for title, body in sections.items():
         yield from (Text(), Text(title, style="bold underline"), Padding(Group(*body), (0, 0, 0, 2), expand=False))
 
@@ -86,7 +86,7 @@ def _join_parts(*parts: str) -> str:
     return ": ".join(part for part in parts if part)
 
 
-def _evidence(incident: Incident) -> Iterator[RenderableType]:
+def _render_evidence(incident: Incident) -> Iterator[RenderableType]:
     status = incident.status
     for rank, hypothesis in enumerate(status.hypotheses):
         at = f" in {hypothesis.object}" if hypothesis.object is not None else ""
@@ -95,7 +95,8 @@ def _evidence(incident: Incident) -> Iterator[RenderableType]:
         )
         if rank == 0:
             yield from (
-                _build_table([("   -", f"{where(citation)}: {citation.value}")]) for citation in hypothesis.evidence
+                _build_table([("   -", f"{describe_source(citation)}: {citation.value}")])
+                for citation in hypothesis.evidence
             )
     yield from (styled(f"missing evidence: {gap}", "yellow") for gap in status.gaps)
     if (forecast := status.forecast) is not None:
@@ -106,7 +107,9 @@ def _render_explanation(explanation: Explanation) -> Iterator[RenderableType]:
     """Render the model's statements with their citations, token usage and cost."""
     for claim in explanation.claims:
         yield styled(claim.text)
-        yield from (_build_table([("   -", f"{where(citation)}: {citation.value}")]) for citation in claim.evidence)
+        yield from (
+            _build_table([("   -", f"{describe_source(citation)}: {citation.value}")]) for citation in claim.evidence
+        )
     if explanation.unanswered:
         requests = sum(failure.times for failure in explanation.unanswered)
         yield styled(f"{requests} requests had no usable response; see `show --why`", "dim")
@@ -117,11 +120,11 @@ def _render_explanation(explanation: Explanation) -> Iterator[RenderableType]:
     yield styled(f"by {explanation.model} ({explanation.prompt}), {spent}{dropped}", "dim")
 
 
-def _votes(consensus: Consensus) -> Iterator[RenderableType]:
+def _render_votes(consensus: Consensus) -> Iterator[RenderableType]:
     """Render the current round's result and votes, the certificate and earlier rounds."""
     if consensus.round:
         plan = f"plan {consensus.plan_digest[:19]}…"
-        yield styled(f"Round {consensus.round}, {plan}: {consensus.decision}; {votes_in_words(consensus)}")
+        yield styled(f"Round {consensus.round}, {plan}: {consensus.decision}; {describe_votes(consensus)}")
         cast = {vote.agent: vote for vote in consensus.votes}
         rows: list[Sequence[_Cell]] = []
         for member in consensus.members:

@@ -24,12 +24,12 @@ from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import CitationKind, Hypothesis, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
-from incident_commander.cli.render.changes import in_a_line
+from incident_commander.cli.render.changes import summarize_edit
 from incident_commander.cli.render.details import details
-from incident_commander.cli.render.text import duration, folded, moment, safe, styled
-from incident_commander.evidence.edited import Edited
+from incident_commander.cli.render.text import duration, moment, safe, styled, wrap_text
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.history.words.plans import Row, measured, plan_rows
+from incident_commander.history.words.plans import Row, describe_verification, plan_rows
 from incident_commander.history.words.seen_before import seen_before
 from incident_commander.history.words.story import opened_at
 from incident_commander.ports import Similar
@@ -55,7 +55,7 @@ class NextStep:
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         """Yield pre-wrapped lines that Rich must not wrap again."""
-        for index, line in enumerate(folded(f"Next: {safe(self.advice)}", options.max_width)):
+        for index, line in enumerate(wrap_text(f"Next: {safe(self.advice)}", options.max_width)):
             text = Text(line, no_wrap=True, overflow="ignore")
             if index == 0:
                 text.stylize("bold yellow", 0, len("Next:"))
@@ -73,7 +73,7 @@ def phase_text(incident: Incident) -> Text:
     return Text(text, style=_TONE_STYLE[tone])
 
 
-def _opened(incident: Incident, now: datetime) -> str:
+def _format_opened(incident: Incident, now: datetime) -> str:
     """Format the start time with the duration or age; return an empty string if it is unknown."""
     started, end = opened_at(incident), incident.status.finished_at
     if started is None:
@@ -87,7 +87,7 @@ def incident_page(
     now: datetime,
     advice: str = "",
     effects: Sequence[Incident] = (),
-    changed: Sequence[Edited] = (),
+    changed: Sequence[ObjectChange] = (),
     past: Sequence[Similar] = (),
     program: str = "incident-commander",
     wide: bool = False,
@@ -107,7 +107,7 @@ def incident_page(
         *cause_rows(status.hypotheses, status.message, status.plan),
         *_build_model_rows(status.explanation, program),
         *_build_status_rows(incident, now, effects),
-        *_changed(incident, changed, program, wide),
+        *_build_change_rows(incident, changed, program, wide),
         *_build_history_rows(incident, past, program),
     ]
     parts.append(table_of([*rows, *(_build_detail_rows(incident) if wide else ())]))
@@ -188,7 +188,7 @@ def _build_status_rows(incident: Incident, now: datetime, effects: Sequence[Inci
     if status.mode:
         default_reason = ", no policy matches" if spec.target_ref else ", because there is no target"
         yield "Mode", f"{status.mode}" + (f" by policy {status.policy}" if status.policy else default_reason)
-    if when := _opened(incident, now):
+    if when := _format_opened(incident, now):
         yield "Opened", when
     if status.gaps:
         yield "Missing data", "; ".join(status.gaps)
@@ -202,12 +202,12 @@ def _alert_state(incident: Incident) -> str:
     return "resolved" if resolved and reported is AlertStatus.FIRING else reported
 
 
-def _changed(incident: Incident, changed: Sequence[Edited], program: str, wide: bool) -> Iterator[Row]:
+def _build_change_rows(incident: Incident, changed: Sequence[ObjectChange], program: str, wide: bool) -> Iterator[Row]:
     opened = opened_at(incident)
     shown = changed if wide else changed[:_MAX_CHANGES]
     for index, edit in enumerate(shown):
         before = f"{duration(opened - edit.version.at)} before, " if opened is not None else ""
-        yield "" if index else "Changed", f"{before}{in_a_line(edit)}"
+        yield "" if index else "Changed", f"{before}{summarize_edit(edit)}"
     if len(changed) > len(shown):
         yield "", f"and {len(changed) - len(shown)} more: {program} changes -n {incident.metadata.namespace}"
 
@@ -250,7 +250,7 @@ def _build_progress_rows(incident: Incident) -> Iterator[Row]:
     elif status.execution.waiting_until is not None and denial is not None:
         yield "Waiting", denial.message
     if status.phase is Phase.VERIFYING and status.plan is not None and status.verification is not None:
-        yield "Verifying", f"{measured(status.plan.verification)}{_format_deadline(status.deadline)}"
+        yield "Verifying", f"{describe_verification(status.plan.verification)}{_format_deadline(status.deadline)}"
         if messages := [
             safe(c.message, _MAX_CHECK_LENGTH) for c in status.verification.checks if c.name != CHANGE_IN_PLACE
         ]:

@@ -58,7 +58,7 @@ class IncidentTable:
             yield Text.assemble("  ", styled(_format_summary(incident), "dim"))
             for effect in effects.get(incident.key[:256], ()):
                 yield Text(f"  └ {self._name(effect)}", overflow="fold")
-                yield Text.assemble("    ", styled(f"{_target(effect)}  waiting for the root Incident", "dim"))
+                yield Text.assemble("    ", styled(f"{_format_target(effect)}  waiting for the root Incident", "dim"))
 
     def _name(self, incident: Incident) -> str:
         return safe(incident.key if self.namespaces else incident.metadata.name)
@@ -74,7 +74,7 @@ def _get_pending_root(incident: Incident) -> str:
     return cascade.incident if cascade is not None and incident.status.phase is Phase.PENDING else ""
 
 
-def _target(incident: Incident) -> str:
+def _format_target(incident: Incident) -> str:
     return build_summary(incident).target or "no target"
 
 

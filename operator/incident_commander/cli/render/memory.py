@@ -11,8 +11,8 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.table import Table
 
 from incident_commander.cli.render.text import styled
-from incident_commander.history.statistics import HEADS, Standing, in_words
-from incident_commander.history.words.text import counted
+from incident_commander.history.statistics import HEADS, Standing, format_standings
+from incident_commander.history.words.text import format_count
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,7 +30,7 @@ class MemoryView:
             yield styled("No incident history yet. A record is stored when an Incident finishes.")
             return
         by_source = ", ".join(f"{count} from {name}" for name, count in self.sources.most_common())
-        yield styled(f"{counted(self.sources.total(), 'incident')} since {self.oldest:%Y-%m-%d}: {by_source}.")
+        yield styled(f"{format_count(self.sources.total(), 'incident')} since {self.oldest:%Y-%m-%d}: {by_source}.")
         yield from _build_tables(("Runbook", self.runbooks), ("Agent", self.agents))
 
 
@@ -38,6 +38,6 @@ def _build_tables(*named: tuple[str, Sequence[Standing]]) -> Iterator[Table]:
     for name, standings in named:
         if standings:
             table = Table(name, *HEADS, box=None, pad_edge=False, padding=(0, 2, 0, 0))
-            for row in in_words(standings):
+            for row in format_standings(standings):
                 table.add_row(*map(styled, row))
             yield table

@@ -32,14 +32,14 @@ def plan_diff(plan: Plan) -> RenderableType:
         undo = "can be undone" if step.can_undo else f"cannot be undone: {step.undo_reason or 'no reason given'}"
         parts.append(Text.assemble(f"{number}. ", styled(step.action, "bold cyan"), styled(f" {step.target}  {undo}")))
         summary = [styled(step.summary)] if step.summary else []
-        parts.append(Padding(Group(*summary, *_writes(step)), (0, 0, 0, 3), expand=False))
+        parts.append(Padding(Group(*summary, *_render_diff(step)), (0, 0, 0, 3), expand=False))
     if any(step.verb is not Verb.NONE for step in view.steps):
         settle = f"including {view.settle_seconds} s to settle"
         parts.append(Text(f"Verification takes {view.verification_seconds} s, {settle}.", "dim"))
     return Group(*parts)
 
 
-def _writes(step: StepView) -> Iterator[Text]:
+def _render_diff(step: StepView) -> Iterator[Text]:
     shown = step.diff
     for mark, text in ((line.mark, line.text) for part in shown[:MAX_CHANGES] for line in part):
         yield styled(f"{mark} {text}" if mark else text, _STYLE[mark], 400)

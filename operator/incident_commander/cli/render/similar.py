@@ -12,7 +12,12 @@ from rich.text import Text
 from incident_commander.cli.render.incident import table_of
 from incident_commander.cli.render.text import styled
 from incident_commander.history.words.plans import Row
-from incident_commander.history.words.seen_before import begun, named, successes, trial_in_words
+from incident_commander.history.words.seen_before import (
+    describe_trial,
+    format_pattern_name,
+    format_pattern_start,
+    successes,
+)
 from incident_commander.ports import Similar
 
 _MAX_MATCHES = 10
@@ -32,8 +37,8 @@ class SimilarView:
         for match in self.found[:_MAX_MATCHES]:
             past = match.pattern
             yield Text.assemble(
-                styled(f"{begun(past)}  ", "dim"),
-                styled(named(past), "bold"),
+                styled(f"{format_pattern_start(past)}  ", "dim"),
+                styled(format_pattern_name(past), "bold"),
                 styled(f"  {past.outcome}{f', from {past.source}' if past.source else ''}"),
                 overflow="fold",
             )
@@ -55,7 +60,7 @@ def _build_rows(match: Similar) -> Iterator[Row]:
     elif summary:
         yield "Summary", summary
     for index, trial in enumerate(past.tried):
-        yield "" if index else "Tried", trial_in_words(trial)
+        yield "" if index else "Tried", describe_trial(trial)
     if past.reason:
         yield "User note", past.reason
     yield "In common", ", ".join(match.common) or f"similarity score {match.share:.2f} from the search service"

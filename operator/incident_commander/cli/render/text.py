@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from rich.text import Text
 
-from incident_commander.history.words.text import clock, duration, folded, moment, safe, safe_lines, when
+from incident_commander.history.words.text import clock, duration, moment, safe, safe_lines, when, wrap_text
 
-__all__ = ["clock", "duration", "folded", "moment", "safe", "safe_lines", "styled", "when"]
+__all__ = ["clock", "duration", "moment", "safe", "safe_lines", "styled", "when", "wrap_text"]
 
 
 def styled(value: object, style: str = "", limit: int = 2000) -> Text:

@@ -16,7 +16,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.cli.render.incident import phase_text, without_repeats
 from incident_commander.cli.render.text import styled
-from incident_commander.history.words.citations import where
+from incident_commander.history.words.citations import describe_source
 from incident_commander.llm.models import Result
 from incident_commander.views.sources import list_sources
 
@@ -25,7 +25,7 @@ _CONTAINER_PREFIX = re.compile(r"^(?:status\.containerStatuses|spec\.(?:template
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class AttributedStatement:
     """A statement with its source and evidence."""
 
     sentence: str
@@ -38,7 +38,9 @@ def why_page(incident: Incident, explanation: Explanation | None) -> RenderableT
     parts: list[RenderableType] = [Text("  ").join((styled(incident.key, "bold"), phase_text(incident)))]
     sources = list_sources(incident, explanation, without_repeats(incident.status.message, incident))
     for origin, title in (("rules", "From rules"), ("user", "From users"), ("model", "From language models")):
-        sentences = [Said(item.text, item.author, item.evidence) for item in sources if item.origin == origin]
+        sentences = [
+            AttributedStatement(item.text, item.author, item.evidence) for item in sources if item.origin == origin
+        ]
         if lines := [*_render_section(sentences)]:
             parts += [Text(), Text(title, style="bold underline"), *lines]
     if explanation is not None and (explanation.answers or explanation.unanswered):
@@ -46,7 +48,7 @@ def why_page(incident: Incident, explanation: Explanation | None) -> RenderableT
     return Group(*parts)
 
 
-def _render_section(sentences: Sequence[Said]) -> Iterator[RenderableType]:
+def _render_section(sentences: Sequence[AttributedStatement]) -> Iterator[RenderableType]:
     """Render statements, with blank lines around those that have evidence."""
     for previous, statement in zip([None, *sentences], sentences, strict=False):
         if previous is not None and (previous.evidence or statement.evidence):
@@ -54,7 +56,7 @@ def _render_section(sentences: Sequence[Said]) -> Iterator[RenderableType]:
         yield from _render_statement(statement)
 
 
-def _render_statement(statement: Said) -> Iterator[RenderableType]:
+def _render_statement(statement: AttributedStatement) -> Iterator[RenderableType]:
     """Render a statement, its source and its evidence grouped by object."""
     yield _indent(styled(statement.sentence, "bold"), 2)
     yield _indent(Text.assemble(("by ", "dim"), styled(statement.who, "cyan")), 4)
@@ -76,7 +78,7 @@ def _indent(text: Text, columns: int) -> RenderableType:
 def _format_source(cited: Citation) -> str:
     if cited.kind is CitationKind.OBJECT:
         return cited.ref
-    return where(cited)
+    return describe_source(cited)
 
 
 def _format_fact(cited: Citation) -> str:

@@ -12,16 +12,16 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.cli.render.text import clock
 from incident_commander.cli.work.failure import CommandError
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.cli.work.targets import TARGETS
-from incident_commander.consensus.certificate import flaw_of
+from incident_commander.consensus.certificate import explain_invalid_certificate
 from incident_commander.consensus.membership import MIN_MEMBERS, members_of
 from incident_commander.errors import ClusterError
 from incident_commander.guards.gather import read_policy
-from incident_commander.guards.permission import allowing
+from incident_commander.guards.permission import format_allow_command
 from incident_commander.guards.undone_by_person import REASON as UNDONE_BY_PERSON
-from incident_commander.history.reports.verdicts import standing, taken_back
-from incident_commander.history.words.commands import in_a_sentence
+from incident_commander.history.reports.verdicts import get_applied_attempt, get_user_undo
+from incident_commander.history.words.commands import format_commands
 from incident_commander.views.blockers import list_blocking_reasons
 
 _MODE_ORDER = (Mode.OBSERVE, Mode.APPROVE, Mode.AUTO)
@@ -63,15 +63,15 @@ def advice(incident: Incident, program: str, now: datetime) -> str:
         return f"manual action required{hint}{undo}"
     if status.outcome is Outcome.RECOMMENDED:
         return f"nothing was changed{_suggest_manual_fix(incident, program)}"
-    if taken_back(incident) is not None and incident.spec.target_ref is not None:
-        allowed = f"`{allowing(incident.spec.target_ref)}` re-enables remediation"
+    if get_user_undo(incident) is not None and incident.spec.target_ref is not None:
+        allowed = f"`{format_allow_command(incident.spec.target_ref)}` re-enables remediation"
         return f"no further automatic action; {allowed}{_suggest_trigger(incident, program)}"
     if status.outcome in (Outcome.REJECTED, Outcome.ROLLED_BACK, Outcome.INCONCLUSIVE):
         return f"no further automatic action{_suggest_trigger(incident, program)}{undo}"
     return f"no action needed{undo}"
 
 
-async def obstacle(desk: Desk, incident: Incident) -> str:
+async def obstacle(desk: CommandContext, incident: Incident) -> str:
     """Explain why an approval would have no effect; return an empty string if it would, or Agents are unreadable."""
     status = incident.status
     if status.phase is Phase.PENDING or not status.phase.before_acting:
@@ -90,7 +90,7 @@ async def obstacle(desk: Desk, incident: Incident) -> str:
         return ""
     if status.consensus.certificate is None:
         return "the plan has no certificate, so an approval would have no effect"
-    if flaw := flaw_of(status.consensus.certificate, incident, status.plan, agents, desk.now()):
+    if flaw := explain_invalid_certificate(status.consensus.certificate, incident, status.plan, agents, desk.now()):
         return (
             f"an approval would have no effect: the certificate is no longer valid ({flaw}); the Incident escalates "
             "when the approval request expires"
@@ -98,7 +98,7 @@ async def obstacle(desk: Desk, incident: Incident) -> str:
     return ""
 
 
-async def allowed_since(desk: Desk, incident: Incident) -> str:
+async def allowed_since(desk: CommandContext, incident: Incident) -> str:
     """Return a note if the policy has become more permissive since planning, or an empty string."""
     status, ref = incident.status, incident.spec.target_ref
     awaiting_approval = status.phase is Phase.AWAITING_APPROVAL
@@ -137,7 +137,7 @@ def _suggest_manual_fix(incident: Incident, program: str) -> str:
         return _suggest_trigger(incident, program)
     if plan.proposal_only:
         return f": `{program} proposal {name}` prints the change to make in git"
-    commands = in_a_sentence(plan)
+    commands = format_commands(plan)
     return (
         f"; to apply the plan manually: {commands}"
         if commands
@@ -162,7 +162,7 @@ def _describe_blocker(incident: Incident, program: str) -> str:
     if "BreakerTripped" in reasons:
         return f"; all fixes are stopped until the circuit breaker is reset: `{program} breaker reset --reason ...`"
     if UNDONE_BY_PERSON in reasons and ref is not None:
-        return f"; a user reverted an earlier fix: `{allowing(ref)}` re-enables remediation"
+        return f"; a user reverted an earlier fix: `{format_allow_command(ref)}` re-enables remediation"
     if "NotOptedIn" in reasons and ref is not None:
         where = f" -n {ref.namespace}" if ref.namespace else ""
         label = f"kubectl label {ref.kind.lower()} {ref.name}{where} {LABEL_MANAGED}=true"
@@ -187,5 +187,5 @@ def _format_target_arguments(ref: TargetRef) -> str:
 
 def _can_be_undone(incident: Incident) -> bool:
     """Return True if a change is still applied and has a reversible step."""
-    last = standing(incident)
+    last = get_applied_attempt(incident)
     return last is not None and any(step.undo_possible for step in last.steps)

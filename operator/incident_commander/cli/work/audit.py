@@ -12,27 +12,27 @@ from rich.text import Text
 
 from incident_commander.adapters.event_sinks import file
 from incident_commander.api import kinds
-from incident_commander.api.incident import Recorded
+from incident_commander.api.incident import AuditSinkStatus
 from incident_commander.cli.options import Output
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import Desk, Session, console, fail
+from incident_commander.cli.work.session import CommandContext, Session, console, fail
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence import fields
 from incident_commander.history.audit.check import Chains, Finding
 from incident_commander.history.audit.pending import mark_of
 from incident_commander.ports import EventSink
-from incident_commander.runtime.event_sinks import configured
+from incident_commander.runtime.event_sinks import load_sinks
 
 _MAX_FINDINGS = 50
 
 
-def opened(source: str | None, sinks: Path | None) -> tuple[str, EventSink]:
+def open_sink(source: str | None, sinks: Path | None) -> tuple[str, EventSink]:
     """Open a sink and return it with its name. Raises ``CommandError`` or ``ConfigurationError``."""
     if source is not None and Path(source).is_file():
         return source, file.DRIVER.make({"path": source})
-    available = configured(sinks)
+    available = load_sinks(sinks)
     name = source or (next(iter(available)) if len(available) == 1 else "")
     if name not in available:
         problem = (
@@ -45,20 +45,20 @@ def opened(source: str | None, sinks: Path | None) -> tuple[str, EventSink]:
     return name, available[name].make()
 
 
-def verify_alone(source: str | None, sinks: Path | None, output: Output, session: Session) -> ExitCode:
+def verify_offline(source: str | None, sinks: Path | None, output: Output, session: Session) -> ExitCode:
     """Verify a sink without a cluster."""
     try:
-        name, sink = opened(source, sinks)
+        name, sink = open_sink(source, sinks)
         return asyncio.run(_verify(console(), name, sink, None, output))
     except IncidentCommanderError as error:
         return fail(error, f"read the events of {source or 'the sink'}", session.program)
 
 
-async def verify(desk: Desk, source: str | None, sinks: Path | None, output: Output) -> ExitCode:
+async def verify(desk: CommandContext, source: str | None, sinks: Path | None, output: Output) -> ExitCode:
     """Verify a sink against the deliveries recorded in the cluster's Incidents."""
-    name, sink = opened(source, sinks)
+    name, sink = open_sink(source, sinks)
     desk.trying("read the Incidents' audit delivery status")
-    deliveries: dict[str, Mapping[str, Recorded]] = {}
+    deliveries: dict[str, Mapping[str, AuditSinkStatus]] = {}
     keys: dict[str, str] = {}
     for incident in await desk.cluster.list(kinds.INCIDENT):
         marks = {sink: mark_of(incident, sink) for sink in fields.mapping(incident, "status", "recorded")}
@@ -82,7 +82,7 @@ async def _verify(
     out: Console,
     name: str,
     sink: EventSink,
-    deliveries: Mapping[str, Recorded] | None,
+    deliveries: Mapping[str, AuditSinkStatus] | None,
     output: Output,
     keys: Mapping[str, str] = {},
 ) -> ExitCode:

@@ -11,13 +11,13 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import LABEL_RESTORED
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.audit import opened
+from incident_commander.cli.work.audit import open_sink
 from incident_commander.cli.work.failure import ExitCode
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.errors import AlreadyExists, Forbidden, Invalid, NotFound
 from incident_commander.evidence import fields
 from incident_commander.history.audit.check import Chains, Finding
-from incident_commander.history.audit.restoring import Archive, Ended, made_again, oldest, record_again
+from incident_commander.history.audit.restoring import Archive, Ended, build_restored_incident, oldest, rebuild_record
 from incident_commander.history.records import Records, month_of, months_until, read_records
 from incident_commander.ports import PatchType
 
@@ -25,7 +25,7 @@ _MANAGER = "incident-commander-restore"
 
 
 @dataclass(frozen=True, slots=True)
-class Wanted:
+class RestoreOptions:
     """Selects up to ``count`` Incidents that finished in the last ``days`` days (0 for all)."""
 
     days: int
@@ -34,9 +34,11 @@ class Wanted:
     """The namespace of the history records."""
 
 
-async def restore(desk: Desk, source: str | None, sinks: Path | None, wanted: Wanted, *, dry_run: bool) -> ExitCode:
+async def restore(
+    desk: CommandContext, source: str | None, sinks: Path | None, wanted: RestoreOptions, *, dry_run: bool
+) -> ExitCode:
     """Verify the whole audit log, then restore the Incidents whose events are intact."""
-    name, sink = opened(source, sinks)
+    name, sink = open_sink(source, sinks)
     desk.trying(f"read the events of {name}")
     chains, archive = Chains(), Archive(oldest(desk.now(), wanted.days), wanted.count)
     findings: list[Finding] = []
@@ -70,7 +72,7 @@ async def restore(desk: Desk, source: str | None, sinks: Path | None, wanted: Wa
     return ExitCode.NO if tampered or done + existing < total else ExitCode.DONE
 
 
-async def _store_records(desk: Desk, restored: Sequence[Ended], namespace: str) -> None:
+async def _store_records(desk: CommandContext, restored: Sequence[Ended], namespace: str) -> None:
     """Add history records for the last year. Existing records are more complete and are not replaced."""
     desk.trying("store the history records of the restored Incidents")
     months = months_until(month_of(desk.now()))
@@ -78,7 +80,7 @@ async def _store_records(desk: Desk, restored: Sequence[Ended], namespace: str) 
     try:
         known = {record.uid for record in (await read_records(desk.cluster, namespace, months))[0]}
         for ended in restored:
-            record = record_again(ended.incident()) if ended.uid not in known else None
+            record = rebuild_record(ended.incident()) if ended.uid not in known else None
             if record is not None and month_of(record.ended) in months:
                 await records.add(record)
     except (NotFound, Forbidden) as error:
@@ -89,7 +91,7 @@ async def _store_records(desk: Desk, restored: Sequence[Ended], namespace: str) 
 _RESTORED, _ALREADY_PRESENT, _WOULD_RESTORE = "restored", "already present", "would be restored"
 
 
-async def _preview_restore(desk: Desk, ended: Ended) -> str:
+async def _preview_restore(desk: CommandContext, ended: Ended) -> str:
     namespace, _, name = ended.key.partition("/")
     try:
         existing = await desk.cluster.get(kinds.INCIDENT, namespace, name)
@@ -99,9 +101,9 @@ async def _preview_restore(desk: Desk, ended: Ended) -> str:
     return _ALREADY_PRESENT if ended.uid in uids else "another Incident has its name"
 
 
-async def _restore(desk: Desk, ended: Ended) -> str:
+async def _restore(desk: CommandContext, ended: Ended) -> str:
     """Restore one Incident and return the result. Also fills in a status missing after an interrupted run."""
-    body, status = made_again(ended.incident())
+    body, status = build_restored_incident(ended.incident())
     location = (kinds.INCIDENT, fields.namespace(body), fields.name(body))
     desk.trying(f"restore Incident {ended.key}")
     try:

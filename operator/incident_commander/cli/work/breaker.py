@@ -10,7 +10,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.cli.render.text import moment, styled
 from incident_commander.cli.work.decide import FIELD_MANAGER
 from incident_commander.cli.work.failure import INSTALL, CommandError, ExitCode
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.errors import Forbidden, NotFound
 from incident_commander.evidence import fields
 from incident_commander.guards.breaker import list_tripped_namespaces, parse_breaker, scope_key
@@ -20,7 +20,7 @@ from incident_commander.ports import Object
 _TRIPPED = "Tripped"
 
 
-async def status(desk: Desk, operator_namespace: str) -> None:
+async def status(desk: CommandContext, operator_namespace: str) -> None:
     """Print which circuit breakers are tripped, since when and why."""
     stored = await _read_config_map(desk, operator_namespace)
     data = fields.strings(stored, "data")
@@ -40,7 +40,9 @@ async def status(desk: Desk, operator_namespace: str) -> None:
         desk.out.print(styled(f"Last reset at {data['resetAt']} by {data.get('resetBy', 'unknown')}."))
 
 
-async def reset(desk: Desk, operator_namespace: str, *, reason: str, yes: bool, scope: str | None = None) -> None:
+async def reset(
+    desk: CommandContext, operator_namespace: str, *, reason: str, yes: bool, scope: str | None = None
+) -> None:
     """Reset the breaker of the namespace ``scope``, or of the cluster. Earlier attempts no longer count."""
     stored = await _read_config_map(desk, operator_namespace)
     data = fields.strings(stored, "data")
@@ -91,7 +93,7 @@ def _describe_trip(stored: Object, scope: str | None = None) -> str:
     return f"by {by}{when}: {data.get('reason') or 'no reason is recorded'}"
 
 
-async def _read_config_map(desk: Desk, operator_namespace: str) -> Object:
+async def _read_config_map(desk: CommandContext, operator_namespace: str) -> Object:
     desk.trying(f"read ConfigMap {operator_namespace}/{BREAKER_CONFIG_MAP}")
     try:
         return await desk.cluster.get(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP)
@@ -101,7 +103,7 @@ async def _read_config_map(desk: Desk, operator_namespace: str) -> Object:
         return {}
 
 
-async def _require_installed(desk: Desk) -> None:
+async def _require_installed(desk: CommandContext) -> None:
     """Raise if the operator is not installed, so that a missing ConfigMap is not reported as a closed breaker."""
     desk.trying("find Incident Commander in this cluster")
     try:

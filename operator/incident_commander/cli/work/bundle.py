@@ -20,7 +20,7 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.gather import Addresses, alerts_of, prometheus
 from incident_commander.cli.work.progress import progress
-from incident_commander.cli.work.session import Desk, console
+from incident_commander.cli.work.session import CommandContext, console
 from incident_commander.errors import BundleError
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.redaction.redactor import Redactor
@@ -33,7 +33,7 @@ ADVICE = "list namespaces with `kubectl get namespaces` and select one with -n"
 
 
 async def write(
-    desk: Desk, name: str | None, also: Sequence[str], directory: Path | None, addresses: Addresses
+    desk: CommandContext, name: str | None, also: Sequence[str], directory: Path | None, addresses: Addresses
 ) -> ExitCode:
     """Write a bundle of the current namespace, or that of the Incident's target, plus the namespaces in ``also``.
 
@@ -55,7 +55,7 @@ async def write(
     if path.exists() or path.is_symlink():
         raise desk.no("the path already exists", "choose another directory with -o")
     with progress(console(stderr=True), f"querying {addresses.named()}, then writing {path}"):
-        record = await _record(desk, namespaces, target, incident, addresses)
+        record = await _capture(desk, namespaces, target, incident, addresses)
         refusal = (
             next((gap for gap in record.gaps if "Forbidden" in gap), "") if kinds.POD not in record.objects else ""
         )
@@ -78,8 +78,12 @@ def _suggest_output_fix(error: BundleError, path: Path) -> str:
     return "choose another directory with -o"
 
 
-async def _record(
-    desk: Desk, namespaces: Sequence[str], target: TargetRef | None, incident: Object | None, addresses: Addresses
+async def _capture(
+    desk: CommandContext,
+    namespaces: Sequence[str],
+    target: TargetRef | None,
+    incident: Object | None,
+    addresses: Addresses,
 ) -> Record:
     cluster = RecordingCluster(desk.cluster)
     active = await alerts_of(addresses, *namespaces)
@@ -113,7 +117,7 @@ async def _record(
     return record if incident is None else replace(record, objects={**record.objects, kinds.INCIDENT: [incident]})
 
 
-def _print_summary(desk: Desk, path: Path, record: Record) -> None:
+def _print_summary(desk: CommandContext, path: Path, record: Record) -> None:
     objects = sum(len(items) for items in record.objects.values())
     series = sum(len(items) for items in record.series.values())
     counts = f"{objects} objects, {len(record.logs)} logs, {series} series, {len(record.alerts or [])} alerts"

@@ -12,12 +12,12 @@ from incident_commander.cli.render.changes import ChangesView
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.cli.work.span import span
 from incident_commander.cli.work.targets import TARGETS
 from incident_commander.errors import Forbidden
 from incident_commander.evidence.edited import edits
-from incident_commander.guards.undone_changes import MemoryForPeople
+from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.changes.watched import WATCHED
 from incident_commander.ports import Version
 
@@ -31,13 +31,13 @@ _SHORT_NAMES = {
 }
 
 
-async def changes(desk: Desk, about: str | None, since: str, operator_namespace: str, output: Output) -> None:
+async def changes(desk: CommandContext, about: str | None, since: str, operator_namespace: str, output: Output) -> None:
     """Print changes, newest first. ``about`` filters by KIND/NAME or KIND."""
     period = span(since, "--since", f"look back {since!r}")
     namespace = None if desk.everywhere else desk.namespace
     desk.trying("read the change journal")
     start = desk.now() - period
-    memory = MemoryForPeople(desk.cluster, desk.now, operator_namespace)
+    memory = AttributedHistory(desk.cluster, desk.now, operator_namespace)
     try:
         versions, notes = await memory.since(namespace, start), await memory.findings(start)
     except Forbidden as error:
@@ -59,13 +59,13 @@ async def changes(desk: Desk, about: str | None, since: str, operator_namespace:
         desk.out.print(styled(f"Note: {note}.", "dim"))
 
 
-def _describe_no_changes(desk: Desk, target: str | None, since: str) -> str:
+def _describe_no_changes(desk: CommandContext, target: str | None, since: str) -> str:
     subject = f"No changes to {target}" if target else "No changes"
     scope = "in any namespace" if desk.everywhere else f"in namespace {desk.namespace}; use -A for all namespaces"
     return f"{subject} recorded in the last {since} {scope}."
 
 
-def _filter_versions(desk: Desk, versions: Sequence[Version], target: str) -> list[Version]:
+def _filter_versions(desk: CommandContext, versions: Sequence[Version], target: str) -> list[Version]:
     """Filter versions by KIND or KIND/NAME. An unknown kind is an error, so that a typo is not read as no changes."""
     kind_name, _, name = target.partition("/")
     known = {*WATCHED, *(version.kind for version in versions)}

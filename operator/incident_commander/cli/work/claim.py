@@ -6,7 +6,7 @@ from datetime import timedelta
 
 from incident_commander.cli.render.text import duration, styled
 from incident_commander.cli.work.decide import explain_refusals, record_decision
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.cli.work.span import span
 from incident_commander.decisions.rules import (
     Action,
@@ -15,7 +15,7 @@ from incident_commander.decisions.rules import (
 )
 
 
-async def claim(desk: Desk, name: str, *, yes: bool) -> None:
+async def claim(desk: CommandContext, name: str, *, yes: bool) -> None:
     """Claim an Incident. Ask for confirmation before replacing another user's claim."""
     _, incident = await desk.incident(name)
     current = incident.spec.claim
@@ -30,14 +30,14 @@ async def claim(desk: Desk, name: str, *, yes: bool) -> None:
     desk.tell_command("To release it", f"{desk.program} claim {name} {desk.flag()} --release")
 
 
-async def release(desk: Desk, name: str) -> None:
+async def release(desk: CommandContext, name: str) -> None:
     """Release the user's claim, so that the operator can act again."""
     _, incident = await desk.incident(name)
     change = await record_decision(desk, incident, DecisionRequest(Action.RELEASE, await desk.username()))
     desk.out.print(styled(change.message))
 
 
-async def snooze(desk: Desk, name: str, length: str) -> None:
+async def snooze(desk: CommandContext, name: str, length: str) -> None:
     """Pause reminders and escalation. A length of 0 resumes them."""
     _, incident = await desk.incident(name)
     desk.trying(f"snooze Incident {incident.key} for {length!r}")

@@ -12,22 +12,22 @@ import yaml
 from incident_commander.api.kinds import CUSTOM_RESOURCE_DEFINITION
 from incident_commander.api.schemas import crd_folder
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.errors import NotFound
 from incident_commander.ports import Object
 
 FIELD_MANAGER = "incident-commander-crds"
 
 
-def wanted() -> list[Object]:
+def load_shipped_crds() -> list[Object]:
     """Return this version's CRDs, sorted by file name."""
     files = sorted(crd_folder().glob("*.yaml"))
     return [yaml.load(file.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader) for file in files]
 
 
-async def apply(desk: Desk) -> None:
+async def apply(desk: CommandContext) -> None:
     """Create missing CRDs and update outdated ones. Existing custom resources are preserved."""
-    for crd in wanted():
+    for crd in load_shipped_crds():
         name = crd["metadata"]["name"]
         stored = await _find_crd(desk, name)
         if stored is None:
@@ -43,10 +43,10 @@ async def apply(desk: Desk) -> None:
         desk.out.print(styled(f"{name:44} {result}"))
 
 
-async def check(desk: Desk) -> None:
+async def check(desk: CommandContext) -> None:
     """Raise ``CommandError`` (exit code 1) if an installed CRD is missing or differs from this version."""
     problems = []
-    for crd in wanted():
+    for crd in load_shipped_crds():
         name = crd["metadata"]["name"]
         stored = await _find_crd(desk, name)
         if stored is None:
@@ -95,7 +95,7 @@ def _first_difference(expected: Any, actual: Any, path: str, *, exact: bool) -> 
     return "" if expected == actual else path
 
 
-async def _find_crd(desk: Desk, name: str) -> Object | None:
+async def _find_crd(desk: CommandContext, name: str) -> Object | None:
     desk.trying(f"read CRD {name}")
     try:
         return await desk.cluster.get(CUSTOM_RESOURCE_DEFINITION, None, name)

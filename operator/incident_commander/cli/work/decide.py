@@ -15,7 +15,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.cli.render.incident import cause_rows, table_of
 from incident_commander.cli.render.text import clock, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.session import TO_VERIFY, Desk
+from incident_commander.cli.work.session import TO_VERIFY, CommandContext
 from incident_commander.decisions.errors import DecisionRefused, InvalidRequest
 from incident_commander.decisions.preflight import check_certificate, check_guards, check_targets
 from incident_commander.decisions.rules import (
@@ -26,7 +26,7 @@ from incident_commander.decisions.rules import (
 )
 from incident_commander.decisions.submit import submit_decision
 from incident_commander.errors import Forbidden
-from incident_commander.history.words.plans import plan_rows, votes_in_words
+from incident_commander.history.words.plans import describe_votes, plan_rows
 
 FIELD_MANAGER = "kubectl-incident"
 
@@ -39,7 +39,7 @@ class Verdict(enum.StrEnum):
 
 
 async def decide(
-    desk: Desk,
+    desk: CommandContext,
     name: str,
     verdict: Verdict,
     operator_namespace: str = OPERATOR_NAMESPACE,
@@ -56,7 +56,7 @@ async def decide(
         plan = get_pending_plan(incident, digest, desk.now())
         if verdict is Verdict.APPROVE:
             await check_targets(desk.cluster, plan)
-        votes = ("Votes", votes_in_words(incident.status.consensus))
+        votes = ("Votes", describe_votes(incident.status.consensus))
         desk.out.print(table_of([*cause_rows(incident.status.hypotheses), *plan_rows(plan), votes]))
         if verdict is Verdict.APPROVE:
             await _verify_certificate(desk, incident, plan)
@@ -68,7 +68,7 @@ async def decide(
     desk.out.print(styled(f"{change.confirmation} Execution is delayed: {delay}" if delay else change.message))
 
 
-async def _verify_certificate(desk: Desk, incident: Incident, plan: Plan) -> None:
+async def _verify_certificate(desk: CommandContext, incident: Incident, plan: Plan) -> None:
     """Verify the quorum's signatures, or warn that the user lacks permission to read the Agents' keys."""
     try:
         agents = await desk.agents()
@@ -89,7 +89,7 @@ async def _verify_certificate(desk: Desk, incident: Incident, plan: Plan) -> Non
 
 
 @contextmanager
-def explain_refusals(desk: Desk, incident: Incident) -> Iterator[None]:
+def explain_refusals(desk: CommandContext, incident: Incident) -> Iterator[None]:
     """Convert a refused decision into a ``CommandError`` for the operation that is current on entry."""
     operation = desk.tried
     try:
@@ -99,7 +99,7 @@ def explain_refusals(desk: Desk, incident: Incident) -> Iterator[None]:
         raise CommandError(operation, str(refusal), refusal.describe_next_step(incident, desk.program), code) from None
 
 
-async def record_decision(desk: Desk, incident: Incident, request: DecisionRequest) -> SpecChange:
+async def record_decision(desk: CommandContext, incident: Incident, request: DecisionRequest) -> SpecChange:
     """Write a decision with the credentials of the kubeconfig."""
     desk.trying(f"{request.action.lower()} Incident {incident.key}", incident.metadata.namespace)
     with explain_refusals(desk, incident):

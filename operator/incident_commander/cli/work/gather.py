@@ -69,7 +69,7 @@ async def prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetrics | 
 
 
 @dataclass(frozen=True, slots=True)
-class Active:
+class ActiveAlerts:
     """Active alerts, raw (``answered``) and parsed. ``answered`` is None if they were not fetched."""
 
     answered: list[dict[str, Any]] | None
@@ -77,19 +77,19 @@ class Active:
     gaps: tuple[str, ...] = ()
 
 
-async def alerts_of(addresses: Addresses, *namespaces: str) -> Active:
+async def alerts_of(addresses: Addresses, *namespaces: str) -> ActiveAlerts:
     """Fetch the active alerts that are in these namespaces or have none. Failures are returned as gaps."""
     if not addresses.alertmanager:
-        return Active(None, (), ("alerts: no Alertmanager is configured",))
+        return ActiveAlerts(None, (), ("alerts: no Alertmanager is configured",))
     try:
         alerts = await active_alerts(addresses.alertmanager)
     except Unavailable as error:
-        return Active(None, (), (f"alerts: {error}",))
-    relevant = [alert for alert in alerts if _namespace(alert) in (None, *namespaces)]
-    return Active(relevant, tuple(read_alerts(relevant)))
+        return ActiveAlerts(None, (), (f"alerts: {error}",))
+    relevant = [alert for alert in alerts if _get_namespace(alert) in (None, *namespaces)]
+    return ActiveAlerts(relevant, tuple(read_alerts(relevant)))
 
 
-def _namespace(alert: Mapping[str, Any]) -> str | None:
+def _get_namespace(alert: Mapping[str, Any]) -> str | None:
     labels = alert.get("labels")
     namespace = labels.get("namespace") if isinstance(labels, dict) else None
     return namespace if isinstance(namespace, str) else None

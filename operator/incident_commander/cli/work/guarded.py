@@ -10,7 +10,7 @@ import asyncio
 
 from incident_commander.api import kinds
 from incident_commander.cli.work.progress import progress
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.errors import Forbidden
 from incident_commander.ports import Object
 
@@ -21,7 +21,7 @@ PAUSE_SECONDS = 1.0
 _ACCOUNT = "kubernetes.io/service-account.name"
 
 
-async def prove(desk: Desk) -> None:
+async def verify_restriction(desk: CommandContext) -> None:
     """Raise ``CommandError`` (exit code 1) unless the admission policy denies a token Secret."""
     desk.trying(f"verify that admission policy {POLICY} restricts this identity (dry run)")
     with progress(desk.out, f"waiting for admission policy {POLICY}"):
@@ -39,7 +39,7 @@ async def prove(desk: Desk) -> None:
     )
 
 
-async def _is_denied_by_policy(desk: Desk) -> bool:
+async def _is_denied_by_policy(desk: CommandContext) -> bool:
     try:
         await desk.cluster.create(kinds.SECRET, desk.namespace, _build_token_secret(desk.namespace), dry_run=True)
     except Forbidden as refused:

@@ -18,8 +18,8 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_KEY_ID
 from incident_commander.api.role import Role
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.session import Desk, read_as
-from incident_commander.consensus.envelope import key_counts
+from incident_commander.cli.work.session import CommandContext, read_as
+from incident_commander.consensus.envelope import is_key_valid
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import ClusterError, ConfigurationError, IncidentCommanderError, NotFound
 from incident_commander.ports import Object
@@ -27,9 +27,9 @@ from incident_commander.ports import Object
 CLOCK_MARGIN = timedelta(minutes=5)
 """New keys are backdated by this much, in case the verifier's clock is behind."""
 FIELD_MANAGER = "incident-commander-keys"
-SOON = timedelta(days=30)
+EXPIRY_WARNING = timedelta(days=30)
 """Warn about keys that expire within this period."""
-LISTED_AT_MOST = 4
+MAX_KEYS_PER_AGENT = 4
 """The CRD's limit on keys per Agent."""
 _VOTES_IGNORED = "its votes are ignored"
 _LABELS = {"app.kubernetes.io/part-of": "incident-commander"}
@@ -40,14 +40,14 @@ def secret_of(agent: str) -> str:
     return f"agent-{agent}-key"
 
 
-async def init(desk: Desk, *, days: int) -> None:
+async def init(desk: CommandContext, *, days: int) -> None:
     """Create any missing keys for the six agents. Idempotent."""
     for role in Role:
         result = await _ensure_key(desk, role, timedelta(days=days))
         desk.out.print(styled(f"{role.value:14} {result}"))
 
 
-async def show(desk: Desk) -> None:
+async def show(desk: CommandContext) -> None:
     """Print each agent's keys with their validity, marking the one in use."""
     now = desk.now()
     agents = await desk.agents()
@@ -83,12 +83,14 @@ def _map_signing_keys(leases: Sequence[Object]) -> dict[str, str]:
     return key_ids
 
 
-async def _suggest_key_fix(desk: Desk, name: str, keys: Sequence[PublicKey], active_key_id: str, now: datetime) -> str:
+async def _suggest_key_fix(
+    desk: CommandContext, name: str, keys: Sequence[PublicKey], active_key_id: str, now: datetime
+) -> str:
     """Suggest how to move an agent to its newest valid key.
 
     A restart is enough only if the Secret holds a different, valid key. Otherwise suggest rotation.
     """
-    newest = max((k for k in keys if key_counts(k, now)), key=lambda k: k.not_after, default=None)
+    newest = max((k for k in keys if is_key_valid(k, now)), key=lambda k: k.not_after, default=None)
     if newest is not None and newest.key_id == active_key_id:
         return ""
     rotate = f"incident-commander keys rotate {name} {desk.flag()}"
@@ -98,7 +100,7 @@ async def _suggest_key_fix(desk: Desk, name: str, keys: Sequence[PublicKey], act
         return rotate
     if stored is None:
         return f"its Secret is missing: incident-commander keys init {desk.flag()}, then restart it"
-    if stored.key_id != active_key_id and any(k.key_id == stored.key_id and key_counts(k, now) for k in keys):
+    if stored.key_id != active_key_id and any(k.key_id == stored.key_id and is_key_valid(k, now) for k in keys):
         return f"restart it, its Secret holds {stored.key_id[:12]}"
     return rotate
 
@@ -109,9 +111,9 @@ def _describe_key(key: PublicKey, keys: Sequence[PublicKey], now: datetime, *, r
     ``remedy`` is set if the agent signs with this key although it is not the newest valid one.
     """
     superseded = any(
-        k.not_before >= key.not_before and k.not_after > key.not_after and key_counts(k, now) for k in keys
+        k.not_before >= key.not_before and k.not_after > key.not_after and is_key_valid(k, now) for k in keys
     )
-    if remedy and not key_counts(key, now):
+    if remedy and not is_key_valid(key, now):
         not_yet_valid = key.not_before > now
         when = (
             f"valid from {format_time(key.not_before)}" if not_yet_valid else f"EXPIRED at {format_time(key.not_after)}"
@@ -125,7 +127,7 @@ def _describe_key(key: PublicKey, keys: Sequence[PublicKey], now: datetime, *, r
     return f"{until}; STILL IN USE, before it expires: {remedy}" if remedy else until
 
 
-async def _ensure_key(desk: Desk, role: Role, validity: timedelta) -> str:
+async def _ensure_key(desk: CommandContext, role: Role, validity: timedelta) -> str:
     """Ensure that the agent has a stored and published key, and describe the result."""
     name, now = role.value, desk.now().replace(microsecond=0)
     agent, key = await find_agent(desk, name), await read_key(desk, name)
@@ -141,7 +143,7 @@ async def _ensure_key(desk: Desk, role: Role, validity: timedelta) -> str:
         await _create_agent(desk, name, AgentSpec(role=role, service_account=f"agent-{name}", public_keys=[public]))
         action = "key created" if key is None else "registered the key from its Secret"
     else:
-        unexpired = [k for k in listed.values() if k.not_after > now][1 - LISTED_AT_MOST :]
+        unexpired = [k for k in listed.values() if k.not_after > now][1 - MAX_KEYS_PER_AGENT :]
         await publish(desk, agent, [*unexpired, public])
         action = "Secret was missing: key created" if key is None else "published the key from its Secret"
     if key is None:
@@ -149,7 +151,7 @@ async def _ensure_key(desk: Desk, role: Role, validity: timedelta) -> str:
     return f"{action}; valid until {format_time(public.not_after)}"
 
 
-async def find_agent(desk: Desk, name: str) -> Agent | None:
+async def find_agent(desk: CommandContext, name: str) -> Agent | None:
     """Return the Agent, or None if it does not exist. Raises ``CommandError`` if it is invalid."""
     desk.trying(f"read Agent {name}")
     try:
@@ -158,7 +160,7 @@ async def find_agent(desk: Desk, name: str) -> Agent | None:
         return None
 
 
-async def read_key(desk: Desk, name: str, *, lenient: bool = False) -> SigningKey | None:
+async def read_key(desk: CommandContext, name: str, *, lenient: bool = False) -> SigningKey | None:
     """Return the private key from the agent's Secret, or None if there is no Secret.
 
     An unusable key raises ``CommandError``, unless ``lenient`` is set because rotation will replace it.
@@ -185,13 +187,13 @@ def public_half(key: SigningKey, now: datetime, validity: timedelta) -> PublicKe
     return key.public_key(now - CLOCK_MARGIN, now + validity)
 
 
-async def _create_agent(desk: Desk, name: str, spec: AgentSpec) -> None:
+async def _create_agent(desk: CommandContext, name: str, spec: AgentSpec) -> None:
     desk.trying(f"create Agent {name}")
     body = kinds.AGENT.body(metadata={"name": name, "labels": _LABELS}, spec=spec.to_json())
     await desk.cluster.create(kinds.AGENT, None, body, field_manager=FIELD_MANAGER)
 
 
-async def publish(desk: Desk, agent: Agent, keys: Sequence[PublicKey]) -> None:
+async def publish(desk: CommandContext, agent: Agent, keys: Sequence[PublicKey]) -> None:
     """Replace the Agent's public keys. Raises ``Conflict`` if the Agent has changed since it was read."""
     name = agent.metadata.name
     desk.trying(f"publish the new public key in Agent {name}")
@@ -201,7 +203,7 @@ async def publish(desk: Desk, agent: Agent, keys: Sequence[PublicKey]) -> None:
     await desk.merge(kinds.AGENT, None, name, body, FIELD_MANAGER)
 
 
-async def store(desk: Desk, name: str, key: SigningKey, *, exists: bool, dry_run: bool = False) -> None:
+async def store(desk: CommandContext, name: str, key: SigningKey, *, exists: bool, dry_run: bool = False) -> None:
     """Write the private key to the agent's Secret, or only validate the write if ``dry_run`` is set."""
     secret = secret_of(name)
     desk.trying(f"write Secret {desk.namespace}/{secret}{'; nothing was changed' if dry_run else ''}", desk.namespace)
@@ -219,5 +221,5 @@ def _describe_validity(key: PublicKey, now: datetime) -> str:
         return f"EXPIRED at {format_time(key.not_after)}: rotate it"
     if key.not_before > now:
         return f"valid from {format_time(key.not_before)}"
-    soon = ", expires soon: rotate it" if key.not_after - now < SOON else ""
+    soon = ", expires soon: rotate it" if key.not_after - now < EXPIRY_WARNING else ""
     return f"valid until {format_time(key.not_after)}, {(key.not_after - now).days} days{soon}"

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 import yaml
 
 from incident_commander.adapters.memory import DRIVERS
-from incident_commander.adapters.memory.imports import MOST_BYTES, read
+from incident_commander.adapters.memory.imports import MAX_IMPORT_BYTES, read
 from incident_commander.adapters.memory.imports.post_mortem import WRITTEN, WRITTEN_BEFORE
 from incident_commander.api.pattern import Pattern
 from incident_commander.cli.options import Output
@@ -23,15 +23,15 @@ from incident_commander.cli.render.memory import MemoryView
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import Desk, console
+from incident_commander.cli.work.session import CommandContext, console
 from incident_commander.cli.work.span import span
 from incident_commander.errors import ConfigurationError, Forbidden, StoreError
 from incident_commander.history.imported import Imported
 from incident_commander.history.record import Record
 from incident_commander.history.records import Records, month_of, months_until, read_records
-from incident_commander.history.statistics import of_agents, of_runbooks
-from incident_commander.history.words.seen_before import begun, named
-from incident_commander.history.words.text import counted
+from incident_commander.history.statistics import score_agents, score_runbooks
+from incident_commander.history.words.seen_before import format_pattern_name, format_pattern_start
+from incident_commander.history.words.text import format_count
 from incident_commander.ports import PatternStore
 
 if TYPE_CHECKING:
@@ -44,7 +44,7 @@ _MAX_LISTED_ERRORS = 10
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class HistoryLocation:
     """The location of the history: the operator's namespace, or an external store."""
 
     operator_namespace: str
@@ -52,7 +52,7 @@ class Place:
 
 
 @dataclass(frozen=True, slots=True)
-class Chosen:
+class HistoryFilter:
     """A filter on history entries, from the command-line options."""
 
     namespace: str | None
@@ -67,12 +67,12 @@ class Chosen:
             for pattern in patterns
             if self.namespace in (None, pattern.namespace)
             and (until is None or pattern.began < until)
-            and self.name in (None, pattern.name, named(pattern), pattern.title, pattern.uid)
+            and self.name in (None, pattern.name, format_pattern_name(pattern), pattern.title, pattern.uid)
         ]
 
 
 @contextmanager
-def opened(path: Path, *, make: bool = False) -> Iterator[PatternStore]:
+def open_store(path: Path, *, make: bool = False) -> Iterator[PatternStore]:
     """Open an embedded store, or the service configured in a YAML file. Raises ``StoreError``."""
     if _is_service(path):
         yield _open_service(path)
@@ -122,7 +122,7 @@ def _open_embedded(path: Path, *, make: bool) -> Iterator[EmbeddedStore]:
         store.close()
 
 
-async def bring(desk: Desk, names: Sequence[str], about: str, place: Place) -> ExitCode:
+async def import_history(desk: CommandContext, names: Sequence[str], about: str, place: HistoryLocation) -> ExitCode:
     """Import incidents from files. Return exit code 1 if they contain none."""
     desk.trying("import incident history")
     patterns: dict[str, Pattern] = {}
@@ -144,16 +144,16 @@ async def bring(desk: Desk, names: Sequence[str], about: str, place: Place) -> E
     patterns = {uid: pattern for uid, pattern in patterns.items() if uid not in existing}
     if patterns:
         if place.store is not None:
-            with opened(place.store, make=True) as store:
+            with open_store(place.store, make=True) as store:
                 await _store_entries(store, patterns, () if _is_service(place.store) else await store.listed())
         else:
             imported = Imported(desk.cluster, place.operator_namespace)
             await _store_entries(imported, patterns, await imported.read())
     destination = place.store or f"namespace {place.operator_namespace}"
-    skipped_note = f"; skipped: {counted(len(skipped), 'entry', 'entries')}" if skipped else ""
+    skipped_note = f"; skipped: {format_count(len(skipped), 'entry', 'entries')}" if skipped else ""
     existing_note = f"; {len(existing)} already recorded by this cluster" if existing else ""
     desk.out.print(
-        styled(f"Imported into {destination}: {counted(len(patterns), 'incident')}{existing_note}{skipped_note}.")
+        styled(f"Imported into {destination}: {format_count(len(patterns), 'incident')}{existing_note}{skipped_note}.")
     )
     return ExitCode.DONE if patterns or existing else ExitCode.NO
 
@@ -173,7 +173,7 @@ async def _store_entries(
         await store.forget(old)
 
 
-async def _read_record_uids(desk: Desk, place: Place) -> set[str]:
+async def _read_record_uids(desk: CommandContext, place: HistoryLocation) -> set[str]:
     """Return the UIDs of the cluster's own records, or none when importing into an external store."""
     if place.store is not None:
         return set()
@@ -197,15 +197,15 @@ def _read_files(names: Sequence[str], refused: list[str]) -> Iterator[tuple[str,
         for file in files:
             try:
                 if name == STDIN:
-                    content = sys.stdin.buffer.read(MOST_BYTES + 1)
+                    content = sys.stdin.buffer.read(MAX_IMPORT_BYTES + 1)
                 else:
                     with file.open("rb") as opened_file:
-                        content = opened_file.read(MOST_BYTES + 1)
+                        content = opened_file.read(MAX_IMPORT_BYTES + 1)
             except OSError as error:
                 refused.append(f"{file}: {error.strerror}")
                 continue
-            if len(content) > MOST_BYTES:
-                refused.append(f"{file}: more than {MOST_BYTES // 1024 // 1024} MiB; split it")
+            if len(content) > MAX_IMPORT_BYTES:
+                refused.append(f"{file}: more than {MAX_IMPORT_BYTES // 1024 // 1024} MiB; split it")
                 continue
             yield (name, content, "") if name == STDIN else (str(file), content, _get_source_id(file))
 
@@ -217,28 +217,28 @@ def _get_source_id(file: Path) -> str:
     return str(absolute.relative_to(root.parent) if root is not None else absolute) if file.is_file() else ""
 
 
-async def _read_history(desk: Desk, place: Place) -> tuple[list[Pattern], list[Record]]:
+async def _read_history(desk: CommandContext, place: HistoryLocation) -> tuple[list[Pattern], list[Record]]:
     """Return the imported entries and the cluster's records, or only the external store's entries if one is set."""
     if place.store is not None:
-        with opened(place.store) as store:
+        with open_store(place.store) as store:
             return [*await store.listed()], []
     records, _ = await read_records(desk.cluster, place.operator_namespace, months_until(month_of(desk.now())))
     return await Imported(desk.cluster, place.operator_namespace).read(), records
 
 
-async def export(desk: Desk, namespace: str | None, place: Place) -> None:
+async def export(desk: CommandContext, namespace: str | None, place: HistoryLocation) -> None:
     """Print the history as JSON Lines, oldest first."""
     desk.trying("export incident history")
     patterns, records = await _read_history(desk, place)
     exported_fields = {*Pattern.model_fields}
-    chosen = Chosen(namespace, None).among([*patterns, *records], desk.now(), desk.tried)
+    chosen = HistoryFilter(namespace, None).among([*patterns, *records], desk.now(), desk.tried)
     for entry in sorted(chosen, key=lambda entry: entry.began):
         value = entry.model_dump(mode="json", by_alias=True, exclude_defaults=True, include=exported_fields)
         # Use ASCII, as -o json does, to escape terminal control characters.
         desk.out.file.write(json.dumps(value).replace("\x7f", "\\u007f") + "\n")
 
 
-async def delete(desk: Desk, chosen: Chosen, yes: bool, place: Place) -> ExitCode:
+async def delete(desk: CommandContext, chosen: HistoryFilter, yes: bool, place: HistoryLocation) -> ExitCode:
     """Delete the matching imported entries and records, after confirmation."""
     desk.trying("delete incident history")
     patterns, records = await _read_history(desk, place)
@@ -248,15 +248,18 @@ async def delete(desk: Desk, chosen: Chosen, yes: bool, place: Place) -> ExitCod
         desk.out.print(styled("No matching incidents."))
         return ExitCode.NO
     if chosen.name is not None and len(matches := [*imported, *ended]) > 1:
-        candidates = "; ".join(f"{entry.uid}: {begun(entry)} {entry.title or named(entry)}" for entry in matches)
+        candidates = "; ".join(
+            f"{entry.uid}: {format_pattern_start(entry)} {entry.title or format_pattern_name(entry)}"
+            for entry in matches
+        )
         raise CommandError(
             desk.tried, f"{len(matches)} incidents are named {chosen.name}: {candidates}", "specify one of these IDs"
         )
-    count = counted(len(imported) + len(ended), "incident")
+    count = format_count(len(imported) + len(ended), "incident")
     desk.confirm(f"Permanently delete {count} from the history?", yes=yes)
     uids = [entry.uid for entry in imported]
     if place.store is not None:
-        with opened(place.store) as store:
+        with open_store(place.store) as store:
             await store.forget(uids)
     else:
         await Imported(desk.cluster, place.operator_namespace).forget(uids)
@@ -265,13 +268,13 @@ async def delete(desk: Desk, chosen: Chosen, yes: bool, place: Place) -> ExitCod
     return ExitCode.DONE
 
 
-async def stats(desk: Desk, place: Place, output: Output) -> None:
+async def stats(desk: CommandContext, place: HistoryLocation, output: Output) -> None:
     """Print incident counts by source, and Runbook and agent accuracy."""
     desk.trying("read incident history")
     patterns, records = await _read_history(desk, place)
     entries = [*patterns, *records]
     sources = Counter(entry.source or "this cluster" for entry in entries)
-    runbooks, agents = of_runbooks(records), of_agents(records)
+    runbooks, agents = score_runbooks(records), score_agents(records)
     if output is Output.TABLE:
         oldest = min((entry.began for entry in entries), default=None)
         desk.out.print(MemoryView(sources, oldest, runbooks, agents))

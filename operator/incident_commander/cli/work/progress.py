@@ -11,7 +11,7 @@ from rich.status import Status
 
 from incident_commander.cli.render.text import styled
 
-PATIENCE_SECONDS = 2.0
+DELAY_SECONDS = 2.0
 
 
 @contextmanager
@@ -32,7 +32,7 @@ def progress(console: Console, what: str) -> Iterator[None]:
             else:
                 console.print(styled(f"{what} ..."))
 
-    timer = threading.Timer(PATIENCE_SECONDS, show)
+    timer = threading.Timer(DELAY_SECONDS, show)
     timer.daemon = True
     timer.start()
     try:

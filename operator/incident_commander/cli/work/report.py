@@ -14,9 +14,9 @@ from incident_commander.cli.options import Format
 from incident_commander.cli.work.exported import exported
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.gather import Addresses, prometheus
-from incident_commander.cli.work.session import Desk, Session, fail
+from incident_commander.cli.work.session import CommandContext, Session, fail
 from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError
-from incident_commander.guards.undone_changes import MemoryForPeople
+from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
@@ -24,11 +24,11 @@ from incident_commander.history.reports.markdown import markdown
 from incident_commander.history.reports.month import last_month
 from incident_commander.history.reports.month_data import Month, read_month
 from incident_commander.history.reports.page import page
-from incident_commander.history.reports.surroundings import surroundings
+from incident_commander.history.reports.surroundings import read_report_context
 
 
 @dataclass(frozen=True, slots=True)
-class Written:
+class ReportWriter:
     """A report's output format and path. None means standard output."""
 
     format: Format
@@ -59,13 +59,15 @@ class Written:
         return (page if self.format is Format.HTML else markdown)(document).encode()
 
 
-async def report(desk: Desk, name: str, addresses: Addresses, written: Written) -> None:
+async def report(desk: CommandContext, name: str, addresses: Addresses, written: ReportWriter) -> None:
     """Write the report for an Incident in the cluster."""
     _, incident = await desk.incident(name)
     desk.trying(f"write the report for {incident.key}")
-    memory = MemoryForPeople(desk.cluster, desk.now, OPERATOR_NAMESPACE)
+    memory = AttributedHistory(desk.cluster, desk.now, OPERATOR_NAMESPACE)
     async with prometheus(addresses) as metrics:
-        context = await surroundings(incident, now=desk.now(), metrics=metrics, history=memory, cluster=desk.cluster)
+        context = await read_report_context(
+            incident, now=desk.now(), metrics=metrics, history=memory, cluster=desk.cluster
+        )
     try:
         records, _ = await read_records(desk.cluster, OPERATOR_NAMESPACE, months_until(month_of(desk.now())))
     except ClusterError:
@@ -73,7 +75,7 @@ async def report(desk: Desk, name: str, addresses: Addresses, written: Written) 
     written.write(incident_report(incident, context, desk.now(), records))
 
 
-async def report_month(desk: Desk, about: Month, written: Written) -> None:
+async def report_month(desk: CommandContext, about: Month, written: ReportWriter) -> None:
     """Write the monthly report from history records, which outlive their Incidents."""
     month = about.month or last_month(desk.now())
     desk.trying(f"write the report for {month}")
@@ -94,7 +96,7 @@ async def report_month(desk: Desk, about: Month, written: Written) -> None:
 
 
 def report_file(
-    file: Path, name: str | None, namespace: str | None, addresses: Addresses, written: Written, session: Session
+    file: Path, name: str | None, namespace: str | None, addresses: Addresses, written: ReportWriter, session: Session
 ) -> ExitCode:
     """Write the report for an exported Incident."""
     tried = f"read {file}"
@@ -107,7 +109,7 @@ def report_file(
     return ExitCode.DONE
 
 
-async def _report_saved(incident: Incident, addresses: Addresses, writer: Written, session: Session) -> None:
+async def _report_saved(incident: Incident, addresses: Addresses, writer: ReportWriter, session: Session) -> None:
     async with prometheus(addresses) as metrics:
-        context = await surroundings(incident, now=session.now(), metrics=metrics)
+        context = await read_report_context(incident, now=session.now(), metrics=metrics)
     writer.write(incident_report(incident, context, session.now()))

@@ -18,7 +18,7 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode, explain
 from incident_commander.cli.work.keyring import (
     FIELD_MANAGER,
-    LISTED_AT_MOST,
+    MAX_KEYS_PER_AGENT,
     find_agent,
     public_half,
     publish,
@@ -26,7 +26,7 @@ from incident_commander.cli.work.keyring import (
     secret_of,
     store,
 )
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.consensus.keys import SigningKey
 
 _DEFINITE_FAILURES = (
@@ -42,7 +42,7 @@ _MAX_ATTEMPTS = 4
 """Attempts to expire the old keys. The coordinator's status updates can cause conflicts."""
 
 
-async def rotate(desk: Desk, name: str, *, days: int, overlap_hours: int, restart: bool) -> None:
+async def rotate(desk: CommandContext, name: str, *, days: int, overlap_hours: int, restart: bool) -> None:
     """Rotate an agent's key. Old keys stay valid for ``overlap_hours``, to cover votes in flight."""
     agent = await find_agent(desk, name)
     if agent is None:
@@ -64,20 +64,20 @@ async def rotate(desk: Desk, name: str, *, days: int, overlap_hours: int, restar
         await _restart(desk, name)
 
 
-def _select_retained_keys(desk: Desk, agent: Agent, now: datetime, end: datetime) -> list[PublicKey]:
+def _select_retained_keys(desk: CommandContext, agent: Agent, now: datetime, end: datetime) -> list[PublicKey]:
     """Return the keys to retain: those that are unexpired and become valid before ``end``."""
     desk.trying(f"rotate the key of agent {agent.metadata.name}")
     retained = [k for k in agent.spec.public_keys if k.not_after > now and k.not_before < end]
-    if len(retained) >= LISTED_AT_MOST:
+    if len(retained) >= MAX_KEYS_PER_AGENT:
         first = min(k.not_after for k in retained)
         raise desk.no(
-            f"the Agent already has {len(retained)} valid keys, and the limit is {LISTED_AT_MOST}",
+            f"the Agent already has {len(retained)} valid keys, and the limit is {MAX_KEYS_PER_AGENT}",
             f"wait until {format_time(first)}, when the first one expires, or remove one from spec.publicKeys",
         )
     return retained
 
 
-async def _require_secret(desk: Desk, name: str) -> None:
+async def _require_secret(desk: CommandContext, name: str) -> None:
     """Raise if the agent's Secret is missing. A wrong namespace or a lost Secret must not expire any key."""
     if await read_key(desk, name, lenient=True) is not None:
         return
@@ -90,7 +90,7 @@ async def _require_secret(desk: Desk, name: str) -> None:
     )
 
 
-async def _publish_new_key(desk: Desk, agent: Agent, retained: list[PublicKey], public: PublicKey) -> None:
+async def _publish_new_key(desk: CommandContext, agent: Agent, retained: list[PublicKey], public: PublicKey) -> None:
     """Add the new public key to the Agent, leaving the existing keys valid."""
     name = agent.metadata.name
 
@@ -115,7 +115,7 @@ async def _publish_new_key(desk: Desk, agent: Agent, retained: list[PublicKey], 
         ) from None
 
 
-async def _store_private_key(desk: Desk, agent: Agent, key: SigningKey) -> None:
+async def _store_private_key(desk: CommandContext, agent: Agent, key: SigningKey) -> None:
     """Store the private key. If the write definitely failed, restore the Agent's previous keys."""
     name = agent.metadata.name
     tried = f"write Secret {desk.namespace}/{secret_of(name)}"
@@ -158,7 +158,9 @@ async def _store_private_key(desk: Desk, agent: Agent, key: SigningKey) -> None:
     ) from None
 
 
-async def _expire_old_keys(desk: Desk, name: str, new: str, old_ids: set[str], end: datetime) -> list[PublicKey]:
+async def _expire_old_keys(
+    desk: CommandContext, name: str, new: str, old_ids: set[str], end: datetime
+) -> list[PublicKey]:
     """Set the old keys' expiry and return them. The Secret must already hold the new key."""
     tried = f"expire the old keys of Agent {name}"
     try:
@@ -195,7 +197,7 @@ def _restore_keys(before: Sequence[PublicKey], now: Sequence[PublicKey], new: st
     """Return the original keys plus any added concurrently, without the new key."""
     others = [k for k in now if k.key_id != new]
     dropped = [k for k in before if all(k.key_id != other.key_id for other in others)]
-    return [*dropped, *others][-LISTED_AT_MOST:]
+    return [*dropped, *others][-MAX_KEYS_PER_AGENT:]
 
 
 async def _write_and_confirm(write: Callable[[], Awaitable[None]], landed: Callable[[], Awaitable[bool]]) -> None:
@@ -213,12 +215,12 @@ async def _write_and_confirm(write: Callable[[], Awaitable[None]], landed: Calla
             raise
 
 
-def _build_error(desk: Desk, error: errors.ClusterError, tried: str, advice: str) -> CommandError:
+def _build_error(desk: CommandContext, error: errors.ClusterError, tried: str, advice: str) -> CommandError:
     """Build an error whose advice describes the state of the interrupted rotation."""
     return CommandError(tried, str(error), advice, explain(error, tried, desk.program).code)
 
 
-async def _restart(desk: Desk, name: str) -> None:
+async def _restart(desk: CommandContext, name: str) -> None:
     """Restart the agent's Deployment to load the new key, or print instructions if there is none."""
     at = format_time(desk.now())
     body = {"spec": {"template": {"metadata": {"annotations": {ANNOTATION_RESTARTED_AT: at}}}}}

@@ -16,13 +16,13 @@ import typer
 from pydantic import ValidationError
 from rich.console import Console
 
-from incident_commander.adapters.kubernetes.kubeconfig import Kubeconfig, located
+from incident_commander.adapters.kubernetes.kubeconfig import Kubeconfig, find_kubeconfig
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import Kind
 from incident_commander.api.notification_policy import NotificationPolicy
-from incident_commander.cli.options import Where
+from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.render.text import safe, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode, explain
 from incident_commander.errors import ConfigurationError, Forbidden, IncidentCommanderError, NotFound
@@ -42,7 +42,7 @@ class Connection:
     close: Callable[[], Awaitable[None]]
 
 
-async def connect(where: Where) -> Connection:
+async def connect(where: ConnectionOptions) -> Connection:
     """Connect to the API server that kubectl would use."""
     from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 
@@ -55,7 +55,7 @@ def current_namespace(kubeconfig: str | None, context: str | None) -> str:
 
     Kubeconfig errors are ignored here and reported when connecting.
     """
-    path = located(kubeconfig, context)
+    path = find_kubeconfig(kubeconfig, context)
     if path is None:
         return (
             _POD_NAMESPACE_FILE.read_text(encoding="utf-8").strip() if _POD_NAMESPACE_FILE.is_file() else ""
@@ -71,15 +71,15 @@ def current_namespace(kubeconfig: str | None, context: str | None) -> str:
 class Session:
     """Process-level dependencies that tests can replace. ``program`` is the command name that the user typed."""
 
-    connect: Callable[[Where], Awaitable[Connection]] = connect
+    connect: Callable[[ConnectionOptions], Awaitable[Connection]] = connect
     now: Callable[[], datetime] = lambda: datetime.now(UTC)
     program: str = "incident-commander"
 
 
-class Desk:
+class CommandContext:
     """The context of one running command. Commands that only use files have no connection."""
 
-    def __init__(self, session: Session, connection: Connection | None, where: Where) -> None:
+    def __init__(self, session: Session, connection: Connection | None, where: ConnectionOptions) -> None:
         self._connection = connection
         self.namespace = where.namespace or (connection.namespace if connection is not None else "")
         self.everywhere = where.all_namespaces
@@ -165,7 +165,9 @@ TO_VERIFY = "To verify, bind ClusterRole incident-verifier with a ClusterRoleBin
 """Advice for users who cannot read Agents. A RoleBinding to incident-approver does not grant that."""
 
 
-def carry_out(context: typer.Context, where: Where, work: Callable[[Desk], Awaitable[ExitCode | None]]) -> None:
+def run_on_cluster(
+    context: typer.Context, where: ConnectionOptions, work: Callable[[CommandContext], Awaitable[ExitCode | None]]
+) -> None:
     """Run ``work`` with a cluster connection, print any error and exit with its code."""
     session = session_of(context)
     code = asyncio.run(_run_connected(session, where, work))
@@ -244,13 +246,13 @@ async def whoami(cluster: Cluster) -> Whoami:
 
 
 async def _run_connected(
-    session: Session, where: Where, work: Callable[[Desk], Awaitable[ExitCode | None]]
+    session: Session, where: ConnectionOptions, work: Callable[[CommandContext], Awaitable[ExitCode | None]]
 ) -> ExitCode:
     try:
         connection = await session.connect(where) if where.connected else None
     except IncidentCommanderError as error:
         return fail(error, "find the API server", session.program)
-    desk = Desk(session, connection, where)
+    desk = CommandContext(session, connection, where)
     try:
         return await work(desk) or ExitCode.DONE
     except IncidentCommanderError as error:

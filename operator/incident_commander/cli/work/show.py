@@ -20,23 +20,23 @@ from incident_commander.cli.render.timeline import timeline_view
 from incident_commander.cli.work.advice import advice, allowed_since, obstacle
 from incident_commander.cli.work.exported import exported
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.memory import Place
+from incident_commander.cli.work.memory import HistoryLocation
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import Desk, Session, console, fail, read_as
-from incident_commander.cli.work.similar import recalled
+from incident_commander.cli.work.session import CommandContext, Session, console, fail, read_as
+from incident_commander.cli.work.similar import search_history
 from incident_commander.errors import ClusterError, Refusal, StoreError
 from incident_commander.evidence import fields
-from incident_commander.evidence.edited import Edited
-from incident_commander.guards.undone_changes import MemoryForPeople
+from incident_commander.evidence.edited import ObjectChange
+from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.reports.surroundings import changed_before
-from incident_commander.history.words.story import opened_at, story
+from incident_commander.history.words.story import merge_timeline, opened_at
 from incident_commander.ports import Object, Recalled, Similar
 from incident_commander.ports.cluster import pages
 
 _LIST_STATUS_FIELDS = frozenset({"phase", "outcome", "target", "cause", "action", "cascade"})
 
 
-async def list_incidents(desk: Desk, output: Output) -> None:
+async def list_incidents(desk: CommandContext, output: Output) -> None:
     """Print open Incidents, then finished ones, each newest first."""
     namespace = None if desk.everywhere else desk.namespace
     desk.trying("list the Incidents" + (f" of namespace {namespace}" if namespace else ""))
@@ -69,7 +69,7 @@ def _trim_for_list(stored: Object) -> Object:
     return {**stored, "metadata": metadata, "spec": spec, "status": status}
 
 
-async def show(desk: Desk, name: str, output: PageOutput, store: Path | None = None) -> None:
+async def show(desk: CommandContext, name: str, output: PageOutput, store: Path | None = None) -> None:
     """Print an Incident as a summary, in detail, or as JSON or YAML."""
     stored, incident = await desk.incident(name)
     if output not in (PageOutput.TABLE, PageOutput.WIDE):
@@ -85,14 +85,14 @@ async def show(desk: Desk, name: str, output: PageOutput, store: Path | None = N
         advice=next_step,
         effects=effects,
         changed=changed,
-        past=await _find_similar(desk, incident, Place(OPERATOR_NAMESPACE, store)),
+        past=await _find_similar(desk, incident, HistoryLocation(OPERATOR_NAMESPACE, store)),
         program=desk.program,
         wide=wide,
     )
     desk.out.print(page, crop=False)
 
 
-async def why(desk: Desk, name: str) -> None:
+async def why(desk: CommandContext, name: str) -> None:
     """Print the source of each statement about an Incident."""
     from incident_commander.cli.render.why import why_page
 
@@ -114,7 +114,7 @@ def why_of_file(file: Path, name: str, namespace: str | None, session: Session) 
     return ExitCode.DONE
 
 
-async def proposal(desk: Desk, name: str) -> None:
+async def proposal(desk: CommandContext, name: str) -> None:
     """Print an Incident's GitOps proposal as Kustomize patches."""
     _, incident = await desk.incident(name)
     plan = incident.status.plan
@@ -128,7 +128,7 @@ async def proposal(desk: Desk, name: str) -> None:
     desk.out.file.write(text)
 
 
-async def _restore_proposal(desk: Desk, plan: Plan) -> Plan:
+async def _restore_proposal(desk: CommandContext, plan: Plan) -> Plan:
     """Read the withheld values with the user's permissions: a patch for a repository needs them spelled out."""
     steps = []
     for step in plan.steps:
@@ -140,17 +140,17 @@ async def _restore_proposal(desk: Desk, plan: Plan) -> Plan:
     return plan.model_copy(update={"steps": steps})
 
 
-async def timeline(desk: Desk, name: str, output: Output) -> None:
+async def timeline(desk: CommandContext, name: str, output: Output) -> None:
     """Print an Incident's timeline."""
     _, incident = await desk.incident(name)
-    entries = story(incident)
+    entries = merge_timeline(incident)
     if output is Output.TABLE:
         desk.out.print(timeline_view(entries, opened_at(incident)))
     else:
         print_data(desk.out, [entry.to_json() for entry in entries], output)
 
 
-async def _find_effects(desk: Desk, incident: Incident) -> list[Incident]:
+async def _find_effects(desk: CommandContext, incident: Incident) -> list[Incident]:
     """Return the readable Incidents whose root is this one.
 
     For speed, archived Incidents are searched only if this one is archived too.
@@ -171,18 +171,18 @@ async def _find_effects(desk: Desk, incident: Incident) -> list[Incident]:
     return effects
 
 
-async def _read_prior_changes(desk: Desk, incident: Incident) -> list[Edited]:
+async def _read_prior_changes(desk: CommandContext, incident: Incident) -> list[ObjectChange]:
     """Return the changes that preceded the Incident, or none if the journal is unreadable."""
     try:
-        return await changed_before(MemoryForPeople(desk.cluster, desk.now, OPERATOR_NAMESPACE), incident)
+        return await changed_before(AttributedHistory(desk.cluster, desk.now, OPERATOR_NAMESPACE), incident)
     except ClusterError:
         return []  # Optional data: show the page without it.
 
 
-async def _find_similar(desk: Desk, incident: Incident, location: Place) -> Sequence[Similar]:
+async def _find_similar(desk: CommandContext, incident: Incident, location: HistoryLocation) -> Sequence[Similar]:
     """Return similar past Incidents, or none if the history is unreadable."""
     try:
-        result = await recalled(desk, incident, location)
+        result = await search_history(desk, incident, location)
     except (ClusterError, StoreError) as error:  # Optional data: show the page without it.
         result = Recalled([], [f"past incidents were not searched: {error}"])
     for gap in result.gaps if location.store is not None else ():

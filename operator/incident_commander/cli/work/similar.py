@@ -9,18 +9,18 @@ from incident_commander.api.pattern import Pattern
 from incident_commander.cli.options import Output
 from incident_commander.cli.render.similar import SimilarView
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.memory import Place, opened
+from incident_commander.cli.work.memory import HistoryLocation, open_store
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.ports import Object, Recalled, Similar
 
 
-async def similar_to(desk: Desk, name: str, place: Place, output: Output) -> None:
+async def similar_to(desk: CommandContext, name: str, place: HistoryLocation, output: Output) -> None:
     """Print similar Incidents, the closest first."""
     _, incident = await desk.incident(name)
     desk.trying(f"find Incidents like {incident.key}")
-    result = await recalled(desk, incident, place)
+    result = await search_history(desk, incident, place)
     if output is not Output.TABLE:
         print_data(
             desk.out,
@@ -42,7 +42,7 @@ def _serialize_match(match: Similar) -> Object:
     return {**pattern, "share": round(match.share, 2), "common": [*match.common]}
 
 
-async def recalled(desk: Desk, incident: Incident, place: Place) -> Recalled:
+async def search_history(desk: CommandContext, incident: Incident, place: HistoryLocation) -> Recalled:
     """Search the history and the namespace's unarchived Incidents, which may have no record yet."""
-    with opened(place.store) if place.store is not None else nullcontext() as store:
+    with open_store(place.store) if place.store is not None else nullcontext() as store:
         return await search_similar_incidents(desk.cluster, incident, desk.now, place.operator_namespace, store)

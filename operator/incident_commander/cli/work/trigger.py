@@ -8,12 +8,14 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Severity
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import FIELD_MANAGER
-from incident_commander.cli.work.session import Desk, read_as
+from incident_commander.cli.work.session import CommandContext, read_as
 from incident_commander.cli.work.targets import parse_target
 from incident_commander.decisions.trigger import build_manual_incident, list_target_incidents, read_target_ref
 
 
-async def trigger(desk: Desk, target: str, *, reason: str, severity: Severity, operator_namespace: str) -> None:
+async def trigger(
+    desk: CommandContext, target: str, *, reason: str, severity: Severity, operator_namespace: str
+) -> None:
     """Create an Incident for the target. Raises ``CommandError`` if one is already open."""
     desk.trying(f"open an Incident for {target}")
     kind, name = parse_target(target, desk.tried)
@@ -34,7 +36,7 @@ async def trigger(desk: Desk, target: str, *, reason: str, severity: Severity, o
     desk.tell_command("Follow it", f"{desk.program} show {created} -n {namespace}")
 
 
-async def _reject_duplicate(desk: Desk, ref: TargetRef, namespace: str) -> None:
+async def _reject_duplicate(desk: CommandContext, ref: TargetRef, namespace: str) -> None:
     desk.trying(f"check whether an Incident is open for {ref}")
     for item in await list_target_incidents(desk.cluster, ref, namespace):
         incident = read_as(Incident, item, desk.tried)

@@ -8,7 +8,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.cli.render.incident import table_of
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import explain_refusals, record_decision
-from incident_commander.cli.work.session import Desk
+from incident_commander.cli.work.session import CommandContext
 from incident_commander.decisions.effects import warn_about_fault
 from incident_commander.decisions.preflight import check_undo
 from incident_commander.decisions.rules import (
@@ -17,16 +17,18 @@ from incident_commander.decisions.rules import (
     get_undoable_attempt,
 )
 from incident_commander.errors import ClusterError
-from incident_commander.executor.breaker import BreakerRule, once_undone, select_attempts
+from incident_commander.executor.breaker import BreakerRule, select_attempts, simulate_undo
 from incident_commander.guards.breaker import list_tripped_namespaces
 from incident_commander.guards.gather import attempts_of, read_breaker, read_history
-from incident_commander.guards.permission import allowing
+from incident_commander.guards.permission import format_allow_command
 from incident_commander.history.words.plans import undo_rows
 
 _RULE = BreakerRule()
 
 
-async def undo(desk: Desk, name: str, operator_namespace: str, *, digest: str | None, reason: str, yes: bool) -> None:
+async def undo(
+    desk: CommandContext, name: str, operator_namespace: str, *, digest: str | None, reason: str, yes: bool
+) -> None:
     """Show the undo and its consequences, then request it after confirmation."""
     _, incident = await desk.incident(name)
     desk.trying(f"undo the fix for Incident {incident.key}")
@@ -41,7 +43,7 @@ async def undo(desk: Desk, name: str, operator_namespace: str, *, digest: str | 
     request = DecisionRequest(Action.UNDO, await desk.username(), attempt.plan_digest, reason=reason)
     change = await record_decision(desk, incident, request)
     desk.out.print(styled(f"{change.confirmation} Follow it with `{desk.program} show {name} {desk.flag()}`."))
-    for command in dict.fromkeys(allowing(step.target) for step in attempt.steps if step.undo_possible):
+    for command in dict.fromkeys(format_allow_command(step.target) for step in attempt.steps if step.undo_possible):
         desk.tell_command("Remediation of this object is now blocked. To re-enable it", command)
     if failed is not None and failed >= _RULE.failures - 1:
         when = (
@@ -54,7 +56,7 @@ async def undo(desk: Desk, name: str, operator_namespace: str, *, digest: str | 
 
 
 async def _count_failures_after_undo(
-    desk: Desk, incident: Incident, operator_namespace: str
+    desk: CommandContext, incident: Incident, operator_namespace: str
 ) -> tuple[int | None, str | None]:
     """Return the failure count after this undo, and the namespace (None: cluster), of the breaker nearest to tripping.
 
@@ -70,7 +72,7 @@ async def _count_failures_after_undo(
     finally:
         desk.trying(tried)
     now = desk.now()
-    after = once_undone(history, attempts_of(incident)[-1], now)
+    after = simulate_undo(history, attempts_of(incident)[-1], now)
     stopped = list_tripped_namespaces(state)
     scopes = [] if state.tripped else [scope for scope in (None, namespace) if scope not in stopped]
     counts = [(len(select_attempts(after, state, scope, now=now, rule=_RULE).bad), scope) for scope in scopes]

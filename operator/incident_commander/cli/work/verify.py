@@ -19,7 +19,7 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_objects
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import TO_VERIFY, Desk, console, fail, read_as
+from incident_commander.cli.work.session import TO_VERIFY, CommandContext, console, fail, read_as
 from incident_commander.cli.work.verify_history import not_covered, undecided, verify_all
 from incident_commander.consensus.audit import NOT_COVERED, Finding, audit, nothing_decided
 from incident_commander.errors import Forbidden, IncidentCommanderError, NotFound
@@ -27,7 +27,7 @@ from incident_commander.planning.policy import names_of, strictest_consensus
 from incident_commander.ports import Object
 
 
-async def verify_on_line(desk: Desk, name: str, output: Output) -> ExitCode:
+async def verify_on_line(desk: CommandContext, name: str, output: Output) -> ExitCode:
     """Verify an Incident against the cluster's Agents and policy."""
     _, incident = await desk.incident(name)
     try:
@@ -131,7 +131,7 @@ def _render_finding(finding: Finding) -> Group:
     return Group(head, Padding(detail, (0, 0, 0, 2), expand=False))
 
 
-async def _fetch_consensus_policy(desk: Desk, incident: Incident) -> tuple[ConsensusPolicy | None, str]:
+async def _fetch_consensus_policy(desk: CommandContext, incident: Incident) -> tuple[ConsensusPolicy | None, str]:
     """Return the strictest consensus rules of the Incident's policies, or the reason why they are unreadable."""
     policies = []
     for name in names_of(incident.status.policy):

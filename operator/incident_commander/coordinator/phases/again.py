@@ -10,13 +10,13 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.intake.correlate import AFTERMATH, QUIET
+from incident_commander.intake.correlate import AFTERMATH, RECURRENCE_WINDOW
 from incident_commander.intake.known import NOT_IN_EFFECT, REOPENABLE_OUTCOMES
 
 _REOPENED_MESSAGE = "the alert is firing again; checking whether the cause is the same"
 
 
-def came_back(incident: Incident) -> bool:
+def has_recurred(incident: Incident) -> bool:
     """Return True if an alert started after the Incident finished and is not an after-effect of earlier alerts."""
     status, spec = incident.status, incident.spec
     reopenable = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
@@ -30,7 +30,7 @@ def came_back(incident: Incident) -> bool:
     return bool(firing) and (min(firing) > status.finished_at or max(firing) > status.finished_at + AFTERMATH)
 
 
-def look_again(view: View, draft: Draft) -> Transition:
+def reopen_incident(view: View, draft: Draft) -> Transition:
     """Reopen the Incident for diagnosis, without a notification."""
     seconds = view.settings.diagnosis_seconds
     draft.set(
@@ -45,7 +45,7 @@ def look_again(view: View, draft: Draft) -> Transition:
     return draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, _REOPENED_MESSAGE).done(float(seconds))
 
 
-def as_before(view: View, draft: Draft, best: Hypothesis) -> Transition | None:
+def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Transition | None:
     """Restore the previous outcome of a reopened Incident. Return None if there is a new cause or fix to report."""
     status = view.incident.status
     end = next((entry for entry in reversed(status.timeline) if entry.outcome is not None), None)
@@ -70,7 +70,7 @@ def _may_have_new_fix(view: View) -> bool:
     return earlier is not None and any(not plan.only_asks for plan in view.proposal.plans[:1])
 
 
-def quiet_in(incident: Incident, now: datetime) -> float:
+def quiet_seconds_left(incident: Incident, now: datetime) -> float:
     """Return the seconds left in the quiet period after the last alert resolved; zero or less once it has passed."""
     ends = [alert.ends_at for alert in incident.spec.alerts if alert.ends_at is not None]
-    return (max(ends) + QUIET - now).total_seconds() if ends else 0.0
+    return (max(ends) + RECURRENCE_WINDOW - now).total_seconds() if ends else 0.0

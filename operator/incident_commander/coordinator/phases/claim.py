@@ -8,11 +8,11 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import parse_claimant
 from incident_commander.coordinator.phases.execution import current_attempt
-from incident_commander.coordinator.phases.outcome import ask_again
-from incident_commander.coordinator.phases.vote import put_aside
+from incident_commander.coordinator.phases.outcome import replan_or_escalate
+from incident_commander.coordinator.phases.vote import discard_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.guards.claim import held_by
+from incident_commander.guards.claim import describe_claim
 
 _SUSPENDABLE_PHASES = frozenset({Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING})
 
@@ -29,14 +29,14 @@ def note(view: View) -> Transition | None:
     previous = incident.status.claimed_by or parse_claimant(claimed) or "the claimant"
     claimant = claim.by if claim is not None else None
     # Comparing the message too prevents a write loop if an outdated CRD prunes claimedBy.
-    if claimed == (held_by(claim)[:1024] if claim is not None else "") or claimant == previous:
+    if claimed == (describe_claim(claim)[:1024] if claim is not None else "") or claimant == previous:
         return None
     draft = Draft(incident, view.now).set(claimed_by=claimant)
     if claim is None:
         message = f"{previous} released the claim"  # Admission control allows only the claimant to release it.
         draft.condition(ConditionType.CLAIMED, False, Reason.RELEASED, message).tell(Reason.RELEASED, message)
-        return ask_again(view, draft, Reason.RELEASED, message) if phase is Phase.PLANNING else draft.done(0.0)
-    claim_message = held_by(claim)[:1024]
+        return replan_or_escalate(view, draft, Reason.RELEASED, message) if phase is Phase.PLANNING else draft.done(0.0)
+    claim_message = describe_claim(claim)[:1024]
     draft.condition(ConditionType.CLAIMED, True, Reason.CLAIMED, claim_message).tell(Reason.CLAIMED, claim_message)
     begun = phase is Phase.EXECUTING and current_attempt(incident) is not None
     if phase in _SUSPENDABLE_PHASES and not begun:
@@ -46,17 +46,17 @@ def note(view: View) -> Transition | None:
             draft.set(
                 phase=Phase.PLANNING,
                 deadline=None,
-                consensus=put_aside(view, claim_message),
+                consensus=discard_round(view, claim_message),
                 approval=None,
                 message=claim_message,
             )
     return draft.done(0.0)
 
 
-def look_on(view: View, draft: Draft, plan: Plan) -> Transition:
+def wait_for_release(view: View, draft: Draft, plan: Plan) -> Transition:
     """Show the plan without executing it, and wait without a deadline for the claim to be released."""
     claim, shown = view.incident.spec.claim, view.incident.status.plan
     if shown is None or shown.digest != plan.digest:
         draft.tell(Reason.PLANNED, plan.summary or plan.steps[0].summary)
-    message = held_by(claim) if claim is not None else ""
+    message = describe_claim(claim) if claim is not None else ""
     return draft.set(phase=Phase.PLANNING, deadline=None, message=message[:1024]).done(60.0)

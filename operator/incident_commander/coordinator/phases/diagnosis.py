@@ -6,7 +6,7 @@ from datetime import timedelta
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
-from incident_commander.api.evaluation import measured
+from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
@@ -17,15 +17,15 @@ from incident_commander.consensus.suspicion import outside_catalogue
 from incident_commander.coordinator.cascades import stop_waiting, wait_for_root
 from incident_commander.coordinator.diagnosis_queue import wait_for_turn
 from incident_commander.coordinator.failures import is_waiting
-from incident_commander.coordinator.phases.again import as_before
-from incident_commander.coordinator.phases.claim import look_on
+from incident_commander.coordinator.phases.again import restore_previous_outcome
+from incident_commander.coordinator.phases.claim import wait_for_release
 from incident_commander.coordinator.phases.common_cause import continue_correlation, start_correlation
-from incident_commander.coordinator.phases.hold import hold_back
+from incident_commander.coordinator.phases.hold import defer_vote
 from incident_commander.coordinator.phases.outcome import acceptable, escalate, escalate_as_planned
 from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
-from incident_commander.planning.stakes import LEAST
+from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 
 
 def begin(view: View) -> Transition:
@@ -79,14 +79,14 @@ def diagnose(view: View) -> Transition:
     proposal = view.proposal
     # Low-risk plans need less confidence, and the planner has already applied that threshold.
     has_fix = proposal is not None and any(not plan.only_asks for plan in proposal.plans[:1])
-    min_confidence = LEAST if has_fix else view.settings.min_confidence
+    min_confidence = MIN_ACTION_CONFIDENCE if has_fix else view.settings.min_confidence
     has_cause = best is not None and best.cause is not Cause.UNKNOWN and best.confidence >= min_confidence
     if not has_cause and not view.overdue:
         return draft.done(view.until_deadline())
-    if best is not None and (ended := as_before(view, draft, best)) is not None:
+    if best is not None and (ended := restore_previous_outcome(view, draft, best)) is not None:
         return ended
     alerts = view.incident.spec.alerts
-    no_data = bool(alerts) and view.incident.spec.target_ref is None and not any(map(measured, alerts))
+    no_data = bool(alerts) and view.incident.spec.target_ref is None and not any(map(is_measured, alerts))
     if has_cause and not no_data and proposal is None and (remaining := _get_planning_seconds_left(view)) > 0:
         return draft.done(remaining)
     forecast = view.said(Role.PREDICTION, Forecast)
@@ -197,9 +197,9 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
         message = f"{plan.proposal_reason}; proposed: {shown.summary}"
         return draft.end(Phase.CLOSED, Outcome.RECOMMENDED, Reason.GITOPS_PROPOSAL, message, resolved=False).done()
     if incident.spec.claim is not None:
-        return look_on(view, draft, plan)
+        return wait_for_release(view, draft, plan)
     if proposal.hold is not None and view.mode is not Mode.OBSERVE:
-        return hold_back(view, draft, shown, proposal.hold)
+        return defer_vote(view, draft, shown, proposal.hold)
     draft.tell(Reason.PLANNED, plan.summary or plan.steps[0].summary)
     return open_round(view, draft, shown)
 

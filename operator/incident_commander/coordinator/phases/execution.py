@@ -19,8 +19,8 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import ActionName, VerificationPlan
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator.phases.hold import hand_over, held_too_long
-from incident_commander.coordinator.phases.outcome import ask_again, escalate
+from incident_commander.coordinator.phases.hold import finish_blocked, held_too_long
+from incident_commander.coordinator.phases.outcome import escalate, replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.guards.past_attempts import wrote
@@ -58,7 +58,7 @@ def follow(view: View) -> Transition:
         plan = incident.status.plan
         if blocker is not None and plan is not None:
             draft.condition(ConditionType.EXECUTED, False, Reason.GUARD_REFUSED, blocker[1])
-            return hand_over(draft, plan, *blocker)
+            return finish_blocked(draft, plan, *blocker)
         if not view.overdue:
             return draft.done(view.until_deadline())
         waiting = next((g for g in incident.status.execution.guards if not g.allowed), None)
@@ -77,7 +77,7 @@ def follow(view: View) -> Transition:
         message = attempt.message or "there was nothing to change"
         draft.condition(ConditionType.EXECUTED, False, Reason.NO_OP, message)
         draft.tell(Reason.NO_OP, message, warning=True)
-        return ask_again(view, draft, Reason.NO_OP, message)
+        return replan_or_escalate(view, draft, Reason.NO_OP, message)
     if attempt.outcome is StepOutcome.REFUSED:
         return _handle_refusal(view, draft, attempt)
     message = f"{attempt.reason}: {attempt.message}"
@@ -85,7 +85,7 @@ def follow(view: View) -> Transition:
     draft.tell(Reason.EXECUTION_FAILED, message, warning=True)
     if attempt.reason == Reason.PARTLY_APPLIED:
         return roll_back(view, draft, message)
-    return ask_again(view, draft, Reason.EXECUTION_FAILED, message)
+    return replan_or_escalate(view, draft, Reason.EXECUTION_FAILED, message)
 
 
 def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
@@ -98,7 +98,7 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
         end = (Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED)
         return draft.end(*end, attempt.message, resolved=False).done()
     if attempt.reason in STALE_REASONS:
-        return ask_again(view, draft, Reason.PLAN_STALE, message)
+        return replan_or_escalate(view, draft, Reason.PLAN_STALE, message)
     return escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")
 
 
@@ -132,7 +132,7 @@ def _start_verification(view: View, draft: Draft, attempt: Attempt) -> Transitio
     return draft.done(min(float(plan.poll_seconds), max(0.1, (ends - view.now).total_seconds())))
 
 
-def passed(view: View, draft: Draft, message: str) -> Transition:
+def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     """Finish an Incident whose change passed verification. A containment-only plan is escalated."""
     plan = view.incident.status.plan
     escalations = [s for s in plan.steps if s.action is ActionName.ESCALATE] if plan else []
@@ -194,7 +194,7 @@ def follow_undo(view: View) -> Transition:
         if _is_undoing_verified_fix(incident):
             # Nothing was reverted, so the verified outcome still holds.
             message = f"the undo was refused and the fix remains applied: {failure}"
-            return passed(view, draft.tell(Reason.UNDO_FAILED, message, warning=True), message)
+            return finish_verified(view, draft.tell(Reason.UNDO_FAILED, message, warning=True), message)
         message = f"the undo failed: {failure}; revert the change manually"
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).done()
     if view.undo_seen is None and not view.overdue:
@@ -219,7 +219,7 @@ def follow_undo(view: View) -> Transition:
     )
     message = f"the plan {'did not help' if reached_verification else 'was only partly applied'} and was undone"
     message = describe_external_revert(attempt) or message
-    return ask_again(view, draft, Reason.VERIFICATION_FAILED, message)
+    return replan_or_escalate(view, draft, Reason.VERIFICATION_FAILED, message)
 
 
 def undo_missed(status: IncidentStatus) -> bool:

@@ -14,7 +14,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 
 
-def hold_back(view: View, draft: Draft, plan: Plan, hold: Hold) -> Transition:
+def defer_vote(view: View, draft: Draft, plan: Plan, hold: Hold) -> Transition:
     """Defer the vote until the guard allows the plan, and report the wait once.
 
     Votes must reflect current state. If the wait would exceed ``hold_seconds``, the Incident finishes immediately.
@@ -28,7 +28,7 @@ def hold_back(view: View, draft: Draft, plan: Plan, hold: Hold) -> Transition:
     )
     deadline = existing_deadline or view.after(view.settings.hold_seconds)
     if hold.until > deadline or view.now >= deadline:
-        return hand_over(draft, plan, hold.reason, hold.message)
+        return finish_blocked(draft, plan, hold.reason, hold.message)
     message = f"waiting: {hold.message}"
     if existing_deadline is not None and condition is not None and condition.message == message[:1024]:
         return draft.done(view.until_deadline())
@@ -39,7 +39,7 @@ def hold_back(view: View, draft: Draft, plan: Plan, hold: Hold) -> Transition:
     return draft.done(min(60.0, (deadline - view.now).total_seconds()))
 
 
-def hand_over(draft: Draft, plan: Plan, reason: str, message: str) -> Transition:
+def finish_blocked(draft: Draft, plan: Plan, reason: str, message: str) -> Transition:
     """Finish a blocked Incident: with a recommendation during a freeze window, otherwise with an escalation."""
     if reason == Reason.FREEZE_WINDOW:
         recommendation = f"{message}; nothing was changed. Recommended: {plan.summary or plan.steps[0].summary}"

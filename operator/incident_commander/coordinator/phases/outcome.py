@@ -6,16 +6,16 @@ Other phase handlers also escalate; search this package for ``Phase.ESCALATED``.
 from __future__ import annotations
 
 from incident_commander.api.conditions import ConditionType
-from incident_commander.api.incident import MOST_ROUNDS, Incident, Outcome, Phase, RoundDecision, StepOutcome
+from incident_commander.api.incident import MAX_ROUNDS, Incident, Outcome, Phase, RoundDecision, StepOutcome
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.planning.tried import answered, tried_runbooks
+from incident_commander.planning.tried import list_final_rounds, tried_runbooks
 
 
-def ask_again(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
+def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
     """Return to Planning, or escalate if the limits are reached or the next plan is an escalation.
 
     The plan, its certificate and its verification remain in the status until the next plan replaces them.
@@ -28,7 +28,7 @@ def ask_again(view: View, draft: Draft, reason: Reason, message: str) -> Transit
     attempts = len(status.execution.attempts)
     outdated = sum(past.decision is RoundDecision.OUTDATED for past in consensus.history)
     rounds = consensus.round - outdated
-    if rounds >= max_rounds or attempts >= max_attempts or consensus.round >= MOST_ROUNDS:
+    if rounds >= max_rounds or attempts >= max_attempts or consensus.round >= MAX_ROUNDS:
         used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
         if outdated:
             used += f", and {outdated} plans became outdated before a decision"
@@ -77,7 +77,7 @@ def escalate_as_planned(draft: Draft, plan: Plan, declined: str, *, after: str =
 def acceptable(plan: Plan, incident: Incident) -> bool:
     """Return True if the plan belongs to this Incident, has a correct digest and has not been tried."""
     status = incident.status
-    tried_digests = {past_round.plan_digest for past_round in answered(status.consensus.history)}
+    tried_digests = {past_round.plan_digest for past_round in list_final_rounds(status.consensus.history)}
     tried_digests |= {attempt.plan_digest for attempt in status.execution.attempts}
     return (
         plan.incident_uid == incident.metadata.uid

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.api.evaluation import proves_end
+from incident_commander.api.evaluation import confirms_recovery
 from incident_commander.api.incident import CheckResult, Incident, Phase
 from incident_commander.api.role import Role
 from incident_commander.api.statement import AlertState, Assessment, Diagnosis
@@ -11,22 +11,22 @@ from incident_commander.coordinator.view import View
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
 
 
-def over(incident: Incident) -> bool:
+def are_alerts_resolved(incident: Incident) -> bool:
     """Return True if every alert resolved because its condition cleared.
 
     A measured recovery is enough, because Alertmanager does not report the end of a silenced alert.
     """
     status = incident.status
     recovered = status.phase.terminal and status.problem is not None and status.problem.recovered_at is not None
-    return bool(incident.spec.alerts) and (recovered or all(map(proves_end, incident.spec.alerts)))
+    return bool(incident.spec.alerts) and (recovered or all(map(confirms_recovery, incident.spec.alerts)))
 
 
 def may_heal(incident: Incident) -> bool:
     """Return True if an Incident was escalated without changes and its alerts have since resolved."""
-    return incident.status.phase is Phase.ESCALATED and nothing_written(incident) and over(incident)
+    return incident.status.phase is Phase.ESCALATED and nothing_written(incident) and are_alerts_resolved(incident)
 
 
-def asked_by_hand(incident: Incident) -> bool:
+def is_manual_incident(incident: Incident) -> bool:
     """Return True if a user created the Incident to diagnose a target, without an alert."""
     spec = incident.spec
     return not spec.alerts and not spec.omitted_alerts and not spec.predicted and spec.target_ref is not None
@@ -38,7 +38,7 @@ def symptom_gone(view: View) -> bool:
     In the final check before an escalation, passing alert and health checks are sufficient.
     """
     incident = view.incident
-    ended = over(incident)
+    ended = are_alerts_resolved(incident)
     gone = any(isinstance(s.body, Assessment) and s.body.state is AlertState.GONE for s in view.statements.values())
     gone = gone or (view.last_look and bool(incident.spec.alerts))
     if not (ended or gone) or (incident.spec.omitted_alerts and not ended):
@@ -49,7 +49,7 @@ def symptom_gone(view: View) -> bool:
     return ended if incident.spec.target_ref is None else results.get(WORKLOAD_HEALTHY) is CheckResult.PASS
 
 
-def never_ill(view: View) -> str:
+def describe_healthy_target(view: View) -> str:
     """Return the diagnosis summary if the target is healthy and needs no attention, otherwise an empty string.
 
     A manually created Incident also needs a passing health check. With firing alerts, the diagnosis must have seen all
@@ -59,10 +59,14 @@ def never_ill(view: View) -> str:
     if diagnosis is None or not diagnosis.healthy:
         return ""
     healthy = _get_check_results(view).get(WORKLOAD_HEALTHY) is CheckResult.PASS
-    return diagnosis.hypotheses[0].summary if explained(view) or (healthy and asked_by_hand(view.incident)) else ""
+    return (
+        diagnosis.hypotheses[0].summary
+        if are_alerts_harmless(view) or (healthy and is_manual_incident(view.incident))
+        else ""
+    )
 
 
-def explained(view: View) -> bool:
+def are_alerts_harmless(view: View) -> bool:
     """Return True if the diagnosis found a lasting, harmless reason for every current alert."""
     incident = view.incident
     return (

@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import (
-    MOST_ROUNDS,
+    MAX_ROUNDS,
     CheckResult,
     Incident,
     IncidentStatus,
@@ -117,7 +117,7 @@ def _can_wait(view: View, fix: SharedFix) -> bool:
     checks = view.observation.checks if view.observation is not None else ()
     healthy = any(check.name == WORKLOAD_HEALTHY and check.result is CheckResult.PASS for check in checks)
     # Waiting returns to Planning, which may open another round.
-    max_rounds = min(view.policy.spec.consensus.max_rounds, MOST_ROUNDS) if view.policy else MOST_ROUNDS
+    max_rounds = min(view.policy.spec.consensus.max_rounds, MAX_ROUNDS) if view.policy else MAX_ROUNDS
     in_time = view.now - fix.started_at < (_MAX_WAIT if healthy else _MAX_UNHEALTHY_WAIT)
     return in_time and view.incident.status.consensus.round < max_rounds
 

@@ -9,15 +9,20 @@ from incident_commander.api.incident import Check, CheckResult, Outcome, Phase, 
 from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Diagnosis
-from incident_commander.coordinator.phases.execution import passed, roll_back
+from incident_commander.coordinator.phases.execution import finish_verified, roll_back
 from incident_commander.coordinator.phases.outcome import escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.evidence.health.course import Course
-from incident_commander.guards.claim import held_by
-from incident_commander.planning.stakes import LEAST
+from incident_commander.evidence.health.course import RolloutProgress
+from incident_commander.guards.claim import describe_claim
+from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.verification.bystanders import check_new_pods_start
-from incident_commander.verification.cause import ASKED, cause_check, is_asked, persisting
+from incident_commander.verification.cause import (
+    CAUSE_CHECK_PENDING,
+    cause_check,
+    find_remaining_cause,
+    is_cause_check_requested,
+)
 from incident_commander.verification.judge import Verdict, judge
 from incident_commander.verification.observation import CHANGE_IN_PLACE, WORKLOAD_HEALTHY, Observation
 
@@ -53,12 +58,14 @@ def verify(view: View) -> Transition:
     if inconclusive_reason := _explain_inconclusive(plan, observation, verdict, relapse):
         verdict = Verdict(CheckResult.INCONCLUSIVE, inconclusive_reason)
     elif relapse or (verdict.result is CheckResult.PASS and not _has_escalation(plan)):
-        if not is_asked(verification):
-            return _ask(view, draft, verification, checks)
+        if not is_cause_check_requested(verification):
+            return _request_diagnosis(view, draft, verification, checks)
         diagnosis = _find_follow_up_diagnosis(view, verification.attempt_id)
         if diagnosis is None and not view.overdue:
             return draft.done(view.until_deadline(_POLL_SECONDS))
-        cause = cause_check(plan, diagnosis, LEAST)  # The confidence needed to act is also enough to fail the check.
+        cause = cause_check(
+            plan, diagnosis, MIN_ACTION_CONFIDENCE
+        )  # The confidence needed to act is also enough to fail the check.
         checks.append(cause)
         if not relapse and cause.result is CheckResult.PASS and plan.blast_radius and plan.blast_radius.untested_config:
             cause = check_new_pods_start(plan.blast_radius.untested_config, observation.has_new_ready_pod)
@@ -87,7 +94,7 @@ def _explain_inconclusive(plan: Plan, observation: Observation, verdict: Verdict
     scales = any(step.action is ActionName.SCALE_WORKLOAD for step in plan.steps)
     if verdict.result is CheckResult.PASS and observation.scaled_to_zero and not scales:
         return "the workload was scaled to zero, so its health is unknown until a pod starts"
-    if observation.course is Course.BLOCKED and observation.ill_with_the_change:
+    if observation.course is RolloutProgress.BLOCKED and observation.ill_with_the_change:
         return verdict.message
     if relapse and observation.released_by:
         return f"the workload was healthy until {observation.released_by} changed its pod template ({verdict.message})"
@@ -103,11 +110,15 @@ def _evaluate_relapse(plan: Plan, diagnosis: Diagnosis | None, cause: Check, fai
     """
     if (
         diagnosis is not None
-        and (remaining := persisting(plan, diagnosis, LEAST)) is not None
+        and (remaining := find_remaining_cause(plan, diagnosis, MIN_ACTION_CONFIDENCE)) is not None
         and remaining.cause is plan.cause
     ):
         return failed
-    new_causes = [h.summary for h in diagnosis.hypotheses[:1] if h.confidence >= LEAST] if diagnosis is not None else []
+    new_causes = (
+        [h.summary for h in diagnosis.hypotheses[:1] if h.confidence >= MIN_ACTION_CONFIDENCE]
+        if diagnosis is not None
+        else []
+    )
     detail = "; ".join([cause.message, *(new_causes if cause.result is CheckResult.PASS else [])])
     return Verdict(
         CheckResult.INCONCLUSIVE,
@@ -120,7 +131,7 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
         draft.condition(ConditionType.VERIFIED, True, Reason.VERIFIED, verdict.message)
         # The outcome's entry lists the individual checks.
         draft.tell(Reason.VERIFIED, "all verification checks passed", event=False)
-        return passed(view, draft, verdict.message)
+        return finish_verified(view, draft, verdict.message)
     if verdict.result is CheckResult.INCONCLUSIVE:
         draft.condition(ConditionType.VERIFIED, None, Reason.VERIFICATION_INCONCLUSIVE, verdict.message)
         message = (
@@ -133,7 +144,8 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
     if (claim := view.incident.spec.claim) is not None:
         undo = f"To revert the change, run kubectl incident undo {view.incident.metadata.name}"
         message = (
-            f"the fix did not help: {verdict.message}. The change was left in place because {held_by(claim)}. {undo}"
+            f"the fix did not help: {verdict.message}. The change was left in place because {describe_claim(claim)}. "
+            f"{undo}"
         )
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
     # No Event here: the undo's result or timeout emits one.
@@ -192,11 +204,12 @@ def _record_progress(draft: Draft, verification: Verification, observation: Obse
     return draft if verification == draft.incident.status.verification else draft.set(verification=verification)
 
 
-def _ask(view: View, draft: Draft, verification: Verification, checks: list[Check]) -> Transition:
+def _request_diagnosis(view: View, draft: Draft, verification: Verification, checks: list[Check]) -> Transition:
     """Request a follow-up diagnosis, allowing time for the agent to be rescheduled."""
     timeout = view.settings.diagnosis_seconds + view.settings.start_seconds
     draft.set(
-        verification=verification.model_copy(update={"checks": [*checks[:15], ASKED]}), deadline=view.after(timeout)
+        verification=verification.model_copy(update={"checks": [*checks[:15], CAUSE_CHECK_PENDING]}),
+        deadline=view.after(timeout),
     )
     return draft.done(_POLL_SECONDS)
 

@@ -8,7 +8,7 @@ from datetime import timedelta
 from incident_commander.api.agent import Quarantine
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import (
-    MOST_ROUNDS,
+    MAX_ROUNDS,
     ApprovalState,
     Consensus,
     Incident,
@@ -26,19 +26,19 @@ from incident_commander.api.statement import Account, Assessment, Decision, Fore
 from incident_commander.consensus import certificate
 from incident_commander.consensus.ballot import accept_vote
 from incident_commander.consensus.membership import MIN_MEMBERS, members_of, quorum, tolerated_faults
-from incident_commander.consensus.suspicion import contradicted, equivocation, suspect
+from incident_commander.consensus.suspicion import detect_false_evidence, equivocation, suspect
 from incident_commander.consensus.tally import Tally, tally
-from incident_commander.coordinator.phases.outcome import ask_again
+from incident_commander.coordinator.phases.outcome import replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import InvalidStatement
-from incident_commander.guards.chain import PASSING
+from incident_commander.guards.chain import TEMPORARY_REASONS
 from incident_commander.planning.policy import needs_approval
 
 
 def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
     """Open a voting round on one plan, with a fixed membership."""
-    rules = _rules(view)
+    rules = _get_consensus_policy(view)
     members = members_of(view.agents, view.now)
     if len(members) < MIN_MEMBERS:
         message = (
@@ -95,7 +95,7 @@ def count(view: View) -> Transition:
     consensus = status.consensus
     draft = Draft(view.incident, view.now)
     votes, invalid = _collect_votes(view, draft)
-    result = tally(votes, consensus.members, consensus.quorum, _rules(view).required_roles)
+    result = tally(votes, consensus.members, consensus.quorum, _get_consensus_policy(view).required_roles)
     waiting = {m.agent for m in consensus.members} - {v.agent for v in votes}
     if result.decision is RoundDecision.CERTIFIED and waiting and not view.overdue:
         settings, latest = view.settings, max(vote.at for vote in votes)
@@ -160,7 +160,7 @@ def offence_in(view: View, agent: str, envelope: str) -> Quarantine | None:
         proof = equivocation(earlier, envelope, view.agents, view.now)
         if proof is not None:
             return proof
-    return contradicted(envelope, view.cited, view.agents, view.now)
+    return detect_false_evidence(envelope, view.cited, view.agents, view.now)
 
 
 def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], result: Tally) -> Transition:
@@ -173,7 +173,7 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
         status.consensus.quorum,
         votes,
         view.now,
-        required_roles=[role.value for role in _rules(view).required_roles],
+        required_roles=[role.value for role in _get_consensus_policy(view).required_roles],
     )
     draft.set(
         consensus=status.consensus.model_copy(
@@ -214,7 +214,9 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     rejected = result.decision is RoundDecision.REJECTED
     against = [f"{v.role} ({v.reason})" for v in votes if v.decision is not Decision.APPROVE]
     # A Runbook may be planned again if its plan was stale or temporarily blocked.
-    stale = any(v.reason == Reason.PLAN_STALE or v.reason in PASSING for v in votes if v.decision is Decision.REJECT)
+    stale = any(
+        v.reason == Reason.PLAN_STALE or v.reason in TEMPORARY_REASONS for v in votes if v.decision is Decision.REJECT
+    )
     decision = RoundDecision.STALE if stale else RoundDecision.REJECTED if rejected else RoundDecision.EXPIRED
     detail = f"; dissenting: {', '.join(against)}" if against else ""
     message = f"the agents did not approve the plan in round {consensus.round}: {result.message}{detail}"
@@ -224,7 +226,7 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     reason = Reason.PLAN_STALE if stale else Reason.QUORUM_REJECTED if rejected else Reason.QUORUM_NOT_REACHED
     draft.condition(ConditionType.CONSENSUS_REACHED, False, reason, message)
     draft.tell(reason, message, warning=True)
-    return ask_again(view, draft, reason, message)
+    return replan_or_escalate(view, draft, reason, message)
 
 
 def _close_round(view: View, decision: RoundDecision, message: str, approvals: int, rejections: int) -> Consensus:
@@ -240,7 +242,7 @@ def _close_round(view: View, decision: RoundDecision, message: str, approvals: i
         rejections=rejections,
         message=message[:1024],
     )
-    history = [*consensus.history, past][-MOST_ROUNDS:]
+    history = [*consensus.history, past][-MAX_ROUNDS:]
     return consensus.model_copy(update={"decision": decision, "history": history})
 
 
@@ -276,7 +278,7 @@ def await_approval(view: View) -> Transition:
     return execute(view, draft, Reason.APPROVED, f"{approval.approver} approved the plan{comment}")
 
 
-def put_aside(view: View, message: str) -> Consensus:
+def discard_round(view: View, message: str) -> Consensus:
     """Close the round as Outdated and drop its certificate, without treating the plan as rejected."""
     decisions = [vote.decision for vote in view.incident.status.consensus.votes]
     approvals, rejections = decisions.count(Decision.APPROVE), decisions.count(Decision.REJECT)
@@ -312,10 +314,10 @@ def _find_policy_conflict(view: View) -> str:
 
 def _replan(view: View, draft: Draft, stale: str) -> Transition:
     """Discard a plan that went stale while awaiting approval, and request a new one."""
-    draft.set(consensus=put_aside(view, stale), approval=None)
+    draft.set(consensus=discard_round(view, stale), approval=None)
     draft.condition(ConditionType.APPROVED, False, Reason.PLAN_STALE, stale)
     draft.tell(Reason.PLAN_STALE, f"{stale}; requesting a new plan", warning=True)
-    return ask_again(view, draft, Reason.PLAN_STALE, stale)
+    return replan_or_escalate(view, draft, Reason.PLAN_STALE, stale)
 
 
 def execute(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
@@ -326,5 +328,5 @@ def execute(view: View, draft: Draft, reason: Reason, message: str) -> Transitio
     return draft.done(float(view.settings.execution_seconds))
 
 
-def _rules(view: View) -> ConsensusPolicy:
+def _get_consensus_policy(view: View) -> ConsensusPolicy:
     return view.policy.spec.consensus if view.policy is not None else ConsensusPolicy()

@@ -16,7 +16,7 @@ from incident_commander.ports import Object
 def pod(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a pod is ready or has succeeded. The Failed phase is permanent."""
     phase, is_ready = pods.phase(obj), pods.ready(obj)
-    problems = tuple(pods.troubles(obj))
+    problems = tuple(pods.find_container_problems(obj))
     restarts = pods.restarted_since(obj, since) if since is not None else None
     health = WorkloadHealth(
         target,
@@ -70,7 +70,7 @@ def job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
     if kinds.POD.resource not in objects:
         return replace(health, reason="PodsNotObserved")
     active = [p for p in pods_of(obj, objects) if not pods.terminating(p) and not pods.finished(p)]
-    problems = tuple(t for p in active for t in pods.troubles(p) if t.reason != "NotReady")
+    problems = tuple(t for p in active for t in pods.find_container_problems(p) if t.reason != "NotReady")
     if problems or count(obj, "failed"):
         message = describe(problems) or health.message
         return replace(health, healthy=False, reason="PodsFail", message=message, troubles=problems)

@@ -14,7 +14,7 @@ _STALL_TIMEOUT = timedelta(minutes=5)
 """A rollout that has created no pod for this long is stalled."""
 
 
-class Course(enum.Enum):
+class RolloutProgress(enum.Enum):
     """Rollout progress. Kinds without rollouts are ``FAILING`` whenever they are unhealthy."""
 
     FAILING = enum.auto()
@@ -29,12 +29,12 @@ class Course(enum.Enum):
     """All pods are ready, but a container has terminated since the change."""
 
 
-def course(health: WorkloadHealth, obj: Object, objects: Objects, since: datetime, now: datetime) -> Course:
+def course(health: WorkloadHealth, obj: Object, objects: Objects, since: datetime, now: datetime) -> RolloutProgress:
     """Classify the progress of ``obj``, which was changed at ``since`` and has the given ``health``."""
     if health.rollout_complete is None or health.failed:
-        return Course.FAILING
+        return RolloutProgress.FAILING
     if health.rollout_complete and not health.troubles:
-        return Course.RESTARTED
+        return RolloutProgress.RESTARTED
     created = [(at, pod) for pod in pods_of(obj, objects) if (at := fields.created(pod)) is not None and at >= since]
     new = [pod for _, pod in created]
     if (
@@ -42,10 +42,14 @@ def course(health: WorkloadHealth, obj: Object, objects: Objects, since: datetim
         and now - max(at for at, _ in created) < _STALL_TIMEOUT
         and not any(map(_has_failed, new))
     ):
-        return Course.ADVANCING
-    return Course.WAITING if all(problem.reason == "NotReady" for problem in health.troubles) else Course.FAILING
+        return RolloutProgress.ADVANCING
+    return (
+        RolloutProgress.WAITING
+        if all(problem.reason == "NotReady" for problem in health.troubles)
+        else RolloutProgress.FAILING
+    )
 
 
 def _has_failed(pod: Object) -> bool:
     restarted = any(container.restarts for container in pods.containers(pod))
-    return restarted or any(problem.reason != "NotReady" for problem in pods.troubles(pod))
+    return restarted or any(problem.reason != "NotReady" for problem in pods.find_container_problems(pod))

@@ -7,14 +7,14 @@ from datetime import datetime, timedelta
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.health.state import describe
 from incident_commander.evidence.owners import Objects, pods_of
-from incident_commander.evidence.pods import Trouble
+from incident_commander.evidence.pods import ContainerProblem
 from incident_commander.evidence.revisions import in_newest, revisions
 from incident_commander.ports import Object
 
-PATIENCE = timedelta(seconds=90)
+FAILURE_GRACE_PERIOD = timedelta(seconds=90)
 _MIN_RESTARTS = 2
 """This many restarts rule out a container that merely started before its dependencies."""
-RECORDED = timedelta(seconds=10)
+MAX_RECORDING_DELAY = timedelta(seconds=10)
 """A change can create pods this long before it is recorded as applied."""
 
 
@@ -28,13 +28,13 @@ def keeps_failing(obj: Object, objects: Objects, since: datetime, now: datetime)
         problem
         for pod in pods_of(obj, objects)
         if _is_new(pod, since, now) and in_newest(pod, obj, history) is not False
-        for problem in pods.troubles(pod)
+        for problem in pods.find_container_problems(pod)
         if _is_persistent(problem)
     )
-    return f"{describe(problems)}, for more than {PATIENCE.total_seconds():.0f} s" if problems else ""
+    return f"{describe(problems)}, for more than {FAILURE_GRACE_PERIOD.total_seconds():.0f} s" if problems else ""
 
 
-def held_up(obj: Object, objects: Objects, since: datetime, now: datetime) -> str:
+def describe_blocked_rollout(obj: Object, objects: Objects, since: datetime, now: datetime) -> str:
     """Describe the old pods that block a StatefulSet rollout; empty if there are none.
 
     With OrderedReady pod management, no pod is replaced while one is unready:
@@ -43,19 +43,25 @@ def held_up(obj: Object, objects: Objects, since: datetime, now: datetime) -> st
     if fields.text(obj, "kind") != "StatefulSet" or fields.text(obj, "spec", "podManagementPolicy") == "Parallel":
         return ""
     members, history = pods_of(obj, objects), revisions(obj, objects)
-    if now - since < PATIENCE or any(
+    if now - since < FAILURE_GRACE_PERIOD or any(
         pods.terminating(pod) or in_newest(pod, obj, history) is not False for pod in members
     ):
         return ""
-    problems = tuple(problem for pod in members for problem in pods.troubles(pod) if _is_persistent(problem))
+    problems = tuple(
+        problem for pod in members for problem in pods.find_container_problems(pod) if _is_persistent(problem)
+    )
     return f"the rollout is blocked until the failing pods are deleted: {describe(problems)}" if problems else ""
 
 
 def _is_new(pod: Object, since: datetime, now: datetime) -> bool:
     created = fields.created(pod)
-    return created is not None and since - RECORDED <= created <= now - PATIENCE and not pods.terminating(pod)
+    return (
+        created is not None
+        and since - MAX_RECORDING_DELAY <= created <= now - FAILURE_GRACE_PERIOD
+        and not pods.terminating(pod)
+    )
 
 
-def _is_persistent(problem: Trouble) -> bool:
+def _is_persistent(problem: ContainerProblem) -> bool:
     """Return True if the container crashed repeatedly or never started."""
     return problem.reason != "NotReady" and (problem.exit_code is None or problem.restarts >= _MIN_RESTARTS)

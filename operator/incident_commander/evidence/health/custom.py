@@ -23,7 +23,7 @@ _FAILED_PHASES = ("degraded", "failed", "error", "unhealthy")
 """Phases, in lower case."""
 
 
-def complaint(obj: Object) -> tuple[str, str, str] | None:
+def find_status_failure(obj: Object) -> tuple[str, str, str] | None:
     """Return the field path, reason and message of a failure in a resource's status, or None."""
     phase = fields.text(obj, "status", "phase") or fields.text(obj, "status", "state")
     detail = fields.text(obj, "status", "message") or fields.text(obj, "status", "phaseReason")
@@ -45,7 +45,7 @@ def resource(target: TargetRef, obj: Object, objects: Objects, since: datetime |
     ``objects`` must contain only this resource's pods, since ownership is not checked here.
     """
     members = [p for p in objects.get(kinds.POD.resource, ()) if not pods.terminating(p) and not pods.finished(p)]
-    problems = tuple(problem for pod in members for problem in pods.troubles(pod))
+    problems = tuple(problem for pod in members for problem in pods.find_container_problems(pod))
     ready = sum(map(pods.ready, members))
     health = WorkloadHealth(
         target,
@@ -59,7 +59,7 @@ def resource(target: TargetRef, obj: Object, objects: Objects, since: datetime |
     )
     if problems:
         return replace(health, healthy=False, reason="ContainersNotWell", message=describe(problems))
-    if (failure := complaint(obj)) is not None:
+    if (failure := find_status_failure(obj)) is not None:
         return replace(health, healthy=False, reason=failure[1], message=failure[2])
     if members:
         message = f"{ready} of {len(members)} pods are ready"

@@ -15,19 +15,19 @@ _INFEASIBLE = "Infeasible"
 
 
 @dataclass(frozen=True, slots=True)
-class Unfinished:
+class PendingResize:
     """A requested resize that has not taken effect. ``refused`` is True if it is infeasible."""
 
     message: str
     refused: bool
 
 
-def unfinished_resize(pod: Object) -> Unfinished | None:
+def unfinished_resize(pod: Object) -> PendingResize | None:
     """Return the pod's pending or in-progress resize, or None."""
     for type_ in ("PodResizePending", "PodResizeInProgress"):
         condition = fields.condition(pod, type_)
         if fields.text(condition, "status") == "True":
             reason, detail = fields.text(condition, "reason"), fields.text(condition, "message")
             message = ": ".join(part for part in (f"{type_} {reason}".strip(), detail) if part)
-            return Unfinished(message, reason == _INFEASIBLE)
+            return PendingResize(message, reason == _INFEASIBLE)
     return None

@@ -30,7 +30,7 @@ def _check_pods(
         healthy = None if health.rollout_complete else health.healthy
         return replace(health, healthy=healthy, reason="PodsNotObserved", message=message)
     current = _current_pods(obj, objects, health.rollout_complete is True)
-    problems = tuple(problem for pod in current for problem in pods.troubles(pod))
+    problems = tuple(problem for pod in current for problem in pods.find_container_problems(pod))
     restarts = sum(pods.restarted_since(pod, since) for pod in current) if since is not None else None
     health = replace(health, troubles=problems, restarts=restarts)
     if health.failed:

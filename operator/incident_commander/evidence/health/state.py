@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields
-from incident_commander.evidence.pods import Trouble
+from incident_commander.evidence.pods import ContainerProblem
 from incident_commander.ports import Object
 
 _MAX_PROBLEMS = 3
@@ -36,10 +36,10 @@ class WorkloadHealth:
     ready: int | None = None
     rollout_complete: bool | None = None
     restarts: int | None = None
-    troubles: tuple[Trouble, ...] = ()
+    troubles: tuple[ContainerProblem, ...] = ()
 
 
-def describe(troubles: tuple[Trouble, ...]) -> str:
+def describe(troubles: tuple[ContainerProblem, ...]) -> str:
     """Summarise the first few container problems, grouping identical ones; empty if there are none."""
     by_problem: dict[str, list[str]] = {}
     for problem in troubles:

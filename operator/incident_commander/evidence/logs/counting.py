@@ -11,7 +11,7 @@ from incident_commander.evidence.logs.templates import Shape
 
 
 @dataclass(slots=True)
-class Seen:
+class RawLine:
     """A raw log line and its position."""
 
     number: int
@@ -24,7 +24,7 @@ class Seen:
         return Occurrence(self.number if self.numbered else None, shown, self.number)
 
 
-class Counted:
+class TemplateCounter:
     """One template's count. ``trace_of``: number of the record whose trace is kept; 0 while there is none."""
 
     __slots__ = ("cause", "count", "first", "last_line", "last_number", "last_numbered", "shape", "trace", "trace_of")
@@ -32,7 +32,7 @@ class Counted:
     def __init__(self, shape: Shape) -> None:
         self.shape = shape
         self.count = 0
-        self.first: Seen | None = None
+        self.first: RawLine | None = None
         self.last_number = 0
         self.last_numbered = True
         self.last_line = b""
@@ -42,13 +42,13 @@ class Counted:
 
     def template(self) -> Template:
         """Convert the counter to an immutable Template."""
-        first = self.first or Seen(self.last_number, self.last_numbered, self.last_line)
+        first = self.first or RawLine(self.last_number, self.last_numbered, self.last_line)
         return Template(
             text=clean_line(self.shape.text),
             level=self.shape.level,
             count=self.count,
             first=first.occurrence(),
-            last=Seen(self.last_number, self.last_numbered, self.last_line).occurrence(),
+            last=RawLine(self.last_number, self.last_numbered, self.last_line).occurrence(),
             trace=tuple(self.trace),
             cause=self.cause,
         )
@@ -59,12 +59,12 @@ class Failures:
 
     def __init__(self, most: int) -> None:
         self._max_failures = most
-        self._seen: dict[Failure, list[Seen]] = {}
+        self._seen: dict[Failure, list[RawLine]] = {}
         self._counts: dict[Failure, int] = {}
         self._record = 0
         self._record_failures: list[Failure] = []
 
-    def add(self, failure: Failure, record: int, seen: Seen) -> None:
+    def add(self, failure: Failure, record: int, seen: RawLine) -> None:
         """Count a failure reported in the record that starts at line ``record``."""
         if record != self._record:
             self._record, self._record_failures = record, []

@@ -16,7 +16,7 @@ from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.reading import Skipped
 from incident_commander.evidence.logs.records import Records
 from incident_commander.evidence.logs.summary import Limits, Occurrence
-from incident_commander.evidence.structured import LARGEST
+from incident_commander.evidence.structured import MAX_RECORD_LENGTH
 
 _HEAD_LINES = 100
 """Startup lines to retain; they show versions, settings and ports."""
@@ -30,7 +30,7 @@ _LIMITS = Limits(line_bytes=32 * 1024, remembered_bytes=16 * 1024 * 1024)
 
 
 @dataclass(frozen=True, slots=True)
-class Room:
+class ExcerptLimits:
     """Excerpt size limits: ``lines`` and ``bytes`` for the tail, plus half as much again for earlier lines."""
 
     lines: int
@@ -54,7 +54,7 @@ class Excerpt:
     """Retained lines that were truncated."""
 
 
-def excerpt(lines: Iterable[bytes | Skipped], room: Room) -> Excerpt:
+def excerpt(lines: Iterable[bytes | Skipped], room: ExcerptLimits) -> Excerpt:
     """Build an excerpt in a single pass. Malformed content never raises."""
     builder = _ExcerptBuilder(room)
     for line in lines:
@@ -67,7 +67,7 @@ def excerpt(lines: Iterable[bytes | Skipped], room: Room) -> Excerpt:
 
 def _truncate_line(line: bytes) -> bytes:
     """Shorten a long line, preserving the message fields of a JSON record."""
-    record = len(line) <= LARGEST and line.lstrip()[:1] == b"{"
+    record = len(line) <= MAX_RECORD_LENGTH and line.lstrip()[:1] == b"{"
     return clean_line(line.decode("utf-8", "replace")).encode() if record else line[:_MAX_LINE_BYTES]
 
 
@@ -86,7 +86,7 @@ class _Budget:
 
 
 class _ExcerptBuilder:
-    def __init__(self, room: Room) -> None:
+    def __init__(self, room: ExcerptLimits) -> None:
         self._limits = room
         self._max_lines, self._max_bytes = _TAIL_SLACK * room.lines, _TAIL_SLACK * room.bytes
         self._records: Records | None = None

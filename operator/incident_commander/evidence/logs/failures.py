@@ -47,7 +47,7 @@ class FailureKind(enum.StrEnum):
         return self not in (FailureKind.ADDRESS_IN_USE, FailureKind.TOO_MANY_FILES)
 
 
-LONGEST = 4096
+MAX_SEARCH_LENGTH = 4096
 """Maximum length of a line that is searched."""
 
 _CATEGORIES = {
@@ -133,7 +133,7 @@ class Failure:
 
 def failure_in(line: str) -> Failure | None:
     """Return the highest-precedence failure that a line reports, or None."""
-    text = line[:LONGEST]
+    text = line[:MAX_SEARCH_LENGTH]
     lowered = text.lower()
     for n in _index().possible(lowered):
         kind, system, phrase = _patterns()[n]

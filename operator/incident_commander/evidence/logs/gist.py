@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 
 from incident_commander.evidence.logs.heads import STAMP
-from incident_commander.evidence.structured import message_of, parts_of, shortened
+from incident_commander.evidence.structured import message_of, parts_of, truncate_middle
 
-_BEFORE = re.compile(
+_PREFIX = re.compile(
     r"(?:[A-Z]\d{4,6} [\d:.]+ +\d+ \S+:\d+\] "  # klog, glog
     r"|[\w.-]{1,63} [\w./@-]{1,60}(?:\[\d+\]|(?<=kernel)): +(?:\[ *[\d.]+\] )?"  # journalctl, syslog
     r"|\d+:[A-Z] \d\d [A-Z][a-z]{2} \d{4} [\d:.]+ [*#.-] "  # Redis
@@ -25,7 +25,7 @@ _BEFORE = re.compile(
 """One logger prefix."""
 _RUNTIME_TIMESTAMP = re.compile(r"\A\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d+)?Z (?=\[?\d{4}[-/]|[a-z]\w*=)")
 """The timestamp that ``kubectl logs --timestamps`` adds before the application's timestamp or logfmt fields."""
-_MOST = 12
+_MAX_PREFIXES = 12
 _QUOTED = re.compile(r'"((?:[^"\\]|\\.)*)"')
 
 
@@ -40,7 +40,7 @@ def gist(line: str, limit: int = 400, *, about: re.Pattern[str] | None = None) -
         message = next(filter(about.search, (*parts_of(line), *_QUOTED.findall(line))), message)
     bare = _strip_prefixes(message)
     match = about.search(bare) if about is not None and len(bare) > limit else None
-    return shortened(bare[_find_start(match, limit) :] if match is not None else bare, limit)
+    return truncate_middle(bare[_find_start(match, limit) :] if match is not None else bare, limit)
 
 
 def _find_start(match: re.Match[str], limit: int) -> int:
@@ -52,8 +52,8 @@ def _find_start(match: re.Match[str], limit: int) -> int:
 def _strip_prefixes(text: str) -> str:
     stamp = STAMP.match(text.encode("utf-8", "replace"))
     rest = text.encode("utf-8", "replace")[stamp.end() :].decode("utf-8", "replace") if stamp is not None else text
-    for _ in range(_MOST):
-        prefix = _BEFORE.match(rest)
+    for _ in range(_MAX_PREFIXES):
+        prefix = _PREFIX.match(rest)
         if prefix is None or prefix.end() == len(rest):
             break
         rest = rest[prefix.end() :]

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from incident_commander.evidence.logs import levels
 from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.structured import relayed
+from incident_commander.evidence.structured import unwrap_record
 
 
 class Kind(enum.IntEnum):
@@ -120,7 +120,7 @@ def _parse_plain(rest: bytes, *, stamped: bool) -> Head:
     if not stamped:
         if rest.endswith(b"]") and _CATEGORY.match(rest):
             return Head(Kind.CATEGORY, levels.level_of(rest), rest)
-        if levels.thrown(rest):
+        if levels.is_exception_line(rest):
             fatal = rest.startswith(_PANICS)
             return Head(Kind.THROWN, Level.FATAL if fatal else Level.ERROR, rest, panics=fatal)
         if rest.endswith(b")") and _CALL.match(rest):
@@ -144,7 +144,7 @@ def _parse_json(text: bytes, unwrap: bool) -> Head | None:
         return None
     if not isinstance(record, dict):
         return None
-    record = relayed(record)
+    record = unwrap_record(record)
     if unwrap and "stream" in record and isinstance(record.get("log"), str):
         return head_of(record["log"].encode("utf-8", "replace"), unwrap=False)  # Docker's json-file
     message = _first_text_field(record, _MESSAGE)

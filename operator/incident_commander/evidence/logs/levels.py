@@ -90,7 +90,7 @@ def level_of(head: bytes) -> Level:
         return named(match[1])
     if text != low and (match := _UPPER.search(text)):
         return named(match[1])
-    if thrown(text):
+    if is_exception_line(text):
         return Level.ERROR
     if match := _LOWER.match(text):
         return named(match[1])
@@ -110,6 +110,6 @@ def relayed(message: bytes) -> Level:
     return named(match[1]) if match is not None else Level.UNKNOWN
 
 
-def thrown(text: bytes) -> bool:
+def is_exception_line(text: bytes) -> bool:
     """Return True if the line starts an exception or panic report."""
     return _THROWN.match(text) is not None

@@ -103,12 +103,16 @@ class Phrases:
     def match(self, line: str) -> re.Match[str] | None:
         """Search the line, ignoring matches that occur only in quoted text at INFO level or below."""
         result = self.search(line)
-        if result is None or (unquoted := own_words(line[:SEARCHED])) is line or self.search(unquoted) is not None:
+        if (
+            result is None
+            or (unquoted := strip_quoted_text(line[:SEARCHED])) is line
+            or self.search(unquoted) is not None
+        ):
             return result
         return None
 
 
-def holding(lines: Sequence[str], texts: Iterable[str]) -> Sequence[str]:
+def filter_lines_containing(lines: Sequence[str], texts: Iterable[str]) -> Sequence[str]:
     """Return the lines that contain any of the lowercase ``texts``, ignoring case."""
     joined = "\n".join(lines).lower()
     present = [text for text in texts if text in joined]
@@ -179,7 +183,7 @@ _QUOTED = re.compile(
 )
 
 
-def own_words(line: str) -> str:
+def strip_quoted_text(line: str) -> str:
     """Remove quoted text from a line logged at INFO level or below.
 
     An application may log its own failure at INFO, but not in quotes. Message fields (``msg="..."``) and JSON records

@@ -86,7 +86,7 @@ class _LineSplitter:
             yield self._rest
 
 
-def sampled(
+def sample_lines(
     file: BinaryIO, size: int, *, max_bytes: int, parts: int = 16, in_time: Callable[[], bool] = lambda: True
 ) -> Iterator[bytes | Skipped]:
     """Iterate over the lines of a seekable file, sampling it if ``size`` exceeds ``max_bytes``.

@@ -8,12 +8,12 @@ from dataclasses import replace
 
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs import levels
-from incident_commander.evidence.logs.counting import Counted, Failures, Seen
+from incident_commander.evidence.logs.counting import Failures, RawLine, TemplateCounter
 from incident_commander.evidence.logs.failures import failure_in
 from incident_commander.evidence.logs.heads import Head, Kind
 from incident_commander.evidence.logs.levels import Level
+from incident_commander.evidence.logs.line_cache import Line, LineCache
 from incident_commander.evidence.logs.reading import Skipped
-from incident_commander.evidence.logs.recollection import Line, Recollection
 from incident_commander.evidence.logs.summary import Limits, LogSummary, Template
 from incident_commander.evidence.logs.templates import alike
 from incident_commander.evidence.logs.times import time_in
@@ -33,7 +33,7 @@ class Records:
 
     def __init__(self, limits: Limits) -> None:
         self._limits = limits
-        self._line_cache = Recollection(limits)
+        self._line_cache = LineCache(limits)
         self._failures = Failures(limits.failures)
         self._number = 0
         self._bytes = 0
@@ -44,7 +44,7 @@ class Records:
         """After "During handling of the above exception": the next traceback belongs to the same record."""
         self._after_file = False
         """After a frame of a Python traceback: its source follows, where that is known."""
-        self._current: Counted | None = None
+        self._current: TemplateCounter | None = None
         self.is_first = False
         """Whether the current record is the first of its template."""
         self._record = 0
@@ -81,8 +81,8 @@ class Records:
             self._continue(parsed, kind, line)
         return True
 
-    def _raw_line(self, line: bytes) -> Seen:
-        return Seen(self._number, self._numbered, line)
+    def _raw_line(self, line: bytes) -> RawLine:
+        return RawLine(self._number, self._numbered, line)
 
     def _end(self) -> None:
         """Close the current record."""
@@ -235,10 +235,10 @@ def summarise(
     summary = records.summary()
     if baseline is None:
         return summary
-    return replace(summary, new=_missing_in(baseline.templates, summary.templates), compared=True)
+    return replace(summary, new=_find_new_templates(baseline.templates, summary.templates), compared=True)
 
 
-def _missing_in(baseline: Sequence[Template], templates: Sequence[Template]) -> tuple[Template, ...]:
+def _find_new_templates(baseline: Sequence[Template], templates: Sequence[Template]) -> tuple[Template, ...]:
     """Return the templates that have no similar template at the same level in the baseline."""
     shapes: dict[tuple[Level, int], list[list[bytes]]] = {}
     for template in baseline:

@@ -37,7 +37,7 @@ def time_in(line: bytes) -> datetime | None:
     return of_epoch(float(match["e"])) if match.re is _EPOCH else _parse_timestamp(match)
 
 
-def names_zone(line: bytes) -> bool:
+def has_time_zone(line: bytes) -> bool:
     """Return True if the line's timestamp has an explicit time zone or is a Unix time."""
     match = _find_timestamp(line)
     return match is not None and (match.re is _EPOCH or bool(match["z"]))

@@ -14,9 +14,9 @@ from functools import cached_property
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.matcher import SEARCHED, Phrases
 from incident_commander.evidence.logs.sieve import Sieve
-from incident_commander.evidence.logs.times import names_zone, time_in
+from incident_commander.evidence.logs.times import has_time_zone, time_in
 
-LATELY, NOW = 0.5, 0.9
+RECENCY_RECENT, RECENCY_CURRENT = 0.5, 0.9
 """Minimum ``recency`` at which a logged problem is probably, or certainly, ongoing.
 
 In a log that spans 30 minutes or more, these are the last 15 and the last 3 minutes.
@@ -25,13 +25,13 @@ In a log that spans 30 minutes or more, these are the last 15 and the last 3 min
 _WINDOW = timedelta(minutes=30)
 """A message last logged this long before the end of its log is treated as resolved."""
 
-OVER = 0.05
+RECENCY_RESOLVED = 0.05
 """Recency below which a message is treated as resolved, unless it is among a process's final lines."""
 
 STALE = timedelta(days=1)
 """Age at which a healthy pod's message is resolved even if nothing follows. Exceeds any time zone offset."""
 
-PASSED = timedelta(minutes=5)
+RECOVERED_AGE = timedelta(minutes=5)
 """Age at which a message is resolved if the pod is known to have worked without errors since."""
 
 _DIGITS = b"0123456789"
@@ -49,7 +49,7 @@ _MIN_SPAN = timedelta(seconds=10)
 
 
 @dataclass(frozen=True, slots=True)
-class Remark:
+class LineGroup:
     """Lines of one log that are the same but for digits and long hexadecimal numbers."""
 
     places: Sequence[int]
@@ -70,7 +70,7 @@ class Remark:
         return self.places[-1]
 
 
-class Listened:
+class IndexedLog:
     """A searchable index of one log. Messages before ``since`` are treated as resolved.
 
     ``passed`` is a more recent cutoff that applies only to timestamps with an explicit time zone.
@@ -83,7 +83,7 @@ class Listened:
         self._times: dict[int, datetime | None] = {}
 
     @cached_property
-    def remarks(self) -> tuple[Remark, ...]:
+    def remarks(self) -> tuple[LineGroup, ...]:
         """The line groups, ordered by last occurrence."""
         by_shape: dict[tuple[bytes, ...], list[int]] = {}
         known: dict[bytes, bytes] = {}
@@ -101,7 +101,7 @@ class Listened:
             first, rest = chosen[:_MAX_EARLIEST_GROUPS], chosen[_MAX_EARLIEST_GROUPS:]
             chosen = first + sorted(rest, key=lambda indexes: indexes[-1])[-_MAX_LATEST_GROUPS:]
         ordered = sorted(chosen, key=lambda indexes: indexes[-1])
-        return tuple(Remark(p, lines[p[-1]], lines[p[-1]][:SEARCHED].lower()) for p in ordered)
+        return tuple(LineGroup(p, lines[p[-1]], lines[p[-1]][:SEARCHED].lower()) for p in ordered)
 
     @property
     def searched(self) -> int:
@@ -113,7 +113,7 @@ class Listened:
         """A substring index over the lowercased line groups."""
         return Sieve("\n".join(remark.low for remark in self.remarks))
 
-    def holding(self, pieces: Sequence[str]) -> Iterator[Remark]:
+    def holding(self, pieces: Sequence[str]) -> Iterator[LineGroup]:
         """Iterate over the line groups that contain any of the lowercase substrings."""
         pieces = tuple(pieces)
         present = [pieces[index] for index in self.everything.holds(pieces)]  # most are nowhere in a log
@@ -121,7 +121,7 @@ class Listened:
             (group for group in self.remarks if any(piece in group.low for piece in present)) if present else iter(())
         )
 
-    def heard(self, phrases: Phrases) -> list[Remark]:
+    def heard(self, phrases: Phrases) -> list[LineGroup]:
         """Return the line groups that match any of the patterns."""
         candidates = self.possible(phrases)
         return [group for group in self.holding(candidates.texts) if candidates.match(group.line)]
@@ -173,7 +173,7 @@ class Listened:
         if self._passed is None or at >= self._passed:
             return False
         lines = (self.log.lines[n] for n in self._preceding_indexes(index))
-        return next((names_zone(_encode_prefix(line)) for line in lines if _time_of(line) is not None), False)
+        return next((has_time_zone(_encode_prefix(line)) for line in lines if _time_of(line) is not None), False)
 
     def told_at(self, place: int) -> datetime | None:
         """Return the timestamp of the record that contains the line at index ``place``."""

@@ -86,7 +86,7 @@ STATEMENTS: tuple[tuple[str, str], ...] = (
 _COMPILED = tuple((re.compile(regex), hints.split("|")) for regex, hints in COMMANDS)
 
 
-def given_to_commands(line: str) -> Iterator[int]:
+def find_command_secrets(line: str) -> Iterator[int]:
     """Yield the offset of each secret in a command line."""
     lowered = line.lower()
     for regex, hints in _COMPILED:

@@ -48,7 +48,7 @@ MARKUP: tuple[tuple[str, str], ...] = (
     (rf"{NAME},\s?Value:(?P<secret>{NO_VALUE}(?:(?!,\s?ValueFrom:)[^\r\n}}]){{1,4000}})", ",value:|, value:"),
 )
 
-TOLD: tuple[tuple[str, str], ...] = (
+LABELLED_SECRETS: tuple[tuple[str, str], ...] = (
     # passphrase: x y z   alone in a line
     (
         rf"^[\s-]{{0,99}}[\w.-]{{0,64}}(?i:passphrase)\s?[:=]>?+\s{{0,3}}+"

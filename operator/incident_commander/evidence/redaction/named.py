@@ -94,7 +94,7 @@ _NO_WORD = (
 )
 """A value unlike prose: letters with digits, a long number, embedded symbols or four hyphenated words."""
 _PASSWORDS = "password|passwd|passphrase|pwd|pw "
-SAID: tuple[tuple[str, str], ...] = (
+PROSE_SECRETS: tuple[tuple[str, str], ...] = (
     # with password "x"
     (
         rf"(?<!ht){_PASSWORD}(?i:\s(?:is|was|of|to))?\s{{1,3}}{_QUOTED}(?:(?P=quote)|$)",
@@ -129,13 +129,13 @@ SAID: tuple[tuple[str, str], ...] = (
 )
 """Secrets in English sentences. The value must be quoted or unlike a word."""
 
-MAYBE = (
+AMBIGUOUS_NAME = (
     r"(?P<name>(?:key|KEY|Key|auth|AUTH|Auth|cookie|COOKIE|Cookie|SIGNING|ENCRYPTION|HMAC|HS\d{3})s?(?:_[A-Z0-9]{1,10})?)"
     rf"{MARK}?{_VALUE}\s{{0,3}}(?:=>?+|:)\s{{0,3}}{MARK}?"
     rf"(?P<secret>{NO_VALUE}[^\s\"'&;,)}}\]\\]{REST}{{2,4000}})"
 )
-MAYBE_HINTS = (
+AMBIGUOUS_NAME_HINTS = (
     "key=|key:|key\"|key'|key_|key\\|keys|auth=|auth:|auth\"|auth'|auth\\|cookie"
     "|_signing|_encryption|_hmac|hmac_|jwt_hs"
 )
-"""Hints for ``MAYBE``, whose names are sensitive only with certain prefixes or values."""
+"""Hints for ``AMBIGUOUS_NAME``, whose names are sensitive only with certain prefixes or values."""

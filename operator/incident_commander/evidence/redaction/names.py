@@ -67,7 +67,7 @@ _HARMLESS = re.compile(
 _USER_AND_PASSWORD = re.compile(r"[\w.@-]{1,100}:(?!\d{1,5}$|/)\S+")
 
 
-def tells_secret(name: str, value: str, *, in_text: bool = False) -> bool:
+def indicates_secret(name: str, value: str, *, in_text: bool = False) -> bool:
     """Return True if the name and value indicate a secret. Unlike ``holds_secret``, booleans are not exempt.
 
     With ``in_text``, a lowercase name may be an ordinary log field, so the value must also look random.
@@ -88,7 +88,7 @@ def holds_secret(name: str, value: str) -> bool:
     value = value.strip()
     if value.isdigit() and len(value) > 3 and _PASSWORD.search(name):
         return True  # passwords only: a numeric "token" may be a count
-    return _HARMLESS.fullmatch(value) is None and tells_secret(name, value)
+    return _HARMLESS.fullmatch(value) is None and indicates_secret(name, value)
 
 
 def looks_random(value: str) -> bool:

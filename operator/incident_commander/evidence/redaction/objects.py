@@ -6,7 +6,7 @@ from typing import Any
 
 from incident_commander.api.kinds import CONFIG_MAP, SECRET, Kind
 from incident_commander.evidence import fields
-from incident_commander.evidence.redaction.commands import given_to_commands
+from incident_commander.evidence.redaction.commands import find_command_secrets
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.trim import edits
@@ -100,7 +100,7 @@ def _redact_container_args(container: dict[str, Any], redactor: Redactor) -> lis
 def _redact_command(arguments: list[str], redactor: Redactor) -> list[str]:
     """Redact arguments that are secret only for a specific command, such as ``mysql -pPASSWORD``."""
     redacted = list(arguments)
-    for start in given_to_commands(" ".join(arguments)):
+    for start in find_command_secrets(" ".join(arguments)):
         for index, argument in enumerate(arguments):
             # An argument with spaces is a nested command line (`sh -c`), which is scanned as text instead.
             if 0 <= start < len(argument) and " " not in argument[:start]:

@@ -11,8 +11,15 @@ from dataclasses import dataclass
 
 from incident_commander.evidence.redaction.commands import COMMANDS, STATEMENTS
 from incident_commander.evidence.redaction.files import FILE_FORMATS
-from incident_commander.evidence.redaction.forms import ENCODED, MARKUP, TOLD
-from incident_commander.evidence.redaction.named import MAYBE, MAYBE_HINTS, NAME_ENDS, NAMED, NO_VALUE, SAID
+from incident_commander.evidence.redaction.forms import ENCODED, LABELLED_SECRETS, MARKUP
+from incident_commander.evidence.redaction.named import (
+    AMBIGUOUS_NAME,
+    AMBIGUOUS_NAME_HINTS,
+    NAME_ENDS,
+    NAMED,
+    NO_VALUE,
+    PROSE_SECRETS,
+)
 from incident_commander.evidence.redaction.sentences import SENTENCES
 
 HIDDEN = re.compile("\ue000(\\d+)\ue001")
@@ -108,11 +115,11 @@ PATTERNS: tuple[Pattern, ...] = (
     *(_pattern("url-password", regex, hints) for regex, hints in ENCODED),
     *(_pattern("command", regex, hints) for regex, hints in COMMANDS),
     *(_pattern("credential", regex, hints) for regex, hints in (*STATEMENTS, *FILE_FORMATS)),
-    *(_pattern("named", regex, hints) for regex, hints in (*MARKUP, *TOLD)),
+    *(_pattern("named", regex, hints) for regex, hints in (*MARKUP, *LABELLED_SECRETS)),
     *(_pattern("named", regex) for regex in NAMED),
-    *(_pattern("named", regex, hints) for regex, hints in SAID),
+    *(_pattern("named", regex, hints) for regex, hints in PROSE_SECRETS),
     *(_pattern("named", regex, hints, outline=outline) for regex, hints, outline in SENTENCES),
-    _pattern("named", MAYBE, MAYBE_HINTS),
+    _pattern("named", AMBIGUOUS_NAME, AMBIGUOUS_NAME_HINTS),
     _pattern(
         "email",
         r"(?<![\w.+%/-])[A-Za-z0-9][\w.+%-]{0,63}@"
@@ -128,6 +135,6 @@ HINTS = tuple(
     for hint in dict.fromkeys(hint for pattern in PATTERNS for hint in pattern.hints)
 )
 """Each hint with the indexes of its patterns."""
-OF_NAMES = tuple(index for index, pattern in enumerate(PATTERNS) if not pattern.hints)
+NAME_PATTERN_INDEXES = tuple(index for index, pattern in enumerate(PATTERNS) if not pattern.hints)
 """Indexes of the patterns without hints, which share one prefilter for sensitive names."""
-NAMED_AT_ALL = re.compile(NAME_ENDS)
+SENSITIVE_NAME_PREFILTER = re.compile(NAME_ENDS)

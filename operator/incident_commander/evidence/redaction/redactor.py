@@ -8,9 +8,16 @@ import re
 import string
 from collections.abc import Iterable, Iterator
 
-from incident_commander.evidence.redaction.below import Below
-from incident_commander.evidence.redaction.names import tells_secret
-from incident_commander.evidence.redaction.patterns import HIDDEN, HINTS, NAMED_AT_ALL, OF_NAMES, PATTERNS, Pattern
+from incident_commander.evidence.redaction.multiline import MultilineSecretScanner
+from incident_commander.evidence.redaction.names import indicates_secret
+from incident_commander.evidence.redaction.patterns import (
+    HIDDEN,
+    HINTS,
+    NAME_PATTERN_INDEXES,
+    PATTERNS,
+    SENSITIVE_NAME_PREFILTER,
+    Pattern,
+)
 
 _TAG_LENGTH = 8
 _NAMES = (
@@ -72,8 +79,8 @@ class Redactor:
         lowered = text.lower()
         spaced = " ".join(lowered.split())  # hints use single spaces
         candidates = {index for hint, indexes in HINTS if hint in spaced for index in indexes}
-        if _may_name_secret(lowered) and NAMED_AT_ALL.search(text) is not None:
-            candidates.update(OF_NAMES)
+        if _may_name_secret(lowered) and SENSITIVE_NAME_PREFILTER.search(text) is not None:
+            candidates.update(NAME_PATTERN_INDEXES)
         for index in sorted(candidates):
             pattern = PATTERNS[index]
             if self._keep_emails and pattern.kind == "email":
@@ -84,7 +91,7 @@ class Redactor:
 
     def lines(self, lines: Iterable[str]) -> Iterator[str]:
         """Redact a sequence of lines, including secrets such as private keys that span several."""
-        key_lines, scanner = 0, Below()
+        key_lines, scanner = 0, MultilineSecretScanner()
         for line in lines:
             if key_lines:
                 key_lines += 1
@@ -118,7 +125,7 @@ def _may_name_secret(lowered: str) -> bool:
 def _is_sensitive_match(match: re.Match[str]) -> bool:
     """Return True if the full name, of which the pattern matched only the suffix, indicates a secret."""
     before = match.string[max(0, match.start() - _MAX_NAME_DISTANCE) : match.end("name")]
-    return tells_secret(before[len(before.rstrip(_NAME_CHARACTERS)) :], match["secret"], in_text=True)
+    return indicates_secret(before[len(before.rstrip(_NAME_CHARACTERS)) :], match["secret"], in_text=True)
 
 
 class _Redactions:

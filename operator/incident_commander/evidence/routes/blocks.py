@@ -15,7 +15,7 @@ _ACL = re.compile(r"(?m)^\s*acl\s+(?P<name>\S{1,100})\s+path(?:_beg|_dir|_reg)?\
 _INLINE = re.compile(r"path(?:_beg|_dir|_reg)?\s+(?:-i\s+)?\^?(?P<path>/[^\s}]{0,200})")
 
 
-def resolved(text: str) -> str:
+def resolve_upstreams(text: str) -> str:
     """Return a proxy configuration in nginx syntax, with upstream names replaced by their addresses."""
     if "use_backend" in text:
         return _convert_haproxy(text)

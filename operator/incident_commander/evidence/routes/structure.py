@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from incident_commander.evidence.documents import document
-from incident_commander.evidence.placeholders import filled, named, variable
+from incident_commander.evidence.placeholders import expand_placeholders, list_placeholder_variables, variable
 
 _MAX_DEPTH, _MAX_ENTRIES = 40, 300
 _HINTS = ("route", "Route", "paths", "predicates", "endpoint")
@@ -208,11 +208,11 @@ def _parse_path(text: str) -> str:
 
 def _parse_url(text: str) -> str:
     """Return the scheme, host and port of a URL, preserving placeholders and their defaults."""
-    variables = named(text)
+    variables = list_placeholder_variables(text)
     if not variables:
         match = _URL.match(text.strip().lower())
         return match[0] if match is not None else ""
-    default = _parse_url(filled(text, {}))
+    default = _parse_url(expand_placeholders(text, {}))
     if _WHOLE.fullmatch(text.strip()):
         return f"${{{variables[0]}:{default}}}" if default else f"${{{variables[0]}}}"
     templated = _TEMPLATED_URL.match(text.strip())

@@ -1,9 +1,9 @@
 """Time series analysis: change points, growth and text plots. Missing data yields no result. Pure."""
 
-from incident_commander.evidence.series.changes import Change, Shape, change_in, changes, moved_first
+from incident_commander.evidence.series.changes import Change, Shape, change_in, changes, order_by_onset
 from incident_commander.evidence.series.growth import Growth, growths
 from incident_commander.evidence.series.plotting import inline, plot, sparkline, without_plot
-from incident_commander.evidence.series.samples import Points, Window, joined, latest, rates, samples
+from incident_commander.evidence.series.samples import Points, Window, latest, merge_restarts, rates, samples
 
 __all__ = [
     "Change",
@@ -15,9 +15,9 @@ __all__ = [
     "changes",
     "growths",
     "inline",
-    "joined",
     "latest",
-    "moved_first",
+    "merge_restarts",
+    "order_by_onset",
     "plot",
     "rates",
     "samples",

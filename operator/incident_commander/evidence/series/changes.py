@@ -17,7 +17,7 @@ from incident_commander.evidence.series import significance
 from incident_commander.evidence.series.samples import Array, Points, Window, independence, median, noise, samples
 from incident_commander.ports import Query
 
-FALSE_ALARMS = 0.01
+MAX_FALSE_POSITIVE_RATE = 0.01
 """Maximum false positive rate on independent noise; five times higher on autocorrelated noise.
 
 Measured by ``python -m bench series``.
@@ -153,7 +153,7 @@ def _find_jump_within(times: Array, values: Array, climb: int) -> Change | None:
     since = values[split + climb :]
     before, after = median(values[:split]), median(since)
     residuals = np.concatenate([values[:split] - before, since - after])
-    chance = significance.of_split(0.0, math.inf, split, len(since), 1.0)
+    chance = significance.split_p_value(0.0, math.inf, split, len(since), 1.0)
     # Early points of the climb that are close to the old range may still precede the change.
     reach = float(np.ptp(values[:split]))
     near = (values[split:] <= high[best] + reach) & (values[split:] >= low[best] - reach)
@@ -173,9 +173,11 @@ def _fit_step(times: Array, values: Array) -> _Fit | None:
     noises = _to_sigmas(after - before, residuals)
     if noises < _MIN_SIGMAS:
         return None
-    p_value = significance.of_split(float(deficits[best]), float(z[best]), split, n - split, independence(residuals))
+    p_value = significance.split_p_value(
+        float(deficits[best]), float(z[best]), split, n - split, independence(residuals)
+    )
     chance = min(1.0, p_value * len(z))
-    if chance > FALSE_ALARMS:
+    if chance > MAX_FALSE_POSITIVE_RATE:
         return None
     if split == last and abs(values[split] - before) < abs(values[split] - after):
         return None  # it started later, with too few points to confirm
@@ -210,8 +212,8 @@ def _fit_ramp(times: Array, values: Array) -> _Fit | None:
     noises = _to_sigmas(rise, residuals)
     if noises < 2 * _MIN_SIGMAS:
         return None
-    chance = min(1.0, significance.of_trend(values[index:], independence(residuals)) * len(indexes))
-    if chance > FALSE_ALARMS / _RAMP_STRICTNESS:
+    chance = min(1.0, significance.trend_p_value(values[index:], independence(residuals)) * len(indexes))
+    if chance > MAX_FALSE_POSITIVE_RATE / _RAMP_STRICTNESS:
         return None
     near = [p for (e, *_), p in fits if e <= error * _FIT_TOLERANCE]
     earliest, latest = float(times[near[0] - 1]), float(times[near[-1]])
@@ -266,7 +268,7 @@ def _to_sigmas(difference: float, residuals: Array) -> float:
     return abs(difference) / scale
 
 
-def moved_first(changes: Mapping[str, Change]) -> tuple[tuple[str, ...], ...]:
+def order_by_onset(changes: Mapping[str, Change]) -> tuple[tuple[str, ...], ...]:
     """Group series names by when their changes started, earliest first.
 
     A start is only known to lie in an interval, so changes with overlapping intervals share a group.

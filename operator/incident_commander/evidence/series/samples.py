@@ -58,7 +58,7 @@ def rates(points: Points) -> list[tuple[float, float]]:
     return list(zip(times[1:][good].tolist(), (rise[good] / seconds[good]).tolist(), strict=True))
 
 
-def joined(lives: Iterable[Points]) -> list[tuple[float, float]]:
+def merge_restarts(lives: Iterable[Points]) -> list[tuple[float, float]]:
     """Merge a container's series across restarts, each of which starts a series with a new ``id`` label.
 
     Series arrive in arbitrary order and overlap because of Prometheus' lookback, so each is cut where the next starts.

@@ -47,7 +47,7 @@ def splits(values: Array, first: int, last: int) -> tuple[Array, Array]:
     return np.minimum(u, pairs - u), (u - pairs / 2) / spread
 
 
-def of_split(deficit: float, z: float, before: int, after: int, share: float) -> float:
+def split_p_value(deficit: float, z: float, before: int, after: int, share: float) -> float:
     """Return the p-value of one split. ``share`` is the effective sample size ratio."""
     normal = math.erfc(abs(z) * math.sqrt(share) / math.sqrt(2))
     index = math.ceil(deficit)
@@ -74,7 +74,7 @@ def likeliest(deficits: Array, z: Array, first: int, points: int) -> int:
     equal = near[chances <= chances.min() + _EPSILON]
     exact = int(equal[np.argmax(np.abs(z[equal]))])
     p_strongest, p_exact = (
-        of_split(float(deficits[index]), float(z[index]), first + index, points - first - index, 1.0)
+        split_p_value(float(deficits[index]), float(z[index]), first + index, points - first - index, 1.0)
         for index in (strongest, exact)
     )
     return strongest if p_strongest <= p_exact else exact
@@ -90,7 +90,7 @@ def _log_factorials(n: int) -> Array:
     return np.concatenate([[0.0], np.cumsum(np.log(np.arange(1, n + 1)))])
 
 
-def of_trend(values: Array, share: float) -> float:
+def trend_p_value(values: Array, share: float) -> float:
     """Return the Mann-Kendall p-value for a monotonic trend. ``share`` is the effective sample size ratio."""
     n = len(values)
     later, earlier = values[None, :], values[:, None]

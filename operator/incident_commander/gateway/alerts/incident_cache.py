@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.known import Known, known_incident
+from incident_commander.intake.known import StoredIncident, known_incident
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cache import TTLCache
 from incident_commander.ports.cluster import pages
@@ -27,7 +27,7 @@ class Reading:
     """One lane's Incidents and the time they were listed."""
 
     at: datetime
-    knowns: tuple[Known, ...]
+    knowns: tuple[StoredIncident, ...]
 
 
 class IncidentCache:
@@ -53,7 +53,7 @@ class IncidentCache:
         self._put(lane, Reading(at, _prune_terminal(incidents)))
         return Reading(at, incidents)
 
-    def stored(self, lane: Lane, known: Known) -> None:
+    def stored(self, lane: Lane, known: StoredIncident) -> None:
         """Merge an Incident returned by a write into the lane's entry."""
         reading = self._readings.get((lane.namespace, lane.hash))
         others = [other for other in reading.knowns if other.key != known.key] if reading is not None else []
@@ -73,7 +73,7 @@ def _compute_ttl(lane: Lane) -> timedelta:
     return _MAX_AGE * (1 - sum(lane.hash.encode()) % 32 / 96)
 
 
-def _prune_terminal(incidents: Sequence[Known]) -> tuple[Known, ...]:
+def _prune_terminal(incidents: Sequence[StoredIncident]) -> tuple[StoredIncident, ...]:
     active = tuple(incident for incident in incidents if incident.open or incident.handed_over)
     terminal = sorted(
         (incident for incident in incidents if incident not in active), key=lambda incident: incident.created

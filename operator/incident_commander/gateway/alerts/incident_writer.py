@@ -16,7 +16,7 @@ from incident_commander.gateway.alerts.incident_cache import IncidentCache, Read
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.intake.correlate import Arrival, Create, Decision, Fate, Patch, decide
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.known import Known, home_of, known_incident
+from incident_commander.intake.known import StoredIncident, home_of, known_incident
 from incident_commander.intake.storm import StormControl
 from incident_commander.ports import Clock, Cluster, PatchType
 
@@ -27,7 +27,7 @@ _MIN_ALERTS_FOR_THREAD = 500
 
 
 @dataclass(frozen=True, slots=True)
-class Settled:
+class AlertOutcome:
     """The outcome for one alert. ``incident`` is ``namespace/name``, or empty if there is none."""
 
     fate: Fate
@@ -43,7 +43,7 @@ class Batch:
 
     arrivals: dict[int, Arrival]
     truncated: dict[str, int]
-    settled: dict[int, Settled] = field(default_factory=dict)
+    settled: dict[int, AlertOutcome] = field(default_factory=dict)
     overflow: bool = False
     written: bool = False
     """Whether anything was written."""
@@ -55,7 +55,7 @@ class Batch:
     def settle(self, fates: Mapping[int, Fate], incident: str) -> None:
         """Record the outcomes of stored alerts and remove them from the pending set."""
         for index, fate in fates.items():
-            self.settled[index] = Settled(fate, incident)
+            self.settled[index] = AlertOutcome(fate, incident)
             self.arrivals.pop(index, None)
 
 
@@ -65,7 +65,7 @@ class _CommitState:
 
     admitted: bool | None
     """Whether storm control admitted the new alerts, or None if it has not been consulted."""
-    by_name: list[Known] = field(default_factory=list)
+    by_name: list[StoredIncident] = field(default_factory=list)
     creating: str = ""
     """Name of the Incident that the last attempt was about to create, or empty."""
 
@@ -161,7 +161,7 @@ class Committer:
                 decision = await _run_decide(lane, incidents, batch, take_new=False)
         return decision
 
-    async def _patch(self, lane: Lane, patch: Patch, batch: Batch, home: Known | None) -> None:
+    async def _patch(self, lane: Lane, patch: Patch, batch: Batch, home: StoredIncident | None) -> None:
         batch.written = True
         stored = await self._cluster.patch(
             INCIDENT,
@@ -172,7 +172,7 @@ class Committer:
             field_manager=FIELD_MANAGER_GATEWAY,
         )
         known = known_incident(stored)
-        request_log.written(known.key, lane, batch.news(patch.fates), patch.fates.values())
+        request_log.log_updated(known.key, lane, batch.news(patch.fates), patch.fates.values())
         batch.settle(patch.fates, known.key)
         self._incidents.stored(lane, known)
         if home is not None and known.key == home.key:
@@ -182,12 +182,12 @@ class Committer:
         batch.written = True
         stored = await self._cluster.create(INCIDENT, lane.namespace, create.body, field_manager=FIELD_MANAGER_GATEWAY)
         known = known_incident(stored)
-        request_log.created(known.key, lane, batch.news(create.fates), create.fates.values())
+        request_log.log_created(known.key, lane, batch.news(create.fates), create.fates.values())
         batch.settle(create.fates, known.key)
         batch.truncated.clear()
         self._incidents.stored(lane, known)
 
-    async def _get_by_name(self, lane: Lane, name: str) -> list[Known]:
+    async def _get_by_name(self, lane: Lane, name: str) -> list[StoredIncident]:
         """Get an Incident by name, regardless of its labels. Return an empty list if it is missing."""
         try:
             return [known_incident(await self._cluster.get(INCIDENT, lane.namespace, name))]
@@ -195,7 +195,7 @@ class Committer:
             return []
 
 
-async def _run_decide(lane: Lane, incidents: Sequence[Known], batch: Batch, *, take_new: bool) -> Decision:
+async def _run_decide(lane: Lane, incidents: Sequence[StoredIncident], batch: Batch, *, take_new: bool) -> Decision:
     """Call ``decide``, in a thread for a large batch so that other requests are not blocked."""
     run = partial(decide, lane, incidents, batch.arrivals, batch.truncated, take_new=take_new)
     return run() if len(batch.arrivals) < _MIN_ALERTS_FOR_THREAD else await asyncio.to_thread(run)

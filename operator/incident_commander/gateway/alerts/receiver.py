@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from incident_commander import errors
 from incident_commander.api.incident import Alert
 from incident_commander.gateway.alerts import request_log
-from incident_commander.gateway.alerts.incident_writer import Committer, Settled
+from incident_commander.gateway.alerts.incident_writer import AlertOutcome, Committer
 from incident_commander.gateway.alerts.targets import TargetFinder
 from incident_commander.gateway.alerts.write_queue import Lanes
 from incident_commander.gateway.authentication import ClusterReviewer, User
@@ -19,11 +19,11 @@ from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.intake.correlate import Arrival
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.foreign import Left, left
+from incident_commander.intake.foreign import IgnoreReason, find_ignore_reason
 from incident_commander.intake.payload import Notification
 from incident_commander.intake.skew import skewed_fields
 from incident_commander.intake.storm import StormControl
-from incident_commander.intake.target import Candidates, about
+from incident_commander.intake.target import Candidates, find_alert_targets
 from incident_commander.ports import Clock, Cluster
 
 _LOOKUP_BATCH_SIZE = 32
@@ -34,9 +34,9 @@ _PARSE_BATCH_SIZE = 256
 class Receipt:
     """The outcome for each alert of a notification, in order. ``left`` lists the ignored alerts."""
 
-    alerts: Sequence[tuple[Alert, Settled]]
+    alerts: Sequence[tuple[Alert, AlertOutcome]]
     truncated: int
-    left: Sequence[tuple[Alert, Left]] = ()
+    left: Sequence[tuple[Alert, IgnoreReason]] = ()
     unreadable: int = 0
 
 
@@ -76,7 +76,7 @@ class Receiver:
         namespace. Raises ``ClusterError`` if some alerts were not stored; resending the whole notification is
         idempotent.
         """
-        classified = [(alert, left(alert, self._cluster_labels)) for alert in notification.alerts]
+        classified = [(alert, find_ignore_reason(alert, self._cluster_labels)) for alert in notification.alerts]
         accepted = [alert for alert, reason in classified if reason is None]
         arrivals = [Arrival(alert, notification.group_key, client) for alert in accepted]
         candidates = await _extract_candidates(accepted)
@@ -90,7 +90,7 @@ class Receiver:
             self._metrics.alerts.labels(fate).inc(count)
         ignored = [(alert, reason) for alert, reason in classified if reason is not None]
         self._record_ignored(ignored, notification.unreadable)
-        request_log.received(
+        request_log.log_unchanged(
             accepted, [outcome.fate for outcome in outcomes], [outcome.incident for outcome in outcomes]
         )
         self._metrics.truncated.inc(notification.truncated)
@@ -99,11 +99,11 @@ class Receiver:
         results = [(alert, settled[index]) for index, alert in enumerate(accepted)]
         return Receipt(results, notification.truncated, ignored, notification.unreadable)
 
-    def _record_ignored(self, alerts: Sequence[tuple[Alert, Left]], unreadable: int) -> None:
+    def _record_ignored(self, alerts: Sequence[tuple[Alert, IgnoreReason]], unreadable: int) -> None:
         for reason, count in Counter(reason.value for _, reason in alerts).items():
             self._metrics.left.labels(reason).inc(count)
-        self._metrics.left.labels(Left.UNREADABLE.value).inc(unreadable)
-        request_log.left(alerts, unreadable)
+        self._metrics.left.labels(IgnoreReason.UNREADABLE.value).inc(unreadable)
+        request_log.log_ignored(alerts, unreadable)
 
     async def _resolve_namespaces(self, candidates: Sequence[Candidates]) -> set[str]:
         distinct = {(candidate.namespace, bool(candidate.refs)): candidate for candidate in candidates}
@@ -146,8 +146,8 @@ class Receiver:
 
     async def _store(
         self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates], parts: Mapping[Lane, _LanePart]
-    ) -> dict[int, Settled]:
-        settled: dict[int, Settled] = {}
+    ) -> dict[int, AlertOutcome]:
+        settled: dict[int, AlertOutcome] = {}
         for lane, part, outcome in await self._submit(arrivals, parts):
             if isinstance(outcome, (errors.NotFound, errors.Forbidden)):
                 outcome = await self._retry_in_operator_namespace(arrivals, candidates, lane, part, outcome)
@@ -163,14 +163,14 @@ class Receiver:
         lane: Lane,
         share: _LanePart,
         refusal: errors.ClusterError,
-    ) -> list[Settled]:
+    ) -> list[AlertOutcome]:
         """Retry in the operator's namespace if the lane's is deleted or terminating. Otherwise raise ``refusal``."""
         self._targets.forget_namespace(lane.namespace)
         retried = [arrivals[index] for index in share.places]
         parts = await self._group_by_lane(retried, [candidates[index] for index in share.places], share.truncated)
         if lane in parts:
             raise refusal
-        settled: dict[int, Settled] = {}
+        settled: dict[int, AlertOutcome] = {}
         for _, part, outcome in await self._submit(retried, parts):
             if isinstance(outcome, BaseException):
                 raise outcome
@@ -179,7 +179,7 @@ class Receiver:
 
     async def _submit(
         self, arrivals: Sequence[Arrival], parts: Mapping[Lane, _LanePart]
-    ) -> list[tuple[Lane, _LanePart, list[Settled] | BaseException]]:
+    ) -> list[tuple[Lane, _LanePart, list[AlertOutcome] | BaseException]]:
         outcomes = await asyncio.gather(
             *(
                 self._lanes.submit(lane, [arrivals[index] for index in part.places], part.truncated)
@@ -196,5 +196,5 @@ async def _extract_candidates(alerts: Sequence[Alert]) -> list[Candidates]:
     for start in range(0, len(alerts), _PARSE_BATCH_SIZE):
         if start:
             await asyncio.sleep(0)
-        candidates += map(about, alerts[start : start + _PARSE_BATCH_SIZE])
+        candidates += map(find_alert_targets, alerts[start : start + _PARSE_BATCH_SIZE])
     return candidates

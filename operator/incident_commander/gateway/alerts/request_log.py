@@ -17,7 +17,7 @@ from incident_commander.api.incident import Alert
 from incident_commander.gateway.http_error import HttpRefusal
 from incident_commander.intake.correlate import Arrival, Fate
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.foreign import Left
+from incident_commander.intake.foreign import IgnoreReason
 from incident_commander.intake.storm import TokenBucket
 from incident_commander.ports import Clock
 
@@ -39,7 +39,7 @@ _STORM = "Alert storm: one Incident collects all further alerts of the namespace
 _log = structlog.get_logger("incident_commander.gateway.logbook")
 
 
-def created(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> None:
+def log_created(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> None:
     """Log the creation of an Incident (``namespace/name``)."""
     context = _build_context(incident, lane, news, fates)
     if lane.storm:
@@ -48,13 +48,13 @@ def created(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collectio
         _log.info("Incident created", **context)
 
 
-def written(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> None:
+def log_updated(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> None:
     """Log that alerts were written to an existing Incident."""
     event = next((event for fate, event in _EVENTS.items() if fate in fates), "Alerts were truncated by Alertmanager")
     _log.info(event, **_build_context(incident, lane, news, fates))
 
 
-def received(alerts: Iterable[Alert], fates: Collection[Fate], incidents: Collection[str]) -> None:
+def log_unchanged(alerts: Iterable[Alert], fates: Collection[Fate], incidents: Collection[str]) -> None:
     """Log a notification that caused no write."""
     if fates and _UNWRITTEN.issuperset(fates):
         known = sorted(set(incidents) - {""})[:_MAX_LOGGED_ITEMS]
@@ -67,16 +67,16 @@ def received(alerts: Iterable[Alert], fates: Collection[Fate], incidents: Collec
         )
 
 
-def left(alerts: Sequence[tuple[Alert, Left]], unreadable: int) -> None:
+def log_ignored(alerts: Sequence[tuple[Alert, IgnoreReason]], unreadable: int) -> None:
     """Log ignored alerts. Meta-alerts such as Watchdog always fire, so they are logged at debug level."""
-    by_reason: dict[Left, list[Alert]] = {}
+    by_reason: dict[IgnoreReason, list[Alert]] = {}
     for alert, reason in alerts:
         by_reason.setdefault(reason, []).append(alert)
     for reason, group in by_reason.items():
-        log = _log.debug if reason is Left.SIGNAL else _log.info
+        log = _log.debug if reason is IgnoreReason.SIGNAL else _log.info
         log("Alerts were ignored", step=STEP, reason=reason.value, count=len(group), alerts=_format_alerts(group))
     if unreadable:
-        _log.warning("Alerts were ignored", step=STEP, reason=Left.UNREADABLE.value, count=unreadable)
+        _log.warning("Alerts were ignored", step=STEP, reason=IgnoreReason.UNREADABLE.value, count=unreadable)
 
 
 class RefusalLog:

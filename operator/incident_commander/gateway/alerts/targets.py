@@ -18,7 +18,7 @@ from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.storm import StormControl
 from incident_commander.intake.target import Candidates
 from incident_commander.ports import Clock, Cluster, Object
-from incident_commander.ports.cache import Remembered
+from incident_commander.ports.cache import LoadingCache
 
 _HIT_TTL_SECONDS = 60.0
 _MISS_TTL_SECONDS = 10.0
@@ -67,11 +67,11 @@ class TargetFinder:
         self._storms = storms
         self._slots = slots
         self._operator_namespace = settings.operator_namespace
-        self._namespaces: Remembered[str, bool] = Remembered(
+        self._namespaces: LoadingCache[str, bool] = LoadingCache(
             clock, _MAX_CACHED_NAMESPACES, lambda usable: _HIT_TTL_SECONDS if usable else _MISS_TTL_SECONDS
         )
-        self._addresses: Remembered[str, Mapping[str, str]] = Remembered(clock, 1, lambda _: _NODES_TTL_SECONDS)
-        self._lookups: Remembered[TargetRef, _Lookup | None] = Remembered(
+        self._addresses: LoadingCache[str, Mapping[str, str]] = LoadingCache(clock, 1, lambda _: _NODES_TTL_SECONDS)
+        self._lookups: LoadingCache[TargetRef, _Lookup | None] = LoadingCache(
             clock, _MAX_CACHED_TARGETS, lambda lookup: _HIT_TTL_SECONDS if lookup is not None else _MISS_TTL_SECONDS
         )
 
@@ -91,7 +91,7 @@ class TargetFinder:
             is_throttled = self._storms.refuses_lookup(named.namespace, self._clock.now())
             return Lane.of_storm(named.namespace) if is_throttled else None
         step = _OwnerLink(named.refs[0], "")
-        for _ in range(owners.MAX_CLIMB):
+        for _ in range(owners.MAX_OWNER_DEPTH):
             cached = self._lookups.peek(step.ref)
             if cached is None or (step.uid and cached.ref.uid and step.uid != cached.ref.uid):
                 return None
@@ -187,7 +187,7 @@ class TargetFinder:
         """Return the object's top controller, or None if the object does not exist."""
         top: TargetRef | None = None
         step = _OwnerLink(ref, "")
-        for _ in range(owners.MAX_CLIMB):
+        for _ in range(owners.MAX_OWNER_DEPTH):
             lookup = await self._lookups.get(step.ref, partial(self._read_with_slot, step.ref))
             if lookup is None or (step.uid and lookup.ref.uid and step.uid != lookup.ref.uid):
                 return top

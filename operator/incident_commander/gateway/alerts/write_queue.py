@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 import structlog
 
 from incident_commander.errors import ClusterError, Unavailable
-from incident_commander.gateway.alerts.incident_writer import Batch, Settled
+from incident_commander.gateway.alerts.incident_writer import AlertOutcome, Batch
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.intake.correlate import Arrival
 from incident_commander.intake.correlation_key import Lane
@@ -37,7 +37,7 @@ Commit = Callable[[Lane, Batch], Awaitable[None]]
 class _Submission:
     arrivals: Sequence[Arrival]
     truncated: Mapping[str, int]
-    stored: asyncio.Future[list[Settled]]
+    stored: asyncio.Future[list[AlertOutcome]]
 
 
 class Lanes:
@@ -56,12 +56,12 @@ class Lanes:
 
     def submit(
         self, lane: Lane, arrivals: Sequence[Arrival], truncated: Mapping[str, int]
-    ) -> asyncio.Future[list[Settled]]:
+    ) -> asyncio.Future[list[AlertOutcome]]:
         """Queue alerts and return a future of their outcomes, in order, or of a ``ClusterError``.
 
         Cancelling the future does not stop the write.
         """
-        stored: asyncio.Future[list[Settled]] = asyncio.get_running_loop().create_future()
+        stored: asyncio.Future[list[AlertOutcome]] = asyncio.get_running_loop().create_future()
         stored.add_done_callback(_consume_exception)
         submission = _Submission(arrivals, truncated, stored)
         key = (lane.namespace, lane.hash)
@@ -125,7 +125,7 @@ class Lanes:
         indexes = list(batch.arrivals)
         self._metrics.storm_alerts.inc(len(indexes))
 
-        def answer(stored: asyncio.Future[list[Settled]]) -> None:
+        def answer(stored: asyncio.Future[list[AlertOutcome]]) -> None:
             if (error := stored.exception()) is None:
                 batch.settled.update(zip(indexes, stored.result(), strict=True))
             self._resolve_submissions(submissions, batch, error)
@@ -170,6 +170,6 @@ def _fail_pending(submissions: Sequence[_Submission]) -> None:
             submission.stored.set_exception(Unavailable("the alert writer stopped before the alerts were stored"))
 
 
-def _consume_exception(stored: asyncio.Future[list[Settled]]) -> None:
+def _consume_exception(stored: asyncio.Future[list[AlertOutcome]]) -> None:
     if not stored.cancelled():
         stored.exception()

@@ -16,19 +16,24 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError, MetricsUnavailable
 from incident_commander.evidence import queries
-from incident_commander.evidence.edited import Edited
-from incident_commander.evidence.promql import narrowed
+from incident_commander.evidence.edited import ObjectChange
+from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.gateway.rest.models import StatisticsQuery
 from incident_commander.gateway.rest.problems import ApiError
-from incident_commander.guards.undone_changes import MemoryForPeople
+from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.record import Record
 from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.month_data import Month, MonthData, read_month
-from incident_commander.history.reports.surroundings import CHANGED_BEFORE, Surroundings, changed_before, surroundings
+from incident_commander.history.reports.surroundings import (
+    CHANGED_BEFORE,
+    ReportContext,
+    changed_before,
+    read_report_context,
+)
 from incident_commander.history.words.story import began_at
 from incident_commander.planning.policy import names_of, strictest_consensus
 from incident_commander.ports import Cluster, Metrics, Query, Recalled, Series
@@ -109,9 +114,9 @@ class Reader:
 
     async def read_changes(self, incident: Incident) -> ChangeList:
         """Return the changes in the hour before the Incident."""
-        journal = MemoryForPeople(self.cluster, self.now, self.operator_namespace)
+        journal = AttributedHistory(self.cluster, self.now, self.operator_namespace)
         gaps: list[str] = []
-        edits: list[Edited] = []
+        edits: list[ObjectChange] = []
         with record_gap(gaps, "changes", self._describe_role("changes-reader")):
             edits = await changed_before(journal, incident)
             gaps += await journal.findings((began_at(incident) or self.now()) - CHANGED_BEFORE)
@@ -138,10 +143,12 @@ class Reader:
         with require_role(self._describe_role("records-reader")):
             return await read_month(self.cluster, scope, self.now())
 
-    async def _read_context(self, incident: Incident) -> Surroundings:
+    async def _read_context(self, incident: Incident) -> ReportContext:
         metrics = _NamespaceMetrics(self.metrics, incident) if self.metrics is not None else None
-        journal = MemoryForPeople(self.cluster, self.now, self.operator_namespace)
-        return await surroundings(incident, now=self.now(), metrics=metrics, history=journal, cluster=self.cluster)
+        journal = AttributedHistory(self.cluster, self.now, self.operator_namespace)
+        return await read_report_context(
+            incident, now=self.now(), metrics=metrics, history=journal, cluster=self.cluster
+        )
 
     def _describe_role(self, suffix: str) -> str:
         return f"Role incident-commander-{suffix} in namespace {self.operator_namespace}"
@@ -166,7 +173,7 @@ class _NamespaceMetrics:
     def _confine(self, query: Query) -> Query:
         namespace, target = self.incident.metadata.namespace or "", self.incident.spec.target_ref
         if "promql" in query.params:
-            return queries.expression("", narrowed(query.promql, {"namespace": namespace}))
+            return queries.expression("", inject_label_matchers(query.promql, {"namespace": namespace}))
         if target is None or target.namespace != namespace:
             raise MetricsUnavailable("the target is outside the Incident's namespace")
         return query

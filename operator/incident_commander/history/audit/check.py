@@ -12,10 +12,10 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
-from incident_commander.api.incident import Recorded
+from incident_commander.api.incident import AuditSinkStatus
 from incident_commander.evidence import fields
 from incident_commander.history.audit.event import RECORD, digest_of
-from incident_commander.ports import KeptEvent
+from incident_commander.ports import StoredEvent
 
 _SLOT_BYTES = 16
 """Digest prefix retained per event, short enough for a year of events to fit in memory."""
@@ -87,7 +87,7 @@ class Chains:
         """The number of Incidents seen."""
         return len(self._chains)
 
-    def saw(self, kept: KeptEvent) -> Iterator[Finding]:
+    def saw(self, kept: StoredEvent) -> Iterator[Finding]:
         """Verify the next event, and yield any findings."""
         self.events += 1
         event = read(kept.text)
@@ -109,7 +109,7 @@ class Chains:
             return
         yield from self._link(uid, chain, number, event)
 
-    def end(self, taken: Mapping[str, Recorded] | None = None) -> Iterator[Finding]:
+    def end(self, taken: Mapping[str, AuditSinkStatus] | None = None) -> Iterator[Finding]:
         """Finish verification and report missing events. ``taken`` holds the cluster's delivery cursors by UID."""
         for uid, chain in self._chains.items():
             yield from _find_gaps(uid, chain)

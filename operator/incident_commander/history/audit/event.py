@@ -37,7 +37,9 @@ def snapshot(incident: Object) -> Object:
     }
 
 
-def made(type_: str, incident: Object, number: int, previous: str, at: str, source: str, data: Object) -> AuditEvent:
+def build_audit_event(
+    type_: str, incident: Object, number: int, previous: str, at: str, source: str, data: Object
+) -> AuditEvent:
     """Build an audit event. ``previous`` is the predecessor's digest, empty for the first event."""
     data = redact(data)
     uid = fields.text(incident, "metadata", "uid")

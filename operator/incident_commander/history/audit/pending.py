@@ -10,17 +10,17 @@ from datetime import datetime, timedelta
 
 from pydantic import ValidationError
 
-from incident_commander.api.incident import Phase, Recorded
+from incident_commander.api.incident import AuditSinkStatus, Phase
 from incident_commander.api.names import LABEL_ARCHIVED
 from incident_commander.evidence import fields
-from incident_commander.history.audit.event import ENTRY, RECORD, made, snapshot
+from incident_commander.history.audit.event import ENTRY, RECORD, build_audit_event, snapshot
 from incident_commander.ports import AuditEvent, Object
 
-SETTLES = timedelta(seconds=10)
+SNAPSHOT_DELAY = timedelta(seconds=10)
 """Delay before the first snapshot, because some fields are written just after an Incident ends."""
-REST = timedelta(minutes=5)
+MIN_SNAPSHOT_INTERVAL = timedelta(minutes=5)
 """Minimum time between snapshots. Alerts and users can still change a finished Incident."""
-PATIENCE = timedelta(days=7)
+MAX_SINK_WAIT = timedelta(days=7)
 """How long a finished Incident is retained for a sink that has not received it."""
 WAITING = "audit events wait for sink {}: "
 """Prefix of the Event for a failing sink. ``doctor`` matches stored Events by it, so it must not change."""
@@ -31,26 +31,28 @@ class Step:
     """An event, the sink's cursor after it, and the number of timeline entries lost before it."""
 
     event: AuditEvent
-    mark: Recorded
+    mark: AuditSinkStatus
     lost: int = 0
 
 
-def mark_of(incident: Object, sink: str) -> Recorded:
+def mark_of(incident: Object, sink: str) -> AuditSinkStatus:
     """Return a sink's delivery cursor from a raw Incident."""
     try:
-        return Recorded.model_validate(fields.mapping(incident, "status", "recorded", sink))
+        return AuditSinkStatus.model_validate(fields.mapping(incident, "status", "recorded", sink))
     except ValidationError:
-        return Recorded()
+        return AuditSinkStatus()
 
 
-def following(incident: Object, mark: Recorded, source: str, now: datetime) -> Step | timedelta | None:
+def next_audit_step(incident: Object, mark: AuditSinkStatus, source: str, now: datetime) -> Step | timedelta | None:
     """Return the next event to send, the time until one is due, or None if the sink is up to date."""
     number = mark.number + 1
     for entry in fields.items(incident, "status", "timeline"):
         serial = entry.get("serial")
         if not isinstance(serial, int) or serial <= mark.serial:
             continue
-        event = made(ENTRY, incident, number, mark.digest, fields.text(entry, "at"), source, {"entry": dict(entry)})
+        event = build_audit_event(
+            ENTRY, incident, number, mark.digest, fields.text(entry, "at"), source, {"entry": dict(entry)}
+        )
         cursor = mark.model_copy(update={"number": number, "digest": event.digest, "serial": serial})
         return Step(event, cursor, lost=serial - mark.serial - 1)
     if not (due := _get_snapshot_due_time(incident, mark)):
@@ -59,23 +61,23 @@ def following(incident: Object, mark: Recorded, source: str, now: datetime) -> S
         return due - now
     state = snapshot(incident)
     ended = fields.text(incident, "status", "finishedAt")
-    event = made(RECORD, incident, number, mark.digest, ended, source, {"incident": state})
+    event = build_audit_event(RECORD, incident, number, mark.digest, ended, source, {"incident": state})
     update = {"number": number, "digest": event.digest, "state": _fingerprint(state), "at": now}
     return Step(event, mark.model_copy(update=update))
 
 
-def lacking(incident: Object, mark: Recorded) -> bool:
+def has_pending_events(incident: Object, mark: AuditSinkStatus) -> bool:
     """Return True if the raw Incident has events beyond the cursor ``mark``."""
     last = max((entry.get("serial") or 0 for entry in fields.items(incident, "status", "timeline")), default=0)
     return last > mark.serial or _get_snapshot_due_time(incident, mark) is not None
 
 
-def waits_for(incident: Object, sinks: Collection[str], now: datetime) -> list[str]:
+def list_pending_sinks(incident: Object, sinks: Collection[str], now: datetime) -> list[str]:
     """Return the sinks whose pending events prevent the deletion of a finished Incident."""
     ended = fields.moment(incident, "status", "finishedAt")
-    if ended is None or now - ended > PATIENCE or LABEL_ARCHIVED in fields.strings(incident, "metadata", "labels"):
+    if ended is None or now - ended > MAX_SINK_WAIT or LABEL_ARCHIVED in fields.strings(incident, "metadata", "labels"):
         return []
-    return [sink for sink in sinks if lacking(incident, mark_of(incident, sink))]
+    return [sink for sink in sinks if has_pending_events(incident, mark_of(incident, sink))]
 
 
 def _fingerprint(state: Object) -> str:
@@ -83,7 +85,7 @@ def _fingerprint(state: Object) -> str:
     return hashlib.sha256(json.dumps(state, sort_keys=True).encode()).hexdigest()
 
 
-def _get_snapshot_due_time(incident: Object, mark: Recorded) -> datetime | None:
+def _get_snapshot_due_time(incident: Object, mark: AuditSinkStatus) -> datetime | None:
     """Return when the next snapshot is due, or None if the Incident is open or its snapshot is current."""
     ended = fields.moment(incident, "status", "finishedAt")
     phase = fields.text(incident, "status", "phase")
@@ -91,4 +93,6 @@ def _get_snapshot_due_time(incident: Object, mark: Recorded) -> datetime | None:
         return None
     if mark.state and mark.state == _fingerprint(snapshot(incident)):
         return None
-    return max(ended + SETTLES, mark.at + REST) if mark.at is not None else ended + SETTLES
+    return (
+        max(ended + SNAPSHOT_DELAY, mark.at + MIN_SNAPSHOT_INTERVAL) if mark.at is not None else ended + SNAPSHOT_DELAY
+    )

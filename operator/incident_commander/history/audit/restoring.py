@@ -17,9 +17,9 @@ from incident_commander.evidence import fields
 from incident_commander.history.audit.check import identity, read
 from incident_commander.history.audit.event import RECORD
 from incident_commander.history.record import Record, record_of
-from incident_commander.history.reports.verdicts import first_end, over_at
+from incident_commander.history.reports.verdicts import first_end, get_outage_end
 from incident_commander.history.words.story import began_at
-from incident_commander.ports import KeptEvent, Object
+from incident_commander.ports import Object, StoredEvent
 
 _TERMINAL_PHASES = frozenset(phase.value for phase in Phase if phase.terminal)
 
@@ -49,7 +49,7 @@ class Archive:
         self.open: dict[str, str] = {}
         """Names of Incidents without a final snapshot, by UID."""
 
-    def saw(self, kept: KeptEvent) -> None:
+    def saw(self, kept: StoredEvent) -> None:
         """Consume the next event of the log."""
         event = read(kept.text)
         uid, _ = identity(event)
@@ -79,7 +79,7 @@ class Archive:
         return sorted(self._ended.values(), key=lambda entry: entry.at, reverse=True)[: self._max_incidents]
 
 
-def made_again(incident: Object) -> tuple[Object, Object]:
+def build_restored_incident(incident: Object) -> tuple[Object, Object]:
     """Return the object to create and its status. The restored label stops controllers from acting on it.
 
     Owner references and finalizers are omitted: they refer to the lost cluster, and would get the Incident
@@ -101,13 +101,13 @@ def made_again(incident: Object) -> tuple[Object, Object]:
     return body, fields.mapping(incident, "status")
 
 
-def record_again(incident: Object) -> Record | None:
+def rebuild_record(incident: Object) -> Record | None:
     """Rebuild the monthly record from a snapshot; return None if it cannot be parsed or lacks timestamps."""
     try:
         parsed = Incident.model_validate(incident)
     except ValidationError:
         return None
-    began, until = began_at(parsed), over_at(parsed) or first_end(parsed)
+    began, until = began_at(parsed), get_outage_end(parsed) or first_end(parsed)
     if began is None or until is None:
         return None
     cost = parsed.status.impact or Impact(since=began, until=max(began, until))

@@ -24,12 +24,12 @@ from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.ports import Object, Version
 
-LARGEST = 64 * 1024
+MAX_CONTENT_BYTES = 64 * 1024
 """Maximum size of an object's JSON content. For larger objects only the fact of a change is recorded."""
-MOST_OBJECTS = 50_000
-MOST_AN_HOUR = 20
+MAX_OBJECTS = 50_000
+MAX_CHANGES_PER_HOUR = 20
 """Limit per object, because some applications rewrite a ConfigMap every few seconds."""
-MOST_WAITING = 20_000
+MAX_PENDING_VERSIONS = 20_000
 """Maximum number of versions buffered while writes to the API server fail."""
 _SYSTEM_CONFIG_MAPS = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
 """ConfigMaps that the cluster creates in every namespace."""
@@ -103,7 +103,7 @@ class Journal:
         current = _capture_state(kind, obj, before, now.replace(microsecond=0))
         if before is not None and (before.uid, before.seal) == (current.uid, current.seal):
             return
-        if before is None and len(self._objects) >= MOST_OBJECTS:
+        if before is None and len(self._objects) >= MAX_OBJECTS:
             self.dropped += 1
             return
         self._objects[key] = current
@@ -126,7 +126,7 @@ class Journal:
         if self._hour is None or now - self._hour >= timedelta(hours=1):
             # Record the final state of objects that hit the rate limit.
             for key, count in self._hourly_counts.items():
-                if count > MOST_AN_HOUR and key in self._objects:
+                if count > MAX_CHANGES_PER_HOUR and key in self._objects:
                     self._append(key, self._objects[key])
             self._hourly_counts.clear()
             self._hour = now
@@ -137,8 +137,8 @@ class Journal:
     def give_back(self, versions: list[Version]) -> None:
         """Requeue versions that could not be stored, dropping the oldest if the buffer overflows."""
         pending = [*versions, *self._waiting]
-        self.dropped += max(0, len(pending) - MOST_WAITING)
-        self._waiting = pending[-MOST_WAITING:]
+        self.dropped += max(0, len(pending) - MAX_PENDING_VERSIONS)
+        self._waiting = pending[-MAX_PENDING_VERSIONS:]
 
     def _has_missed_change(self, key: Key, current: _ObjectState) -> bool:
         """Return True if the object changed while the journal was not running."""
@@ -158,7 +158,7 @@ class Journal:
 
     def _record(self, key: Key, before: _ObjectState | None, current: _ObjectState, now: datetime) -> None:
         self._hourly_counts[key] += 1
-        if self._hourly_counts[key] > MOST_AN_HOUR:
+        if self._hourly_counts[key] > MAX_CHANGES_PER_HOUR:
             self.dropped += 1
             return
         if before is not None:
@@ -171,7 +171,7 @@ class Journal:
             self._put(key, _build_version(key, present))
 
     def _put(self, key: Key, version: Version) -> None:
-        if len(self._waiting) >= MOST_WAITING:
+        if len(self._waiting) >= MAX_PENDING_VERSIONS:
             self.dropped += 1
             return
         self._waiting.append(version)
@@ -201,7 +201,7 @@ def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: da
     if edit is None or (before is not None and edit.at <= before.at and now - edit.at > _SAME_SECOND):
         # Removing fields or writing through the scale subresource leaves no timestamp in managedFields.
         edit = Edit(now if before is not None and before.uid == uid else created_at, "")
-    packed = zlib.compress(encoded, 1) if kind != SECRET and len(encoded) <= LARGEST else None
+    packed = zlib.compress(encoded, 1) if kind != SECRET and len(encoded) <= MAX_CONTENT_BYTES else None
     created = (before is None or before.uid != uid) and edit.at - created_at <= _SAME_SECOND
     return _ObjectState(uid, edit.at, edit.by, seal, packed, created)
 

@@ -17,7 +17,7 @@ from incident_commander.history.changes.store import Part, key_of, read_parts
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Cluster, Version
 
-SILENT = timedelta(minutes=12)
+STALE_AFTER = timedelta(minutes=12)
 """Age after which a journal is considered stale. Journals write a heartbeat every five minutes."""
 _CACHE_TTL = timedelta(seconds=5)
 _MAX_TIME_SKEW = timedelta(minutes=1)
@@ -73,7 +73,7 @@ class Memory:
             if until is None or since is None:
                 problems.setdefault("no change journal exists, so changes cannot be confirmed", []).append(writer.value)
                 continue
-            if self._now() - until > SILENT:
+            if self._now() - until > STALE_AFTER:
                 problems.setdefault(
                     f"the change journal has not been updated since {_format_to_second(until)}", []
                 ).append(writer.value)
@@ -90,7 +90,7 @@ class Memory:
         return cached[1]
 
     async def _read_merged(self, wanted: Callable[[Named], bool]) -> list[Version]:
-        return agreed(*await self._read_journals(wanted))
+        return merge_journals(*await self._read_journals(wanted))
 
     async def _read_journals(self, wanted: Callable[[Named], bool]) -> list[list[Version]]:
         """Return the matching versions of each journal."""
@@ -101,7 +101,7 @@ class Memory:
         return journals
 
 
-def agreed(one: Sequence[Version], other: Sequence[Version]) -> list[Version]:
+def merge_journals(one: Sequence[Version], other: Sequence[Version]) -> list[Version]:
     """Merge two journals, newest first. A version is ``confirmed`` if both contain it in the same order."""
     first_journal, second_journal = _group_by_object(one), _group_by_object(other)
     merged: list[Version] = []

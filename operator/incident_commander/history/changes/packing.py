@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from incident_commander.evidence.versions import from_json, to_json
 from incident_commander.ports import Version
 
-MOST_TOGETHER = 1000
+MAX_VERSIONS_PER_PACK = 1000
 """Maximum number of versions in a pack. Similar objects compress best together."""
 _MAX_UNPACKED_BYTES = 64 * 1024 * 1024
 _FILTERS = [{"id": lzma.FILTER_LZMA2, "preset": 1, "dict_size": 4 * 1024 * 1024}]
@@ -60,8 +60,8 @@ def unpack(packed: bytes, wanted: Callable[[Named], bool] = everything) -> Itera
 
 def packs(versions: Sequence[Version]) -> Iterable[tuple[Sequence[Version], bytes]]:
     """Split versions into batches, and yield each batch with its compressed form."""
-    for start in range(0, len(versions), MOST_TOGETHER):
-        part = versions[start : start + MOST_TOGETHER]
+    for start in range(0, len(versions), MAX_VERSIONS_PER_PACK):
+        part = versions[start : start + MAX_VERSIONS_PER_PACK]
         yield part, pack(part)
 
 

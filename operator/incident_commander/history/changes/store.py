@@ -25,8 +25,8 @@ from incident_commander.ports import Cluster, Object, PatchType, Version
 
 PART_BYTES = 640 * 1024
 """Below the megabyte that the API server allows in a ConfigMap (``MaxSecretSize``)."""
-_TAKEN_ALONG = PART_BYTES // 2
-KEPT_FOR = timedelta(days=1)
+_MAX_CARRY_OVER_BYTES = PART_BYTES // 2
+MAX_CARRY_OVER_AGE = timedelta(days=1)
 """Objects that have not changed for this long are not carried over."""
 UNTIL, COMPLETE_SINCE = f"{GROUP}/changes-until", f"{GROUP}/changes-complete-since"
 
@@ -126,7 +126,7 @@ class Store:
         retained, lost = self._select_carry_over(old, now)
         fresh: list[bytes] = []
         for part, packed in reversed(list(packs(retained))):
-            if sum(map(len, fresh)) + len(packed) <= _TAKEN_ALONG:
+            if sum(map(len, fresh)) + len(packed) <= _MAX_CARRY_OVER_BYTES:
                 fresh.insert(0, packed)
                 continue
             for version in part:
@@ -152,7 +152,7 @@ class Store:
                 lost.append(pair.pop(0).at)
         retained = []
         for key, pair in last.items():
-            if self.known.get(key) == _summarise_version(pair[-1]) and now - pair[-1].at < KEPT_FOR:
+            if self.known.get(key) == _summarise_version(pair[-1]) and now - pair[-1].at < MAX_CARRY_OVER_AGE:
                 retained.append(pair)
             else:
                 lost += [version.at for version in pair]

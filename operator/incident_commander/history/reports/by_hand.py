@@ -12,17 +12,17 @@ from incident_commander.api.impact import ByHand
 from incident_commander.api.incident import Outcome
 from incident_commander.history.record import Record
 from incident_commander.history.records import month_of
-from incident_commander.history.words.text import spaced, span
+from incident_commander.history.words.text import span, split_camel_case
 
-ENOUGH = 5
+MIN_BASELINE_SAMPLES = 5
 """Minimum number of Incidents for a meaningful median."""
-ALONE = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
+RECOVERED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
 _MANUAL_OUTCOMES = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
 """Outcomes in which a fix existed but was not applied, so the Incident is comparable to remediated ones."""
 
 
 @dataclass(frozen=True, slots=True)
-class Usual:
+class ManualBaseline:
     """A baseline of manual recovery time: ``half`` is the median; ``low`` and ``high`` are the quartiles, if known."""
 
     half: timedelta
@@ -53,7 +53,9 @@ class Avoided:
         return f"{span(self.low)} to {span(self.high)}" if self.low is not None and self.high is not None else ""
 
 
-def usual(records: Sequence[Record], namespace: str, cause: str, told: ByHand | None) -> Usual | None:
+def find_manual_baseline(
+    records: Sequence[Record], namespace: str, cause: str, told: ByHand | None
+) -> ManualBaseline | None:
     """Return the baseline for the cause in the namespace, else for the namespace, else the team's estimate, if any."""
     manual = [
         record
@@ -61,23 +63,23 @@ def usual(records: Sequence[Record], namespace: str, cause: str, told: ByHand | 
         if record.namespace == namespace and record.changed is None and record.outcome in _MANUAL_OUTCOMES
     ]
     for sample, qualifier in (
-        ([record for record in manual if cause and record.cause == cause], f" of {spaced(cause)}"),
+        ([record for record in manual if cause and record.cause == cause], f" of {split_camel_case(cause)}"),
         (manual, ""),
     ):
-        times = times_of(sample)
-        if len(times) >= ENOUGH:
+        times = list_recovery_times(sample)
+        if len(times) >= MIN_BASELINE_SAMPLES:
             low, _, high = quantiles([time.total_seconds() for time in times], n=4, method="inclusive")
             since = min(month_of(record.began) for record in sample)
             basis = f"median of {len(times)} incidents{qualifier} in {namespace} fixed manually since {since}"
-            return Usual(half(times), basis, timedelta(seconds=low), timedelta(seconds=high))
-    return Usual(timedelta(minutes=float(told.minutes)), told.basis) if told is not None else None
+            return ManualBaseline(median_duration(times), basis, timedelta(seconds=low), timedelta(seconds=high))
+    return ManualBaseline(timedelta(minutes=float(told.minutes)), told.basis) if told is not None else None
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
+class BaselineComparison:
     """Remediated Incidents grouped by baseline, largest saving first."""
 
-    found: Sequence[tuple[Usual, Sequence[timedelta], Avoided]]
+    found: Sequence[tuple[ManualBaseline, Sequence[timedelta], Avoided]]
     unknown: int
     """The number of remediated Incidents without a baseline."""
 
@@ -87,21 +89,21 @@ class Held:
         return sum((avoided.time for _, _, avoided in self.found), timedelta(0))
 
 
-def held_against_people(own: Sequence[Record], records: Sequence[Record]) -> Held:
+def compare_with_baselines(own: Sequence[Record], records: Sequence[Record]) -> BaselineComparison:
     """Compare each remediated Incident in ``own`` with its baseline from ``records``."""
     groups: dict[tuple[str, str, str], list[Record]] = defaultdict(list)
     for record in own:
         if record.outcome == Outcome.REMEDIATED and record.over is not None and not _lacks_impact(record):
             estimate = record.by_hand.model_dump_json() if record.by_hand is not None else ""
             groups[record.namespace, record.cause, estimate].append(record)
-    by_baseline: dict[Usual | None, list[timedelta]] = defaultdict(list)
+    by_baseline: dict[ManualBaseline | None, list[timedelta]] = defaultdict(list)
     for (namespace, cause, _), group in groups.items():
-        by_baseline[usual(records, namespace, cause, group[0].by_hand)] += times_of(group)
+        by_baseline[find_manual_baseline(records, namespace, cause, group[0].by_hand)] += list_recovery_times(group)
     unknown = len(by_baseline.pop(None, []))
     savings = (
         (baseline, times, baseline.avoided(times)) for baseline, times in by_baseline.items() if baseline is not None
     )
-    return Held(sorted(savings, key=lambda saving: -saving[2].time), unknown)
+    return BaselineComparison(sorted(savings, key=lambda saving: -saving[2].time), unknown)
 
 
 def _lacks_impact(record: Record) -> bool:
@@ -109,11 +111,11 @@ def _lacks_impact(record: Record) -> bool:
     return bool(record.minutes_unmeasured) or (bool(record.minutes) and not float(record.minutes))
 
 
-def times_of(some: Sequence[Record]) -> list[timedelta]:
+def list_recovery_times(some: Sequence[Record]) -> list[timedelta]:
     """Return the recovery time of each record whose outage has a known end."""
     return [max(timedelta(0), record.over - record.began) for record in some if record.over is not None]
 
 
-def half(times: Sequence[timedelta]) -> timedelta:
+def median_duration(times: Sequence[timedelta]) -> timedelta:
     """Return the median duration."""
     return timedelta(seconds=median(time.total_seconds() for time in times))

@@ -9,14 +9,14 @@ import numpy as np
 
 from incident_commander.evidence.series import samples
 from incident_commander.history.reports.document import Marker, Plot
-from incident_commander.history.reports.surroundings import Measured, Surroundings
-from incident_commander.history.words.text import spaced
+from incident_commander.history.reports.surroundings import Measured, ReportContext
+from incident_commander.history.words.text import split_camel_case
 from incident_commander.ports import Series
 
 _MAX_PLOTS, _MAX_SERIES = 4, 6
 
 
-def curves(around: Surroundings, markers: Sequence[Marker]) -> list[Plot]:
+def build_plots(around: ReportContext, markers: Sequence[Marker]) -> list[Plot]:
     """Return plots of the series that are not constant, starting with those that the diagnosis cites."""
     varying = [(result, series) for result in around.measured if (series := _select_varying(result.series))]
     varying.sort(key=lambda pair: not pair[0].cited)
@@ -33,7 +33,7 @@ def curves(around: Surroundings, markers: Sequence[Marker]) -> list[Plot]:
     ]
 
 
-def _get_start(context: Surroundings, series: Sequence[Series]) -> datetime:
+def _get_start(context: ReportContext, series: Sequence[Series]) -> datetime:
     """Return the plot's start time, skipping any initial period without data."""
     return max(context.start, datetime.fromtimestamp(min(line.points[0][0] for line in series), UTC))
 
@@ -46,7 +46,7 @@ def _select_varying(series: Sequence[Series]) -> list[Series]:
 
 
 def _format_title(measured: Measured) -> str:
-    return spaced(measured.query.name.replace("_", " ").capitalize()) or measured.query.promql
+    return split_camel_case(measured.query.name.replace("_", " ").capitalize()) or measured.query.promql
 
 
 def _label_series(series: Sequence[Series]) -> list[tuple[str, Series]]:

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 
 from incident_commander.api.explanation import Claim, Explanation
 from incident_commander.history.reports.document import Block, Prose, Table
-from incident_commander.history.words.citations import where
-from incident_commander.history.words.text import spaced
+from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.text import split_camel_case
 
 
-def drafted(found: Explanation | None) -> Iterator[Block]:
+def build_model_draft(found: Explanation | None) -> Iterator[Block]:
     """Yield the model-written summary and hypotheses, each sentence with its citations."""
     if found is None or not (found.summary or found.hypotheses or found.claims):
         return
@@ -19,10 +19,10 @@ def drafted(found: Explanation | None) -> Iterator[Block]:
     claims: list[tuple[str, Claim]] = [(passage.part.value, passage) for passage in found.summary]
     claims += [("Cause", claim) for claim in found.claims]
     claims += [
-        (f"Hypothesis: {spaced(hypothesis.cause)}, {hypothesis.confidence}%", hypothesis)
+        (f"Hypothesis: {split_camel_case(hypothesis.cause)}, {hypothesis.confidence}%", hypothesis)
         for hypothesis in found.hypotheses
     ]
     yield Table(
         ("Part", "Sentence", "Evidence"),
-        [(part, claim.text, "; ".join(map(where, claim.evidence))) for part, claim in claims],
+        [(part, claim.text, "; ".join(map(describe_source, claim.evidence))) for part, claim in claims],
     )

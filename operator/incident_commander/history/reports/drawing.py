@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 import numpy as np
 
 from incident_commander.api.outcomes import Tone
-from incident_commander.api.quantity import readable
+from incident_commander.api.quantity import humanize_bytes
 from incident_commander.evidence.series import samples
 from incident_commander.evidence.series.samples import Array
 from incident_commander.history.reports.document import Marker, Plot
@@ -61,7 +61,7 @@ def drawing(plot: Plot, width: float, height: float) -> Iterator[Stroke | Label]
 
     for tick in ticks:
         yield Stroke([(_LEFT, y(tick)), (width - _RIGHT, y(tick))], "grid")
-        yield Label(_LEFT - 6, y(tick) + 4, written(tick, plot.unit), "end")
+        yield Label(_LEFT - 6, y(tick) + 4, format_axis_value(tick, plot.unit), "end")
     for at in _compute_time_ticks(plot, width):
         if x(at) < _LEFT + 2 * _CHARACTER_WIDTH:
             continue  # It would overlap the lowest y-axis label.
@@ -78,10 +78,10 @@ def drawing(plot: Plot, width: float, height: float) -> Iterator[Stroke | Label]
         )
 
 
-def written(value: float, unit: str) -> str:
+def format_axis_value(value: float, unit: str) -> str:
     """Format a value compactly with its unit."""
     if unit == "bytes":
-        return readable(value)
+        return humanize_bytes(value)
     if unit == "ratio":
         return f"{value * 100:.3g}%"
     return f"{value:.3g}" + (f" {unit}" if unit in ("ms", "s") else "")

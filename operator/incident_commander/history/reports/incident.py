@@ -26,13 +26,13 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence.authors import tool
-from incident_commander.evidence.edited import Edited
+from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.series import without_plot
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.memory import pattern_of, similar
 from incident_commander.history.record import Record
-from incident_commander.history.reports.by_hand import ALONE, usual
-from incident_commander.history.reports.curves import curves
+from incident_commander.history.reports.by_hand import RECOVERED_OUTCOMES, find_manual_baseline
+from incident_commander.history.reports.curves import build_plots
 from incident_commander.history.reports.document import (
     Block,
     Diff,
@@ -45,33 +45,33 @@ from incident_commander.history.reports.document import (
     Section,
     Table,
 )
-from incident_commander.history.reports.drafted import drafted
+from incident_commander.history.reports.drafted import build_model_draft
 from incident_commander.history.reports.lessons import lessons
-from incident_commander.history.reports.surroundings import Surroundings
+from incident_commander.history.reports.surroundings import ReportContext
 from incident_commander.history.reports.verdicts import (
     get_alerts_end,
+    get_applied_attempt,
+    get_outage_duration,
+    get_outage_end,
+    get_user_undo,
     has_changes,
     involves_human,
     is_manual,
     is_recovery_confirmed,
-    lasted,
-    left_to_people,
-    over_at,
-    people,
-    standing,
-    taken_back,
+    list_involved_users,
+    needs_manual_action,
     verdict,
 )
-from incident_commander.history.words.citations import where
+from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.commands import commands
-from incident_commander.history.words.plans import step_in_words, votes_in_words, written
+from incident_commander.history.words.plans import build_step_diff, describe_step, describe_votes
 from incident_commander.history.words.seen_before import seen_before
-from incident_commander.history.words.story import FIRED, RESOLVED, began_at, story
-from incident_commander.history.words.text import clock, duration, moment, spaced, span, when
+from incident_commander.history.words.story import FIRED, RESOLVED, began_at, merge_timeline
+from incident_commander.history.words.text import clock, duration, moment, span, split_camel_case, when
 from incident_commander.ports import Similar
 
 _MAX_CHANGES, _MAX_ENTRIES, _MAX_FIELDS = 12, 60, 40
-_LONGEST = 240
+_MAX_TEXT_LENGTH = 240
 """Maximum length of a timeline entry or of a vote's explanation."""
 _SIMULTANEOUS_WINDOW = timedelta(minutes=1)
 _WITHOUT_FIELDS = frozenset({"Created", "Deleted"})
@@ -80,7 +80,7 @@ _NOT_APPLIED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED})
 
 
 def incident_report(
-    incident: Incident, around: Surroundings, now: datetime, records: Sequence[Record] = ()
+    incident: Incident, around: ReportContext, now: datetime, records: Sequence[Record] = ()
 ) -> Document:
     """Build the report: impact, cause, remediation, timeline and action items.
 
@@ -94,20 +94,25 @@ def incident_report(
     subject = f"{ref.kind} {ref.name}" if ref is not None else status.alert or incident.metadata.name
     namespace = ref.namespace if ref is not None else incident.metadata.namespace
     location = f" in {namespace}" if namespace else ""
-    plots = curves(around, markers(incident, around))
+    plots = build_plots(around, markers(incident, around))
     sections = (
         Section("Symptoms", plots[:1]),
         Section("Impact", [*_build_impact(incident.status.impact, _build_avoided_row(incident, namespace_records))]),
         Section("Cause", [*_build_cause(incident), *plots[1:]]),
-        Section("Preceding changes", _changed(around.changes, began_at(incident) or now, _name_start(incident))),
-        Section("Remediation" if has_changes(incident) else "Proposed fix", [*_changes(incident)]),
-        Section("Action items", _list(lessons(incident, around), to_do=True)),
-        Section("Open questions", _list([Line(question) for question in _list_open_questions(incident)], to_do=True)),
-        Section("Language model draft (unverified)", [*drafted(incident.status.explanation)]),
+        Section(
+            "Preceding changes",
+            _build_preceding_changes(around.changes, began_at(incident) or now, _name_start(incident)),
+        ),
+        Section("Remediation" if has_changes(incident) else "Proposed fix", [*_build_remediation(incident)]),
+        Section("Action items", _build_list(lessons(incident, around), to_do=True)),
+        Section(
+            "Open questions", _build_list([Line(question) for question in _list_open_questions(incident)], to_do=True)
+        ),
+        Section("Language model draft (unverified)", [*build_model_draft(incident.status.explanation)]),
         Section("Timeline", [*_build_timeline(incident, around)]),
-        Section("Votes", [*_votes(incident)]),
-        Section("Verification", [*_measured(incident)]),
-        Section("Missing data", _list([Line(gap) for gap in around.gaps])),
+        Section("Votes", [*_build_votes(incident)]),
+        Section("Verification", [*_build_verification(incident)]),
+        Section("Missing data", _build_list([Line(gap) for gap in around.gaps])),
     )
     document = Document(
         title=f"{subject}{location}",
@@ -121,11 +126,11 @@ def incident_report(
     return redact_for_audience(document, incident)
 
 
-def _list(lines: Sequence[Line], *, to_do: bool = False) -> list[Block]:
+def _build_list(lines: Sequence[Line], *, to_do: bool = False) -> list[Block]:
     return [Items(lines, to_do)] if lines else []
 
 
-def markers(incident: Incident, around: Surroundings) -> list[Marker]:
+def markers(incident: Incident, around: ReportContext) -> list[Marker]:
     """Return the plot markers: changes, first alert, fixes, undos and the end."""
     target = str(incident.spec.target_ref)
     points = [
@@ -149,26 +154,26 @@ def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tupl
         yield "Detected by", f"alert {source}" if alerts else source
     top = status.hypotheses[0] if status.hypotheses else None
     yield "Cause", f"{top.summary} ({top.confidence}% confidence)" if top is not None else "unknown"
-    if done := [step_in_words(step) for step in _list_executed_steps(incident)]:
-        is_applied = standing(incident) is not None
+    if done := [describe_step(step) for step in _list_executed_steps(incident)]:
+        is_applied = get_applied_attempt(incident) is not None
         yield "Applied" if is_applied else "Applied, then undone", "; ".join(done)
         yield from _describe_user_undo(incident)
     elif status.plan is not None and not status.plan.only_asks:
         label = "Recommended" if status.outcome in _RECOMMENDED else "Planned, not applied"
-        yield label, "; ".join(step_in_words(step) for step in status.plan.steps)
+        yield label, "; ".join(describe_step(step) for step in status.plan.steps)
     if status.phase is Phase.AWAITING_APPROVAL and status.approval is not None and status.approval.expires_at:
         command = f"kubectl incident approve {incident.metadata.name} -n {incident.metadata.namespace}"
         until = moment(status.approval.expires_at)
         yield "Awaiting approval", f"the plan expires at {until}. To decide: {command} (or reject)"
     if status.phase is Phase.ESCALATED:
-        yield "Next step", _left(incident)
+        yield "Next step", _describe_next_step(incident)
     if past:
         yield "Seen before", "; ".join(text for _, text in seen_before(past))
 
 
 def _describe_user_undo(incident: Incident) -> Iterator[tuple[str, str]]:
     """Yield who requested the undo, when and why, if a user did."""
-    if (undo := taken_back(incident)) is not None:
+    if (undo := get_user_undo(incident)) is not None:
         at = incident.status.execution.attempts[-1].finished_at
         since = f" at {moment(at)}" if at is not None else ""
         yield "Undone", f"by {undo.requester}{since}: {undo.reason or 'no reason was given'}"
@@ -185,7 +190,7 @@ def _list_executed_steps(incident: Incident) -> list[Step]:
     return [step for step in plan.steps if step.action is not ActionName.ESCALATE]
 
 
-def _left(incident: Incident) -> str:
+def _describe_next_step(incident: Incident) -> str:
     """Return an escalation's advice, without repeating the cause."""
     status = incident.status
     if status.outcome is Outcome.EXPIRED:
@@ -202,7 +207,7 @@ def _name_start(incident: Incident) -> str:
 
 def _describe_duration(incident: Incident) -> Iterator[Figure]:
     """Yield the outage's duration if its end was confirmed, else the period that is known."""
-    began, over, time = began_at(incident), over_at(incident), lasted(incident)
+    began, over, time = began_at(incident), get_outage_end(incident), get_outage_duration(incident)
     status, alerts = incident.status, incident.spec.alerts
     if began is not None and over is not None and time is not None and is_recovery_confirmed(incident):
         end = "recovery" if over == get_alerts_end(incident) else "the target was verified healthy"
@@ -210,7 +215,7 @@ def _describe_duration(incident: Incident) -> Iterator[Figure]:
     elif time is not None:
         yield Figure(span(time), "until the alerts stopped firing", "recovery was not confirmed")
     elif began is not None and status.finished_at is not None:
-        end = "escalation" if left_to_people(incident) else "the Incident was closed"
+        end = "escalation" if needs_manual_action(incident) else "the Incident was closed"
         end = "a fix was recommended" if status.outcome is Outcome.RECOMMENDED else end
         firing = any(alert.status is AlertStatus.FIRING for alert in alerts)
         basis = "the alert was still firing" if firing else "recovery was not confirmed"
@@ -232,12 +237,12 @@ def _build_figures(incident: Incident) -> Iterator[Figure]:
     claim = incident.spec.claim
     if claim is not None:
         yield Figure("1", "person claimed it", claim.by)
-    deciders = [name for name in people(incident) if claim is None or name != claim.by]
+    deciders = [name for name in list_involved_users(incident) if claim is None or name != claim.by]
     if deciders:
         yield Figure(
             str(len(deciders)), "person decided" if len(deciders) == 1 else "people decided", ", ".join(deciders)
         )
-    elif claim is None and left_to_people(incident):
+    elif claim is None and needs_manual_action(incident):
         yield Figure("0", "responders claimed it")
     elif incident.status.outcome in (Outcome.REMEDIATED, Outcome.PREVENTED) and not involves_human(incident):
         yield Figure("0", "manual actions needed")
@@ -269,17 +274,17 @@ def _build_impact(impact: Impact | None, avoided: Sequence[str] | None) -> Itera
     ]
     if rows or avoided:
         yield Table(("", "Estimate", "Range", "Calculation", "Source"), [*rows, *([avoided] if avoided else [])])
-    yield from _list([Line(why) for why in (impact.unknown if impact is not None else [])])
+    yield from _build_list([Line(why) for why in (impact.unknown if impact is not None else [])])
 
 
 def _build_avoided_row(incident: Incident, records: Sequence[Record]) -> Sequence[str] | None:
     """Return the impact table's row for avoided downtime, or None if the data does not support one."""
-    time, impact = lasted(incident), incident.status.impact
-    if time is None or standing(incident) is None or incident.status.outcome not in ALONE:
+    time, impact = get_outage_duration(incident), incident.status.impact
+    if time is None or get_applied_attempt(incident) is None or incident.status.outcome not in RECOVERED_OUTCOMES:
         return None
     if impact is None or (impact.minutes and not (impact.minutes.is_measured and float(impact.minutes.value))):
         return None
-    baseline = usual(records, incident.metadata.namespace or "", incident.status.cause, impact.by_hand)
+    baseline = find_manual_baseline(records, incident.metadata.namespace or "", incident.status.cause, impact.by_hand)
     saving = baseline.avoided([time]) if baseline is not None else None
     if baseline is None or saving is None or not saving.time:
         return None
@@ -287,22 +292,24 @@ def _build_avoided_row(incident: Incident, records: Sequence[Record]) -> Sequenc
     return "Avoided", span(saving.time), saving.between, formula, baseline.basis
 
 
-def _build_timeline(incident: Incident, around: Surroundings) -> Iterator[Table]:
+def _build_timeline(incident: Incident, around: ReportContext) -> Iterator[Table]:
     began = began_at(incident)
-    entries = [*story(incident), *(_as_entry(edit) for edit in around.changes[:_MAX_CHANGES])]
+    entries = [*merge_timeline(incident), *(_as_entry(edit) for edit in around.changes[:_MAX_CHANGES])]
     entries.sort(key=lambda entry: entry.at)
     cause_prefixes = [f"{hypothesis.summary} → " for hypothesis in incident.status.hypotheses[:1]]
     rows: list[tuple[str, str, str, str, str]] = []
     for alerts, group in groupby(entries, key=lambda e: e.reason if e.reason in (FIRED, RESOLVED) else id(e)):
         first, *others = group
         if alerts in (FIRED, RESOLVED):
-            details = _alerts([first, *others])
+            details = _summarise_alerts([first, *others])
         else:
             details = first.message
             for repeated in (*cause_prefixes, *(row[-1] for row in rows[-1:])):
                 details = details.replace(f" ({repeated})", "").replace(repeated, "") if repeated else details
-        since = _since(first.at, began)
-        rows.append((when(first.at, began or first.at), since, first.actor, spaced(first.reason), _truncate(details)))
+        since = _format_offset(first.at, began)
+        rows.append(
+            (when(first.at, began or first.at), since, first.actor, split_camel_case(first.reason), _truncate(details))
+        )
     if len(rows) > _MAX_ENTRIES:
         omitted = f"{len(rows) - _MAX_ENTRIES} more entries"
         rows[_MAX_ENTRIES // 2 : -_MAX_ENTRIES // 2] = [("…", "", "", omitted, "")]
@@ -310,7 +317,7 @@ def _build_timeline(incident: Incident, around: Surroundings) -> Iterator[Table]
         yield Table(("Time", "Offset", "Actor", "Event", "Details"), rows)
 
 
-def _alerts(entries: Sequence[TimelineEntry]) -> str:
+def _summarise_alerts(entries: Sequence[TimelineEntry]) -> str:
     """Summarise alert entries, for example ``KubePodCrashLooping (5), KubePodNotReady, until 12:04:05Z``."""
     names = Counter(re.split(r" \(|, which fired since", entry.message, maxsplit=1)[0] for entry in entries)
     labels = [f"{name} ({count})" if count > 1 else name for name, count in names.items()]
@@ -319,17 +326,17 @@ def _alerts(entries: Sequence[TimelineEntry]) -> str:
 
 
 def _truncate(text: str) -> str:
-    return text if len(text) <= _LONGEST else f"{text[:_LONGEST].rsplit(' ', 1)[0]} …"
+    return text if len(text) <= _MAX_TEXT_LENGTH else f"{text[:_MAX_TEXT_LENGTH].rsplit(' ', 1)[0]} …"
 
 
-def _as_entry(edit: Edited) -> TimelineEntry:
+def _as_entry(edit: ObjectChange) -> TimelineEntry:
     summary = "; ".join(str(difference) for difference in edit.differences[:2])
     by, undone = tool(edit.version.by) if edit.version.by else "", edit.version.undone_for
     message = f"{edit.ref} {f'undone for {undone}: ' if undone else ''}{summary}".strip()
     return TimelineEntry(at=edit.version.at, actor=by[:256], reason=edit.what, message=message[:1024])
 
 
-def _since(at: datetime, began: datetime | None) -> str:
+def _format_offset(at: datetime, began: datetime | None) -> str:
     """Format a time as an offset from the first alert."""
     if began is None:
         return ""
@@ -341,21 +348,24 @@ def _build_cause(incident: Incident) -> Iterator[Block]:
     for rank, hypothesis in enumerate(status.hypotheses):
         if rank == 0:
             at = f" in {hypothesis.object}" if hypothesis.object is not None else ""
-            yield Prose(f"{spaced(hypothesis.cause)}{at}, {hypothesis.confidence}% confidence.")
+            yield Prose(f"{split_camel_case(hypothesis.cause)}{at}, {hypothesis.confidence}% confidence.")
             if hypothesis.evidence:
                 yield Table(
                     ("Evidence", "Source"),
-                    [(without_plot(citation.value), where(citation)) for citation in hypothesis.evidence],
+                    [(without_plot(citation.value), describe_source(citation)) for citation in hypothesis.evidence],
                 )
     if others := status.hypotheses[1:]:
         yield Items(
-            [Line(f"Less likely: {spaced(other.cause)} ({other.confidence}%)", other.summary) for other in others]
+            [
+                Line(f"Less likely: {split_camel_case(other.cause)} ({other.confidence}%)", other.summary)
+                for other in others
+            ]
         )
     if status.gaps:
         yield Items([Line("Could not be read", gap) for gap in status.gaps])
 
 
-def _changed(changes: Sequence[Edited], began: datetime, start: str) -> list[Block]:
+def _build_preceding_changes(changes: Sequence[ObjectChange], began: datetime, start: str) -> list[Block]:
     """Return a diff for each edit, followed by a list of created and deleted objects."""
     blocks: list[Block] = []
     for edit in [edit for edit in changes if edit.what not in _WITHOUT_FIELDS][:_MAX_CHANGES]:
@@ -372,11 +382,11 @@ def _changed(changes: Sequence[Edited], began: datetime, start: str) -> list[Blo
     return blocks
 
 
-def _changes(incident: Incident) -> Iterator[Block]:
+def _build_remediation(incident: Incident) -> Iterator[Block]:
     status = incident.status
     for number, attempt in enumerate(status.execution.attempts, 1):
         by = f" by runbook {attempt.runbook}" if attempt.runbook else ""
-        heading = f"Attempt {number}{by}, {moment(attempt.started_at)}: {spaced(attempt.outcome)}"
+        heading = f"Attempt {number}{by}, {moment(attempt.started_at)}: {split_camel_case(attempt.outcome)}"
         yield Prose(f"{heading}. {attempt.message}".rstrip(". ") + ".")
         yield from _build_diffs(attempt.steps)
     plan = status.plan
@@ -388,33 +398,33 @@ def _changes(incident: Incident) -> Iterator[Block]:
         why = f" {plan.proposal_reason}" if plan.proposal_only else ""
         yield Prose(f"Planned by runbook {plan.runbook}, but not applied.{why}")
         if status.outcome in _NOT_APPLIED and not plan.proposal_only:
-            yield from _list([Line("To apply it", command) for command in commands(plan)])
+            yield from _build_list([Line("To apply it", command) for command in commands(plan)])
         yield from _build_diffs(plan.steps)
 
 
 def _build_diffs(steps: Sequence[Step | StepRecord]) -> Iterator[Diff]:
     for step in steps:
-        lines = [line for field in written(step)[:_MAX_FIELDS] for line in field]
+        lines = [line for field in build_step_diff(step)[:_MAX_FIELDS] for line in field]
         if lines:
-            after = f", {spaced(step.outcome).lower()}" if isinstance(step, StepRecord) else ""
-            yield Diff(f"{spaced(step.action)}, {step.target}{after}", lines)
+            after = f", {split_camel_case(step.outcome).lower()}" if isinstance(step, StepRecord) else ""
+            yield Diff(f"{split_camel_case(step.action)}, {step.target}{after}", lines)
 
 
-def _votes(incident: Incident) -> Iterator[Block]:
+def _build_votes(incident: Incident) -> Iterator[Block]:
     consensus, approval = incident.status.consensus, incident.status.approval
     if consensus.round:
-        yield Prose(f"Round {consensus.round}: {votes_in_words(consensus)}.")
+        yield Prose(f"Round {consensus.round}: {describe_votes(consensus)}.")
         yield Table(("Agent", "Vote", "Reason"), [*_build_vote_rows(consensus)])
     if consensus.history:
-        yield Items([_past(past_round) for past_round in consensus.history])
+        yield Items([_describe_round(past_round) for past_round in consensus.history])
     if approval is not None and approval.decided_by:
         yield Prose(f"Decided by {approval.decided_by}.")
 
 
-def _past(past_round: PastRound) -> Line:
+def _describe_round(past_round: PastRound) -> Line:
     tally = f"{past_round.approvals} for, {past_round.rejections} against"
     return Line(
-        f"Round {past_round.round}, runbook {past_round.runbook}: {spaced(past_round.decision)}, {tally}",
+        f"Round {past_round.round}, runbook {past_round.runbook}: {split_camel_case(past_round.decision)}, {tally}",
         past_round.message,
     )
 
@@ -425,7 +435,7 @@ def _build_vote_rows(consensus: Consensus) -> Iterator[tuple[str, str, str]]:
     rows = []
     for member in consensus.members:
         vote = None if member.quarantined else votes.get(member.agent)
-        reason = _truncate(f"{spaced(vote.reason)}: {vote.message}".rstrip(": ")) if vote is not None else ""
+        reason = _truncate(f"{split_camel_case(vote.reason)}: {vote.message}".rstrip(": ")) if vote is not None else ""
         rows.append(
             (
                 vote is not None and vote.decision is Decision.APPROVE,
@@ -437,12 +447,13 @@ def _build_vote_rows(consensus: Consensus) -> Iterator[tuple[str, str, str]]:
     yield from ((agent, decision, reason) for _, agent, decision, reason in sorted(rows, key=lambda row: row[0]))
 
 
-def _measured(incident: Incident) -> Iterator[Block]:
+def _build_verification(incident: Incident) -> Iterator[Block]:
     verification = incident.status.verification
     if verification is None:
         return
     yield Table(
-        ("Check", "Result", "Details"), [(spaced(c.name), c.result.value, c.message) for c in verification.checks]
+        ("Check", "Result", "Details"),
+        [(split_camel_case(c.name), c.result.value, c.message) for c in verification.checks],
     )
     if verification.undo_checked is not None:
         yield Prose(f"Check that the undo restored the previous state: {verification.undo_checked}.")

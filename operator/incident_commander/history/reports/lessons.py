@@ -12,10 +12,15 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.evidence import fields
 from incident_commander.history.reports.document import Line
-from incident_commander.history.reports.surroundings import Surroundings
-from incident_commander.history.reports.verdicts import has_shared_fix, involves_human, lasted, measured
+from incident_commander.history.reports.surroundings import ReportContext
+from incident_commander.history.reports.verdicts import (
+    get_outage_duration,
+    get_verification_result,
+    has_shared_fix,
+    involves_human,
+)
 from incident_commander.history.words.differences import changes
-from incident_commander.history.words.plans import in_words, restarts
+from incident_commander.history.words.plans import describe_changes, is_restart_only
 from incident_commander.history.words.text import span
 from incident_commander.ports import Object
 
@@ -25,7 +30,7 @@ _FIXABLE_GAP_MARKERS = ("Forbidden", NO_PROMETHEUS)
 _LONG_WAIT = timedelta(minutes=5)
 
 
-def lessons(incident: Incident, around: Surroundings) -> list[Line]:
+def lessons(incident: Incident, around: ReportContext) -> list[Line]:
     """Return the action items, the most certain first."""
     attempts = incident.status.execution.attempts
     items = [line for attempt in attempts for line in _suggest_for_attempt(incident, attempt)]
@@ -41,7 +46,7 @@ def lessons(incident: Incident, around: Surroundings) -> list[Line]:
 
 def _suggest_for_attempt(incident: Incident, attempt: Attempt) -> Iterator[Line]:
     cause = incident.status.plan.cause.value if incident.status.plan is not None else incident.status.cause
-    result, undo_requested = measured(incident, attempt), incident.undo_asked(attempt)
+    result, undo_requested = get_verification_result(incident, attempt), incident.undo_asked(attempt)
     if undo_requested and attempt.outcome is StepOutcome.UNDONE and result is not CheckResult.FAIL:
         state = "verified" if result is CheckResult.PASS else "applied"
         yield Line(f"Fix {cause} another way: a user undid the {state} fix")
@@ -72,14 +77,14 @@ def _suggest_for_step(step: StepRecord) -> Line | None:
     diff = [] if step.verb is not Verb.PATCH else changes(step.operations, step.pre_image)
     if step.target.kind == "Node":
         return Line(f"Repair or replace {step.target}, then uncordon it", f"kubectl uncordon {step.target.name}")
-    if not diff or restarts(diff):
+    if not diff or is_restart_only(diff):
         return Line(
             f"Find out why {step.target.kind} {step.target.name} failed: a restart clears the symptom, not the root "
             "cause"
         )
     return Line(
         f"Make the same change in the source manifests of {step.target}, or the next deployment reverts it",
-        in_words(diff),
+        describe_changes(diff),
     )
 
 
@@ -94,7 +99,7 @@ def _suggest_for_alerts(incident: Incident) -> Iterator[Line]:
     ):
         return
     names = ", ".join(dict.fromkeys(alert.name for alert in incident.spec.alerts))
-    time = lasted(incident)
+    time = get_outage_duration(incident)
     after = f" after {span(time)}" if time is not None else ""
     yield Line(
         f"Increase the alert's `for` duration or make it more specific: it resolved{after} without intervention", names

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.evidence.series import plot as drawn
 from incident_commander.history.reports.document import Bars, Block, Diff, Document, Items, Line, Plot, Prose, Table
-from incident_commander.history.words.markdown import code, escaped
+from incident_commander.history.words.markdown import code, escape_markdown
 from incident_commander.history.words.text import safe
 
 _MAX_TEXT_LENGTH = 2000
@@ -21,23 +21,23 @@ def markdown(document: Document) -> str:
 
 
 def _render_document(document: Document) -> Iterator[str]:
-    yield from (f"# {escaped(document.title)}", "", f"**{escaped(document.verdict)}.**", "")
+    yield from (f"# {escape_markdown(document.title)}", "", f"**{escape_markdown(document.verdict)}.**", "")
     for figure in document.figures:
-        basis = f" ({escaped(figure.basis)})" if figure.basis else ""
-        yield f"- **{escaped(figure.value)}** {escaped(figure.meaning)}{basis}"
+        basis = f" ({escape_markdown(figure.basis)})" if figure.basis else ""
+        yield f"- **{escape_markdown(figure.value)}** {escape_markdown(figure.meaning)}{basis}"
     for question, answer in document.summary:
-        yield from ("", f"**{escaped(question)}:** {escaped(answer, _MAX_TEXT_LENGTH)}")
+        yield from ("", f"**{escape_markdown(question)}:** {escape_markdown(answer, _MAX_TEXT_LENGTH)}")
     for section in document.sections:
-        yield from ("", f"## {escaped(section.title)}")
+        yield from ("", f"## {escape_markdown(section.title)}")
         for block in section.blocks:
             yield from ("", *_render_block(block))
-    yield from ("", "---", "", escaped(document.footer, _MAX_TEXT_LENGTH))
+    yield from ("", "---", "", escape_markdown(document.footer, _MAX_TEXT_LENGTH))
 
 
 def _render_block(block: Block) -> Iterator[str]:
     match block:
         case Prose():
-            yield escaped(block.text, _MAX_TEXT_LENGTH)
+            yield escape_markdown(block.text, _MAX_TEXT_LENGTH)
         case Items():
             yield from (f"- {'[ ] ' if block.to_do else ''}{_render_item(line)}" for line in block.lines)
         case Table():
@@ -48,16 +48,16 @@ def _render_block(block: Block) -> Iterator[str]:
             yield from map(_render_row, block.rows)
         case Diff():
             lines = [f"{mark or ' '} {safe(text)}" for mark, text in block.lines]
-            yield from (escaped(block.title, _MAX_TEXT_LENGTH), "", *_render_code_block("diff", lines))
+            yield from (escape_markdown(block.title, _MAX_TEXT_LENGTH), "", *_render_code_block("diff", lines))
         case Plot():
-            yield from (escaped(block.title), "", *_render_code_block("text", [*_render_plot(block)]))
+            yield from (escape_markdown(block.title), "", *_render_code_block("text", [*_render_plot(block)]))
         case Bars():
             largest = max((amount for _, amount in block.bars), default=0) or 1
             width = max((len(name) for name, _ in block.bars), default=0)
             bars = [
                 f"{safe(n):{width}} {'█' * round(a / largest * _MAX_BAR_WIDTH)} {a:g}".rstrip() for n, a in block.bars
             ]
-            yield from (escaped(block.title), "", *_render_code_block("text", bars))
+            yield from (escape_markdown(block.title), "", *_render_code_block("text", bars))
 
 
 def _render_code_block(kind: str, lines: Sequence[str]) -> Iterator[str]:
@@ -67,11 +67,13 @@ def _render_code_block(kind: str, lines: Sequence[str]) -> Iterator[str]:
 
 
 def _render_item(line: Line) -> str:
-    return escaped(line.text, _MAX_TEXT_LENGTH) + (f": {code(line.said, _MAX_TEXT_LENGTH)}" if line.said else "")
+    return escape_markdown(line.text, _MAX_TEXT_LENGTH) + (
+        f": {code(line.said, _MAX_TEXT_LENGTH)}" if line.said else ""
+    )
 
 
 def _render_row(cells: Sequence[str], *, raw: bool = False) -> str:
-    return f"| {' | '.join(cells if raw else [escaped(cell, _MAX_TEXT_LENGTH) for cell in cells])} |"
+    return f"| {' | '.join(cells if raw else [escape_markdown(cell, _MAX_TEXT_LENGTH) for cell in cells])} |"
 
 
 def _render_plot(plot: Plot) -> Iterator[str]:

@@ -11,7 +11,14 @@ from incident_commander.api.incident import Outcome
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.history.record import Record
 from incident_commander.history.records import month_before, month_of
-from incident_commander.history.reports.by_hand import ALONE, ENOUGH, Held, half, held_against_people, times_of
+from incident_commander.history.reports.by_hand import (
+    MIN_BASELINE_SAMPLES,
+    RECOVERED_OUTCOMES,
+    BaselineComparison,
+    compare_with_baselines,
+    list_recovery_times,
+    median_duration,
+)
 from incident_commander.history.reports.document import (
     Bars,
     Block,
@@ -23,8 +30,8 @@ from incident_commander.history.reports.document import (
     Section,
     Table,
 )
-from incident_commander.history.statistics import HEADS, in_words, of_agents, of_runbooks
-from incident_commander.history.words.text import moment, spaced, span
+from incident_commander.history.statistics import HEADS, format_standings, score_agents, score_runbooks
+from incident_commander.history.words.text import moment, span, split_camel_case
 
 _MAX_ROWS = 10
 _MAX_NAMES = 12
@@ -62,7 +69,7 @@ def month_report(
     """
     current = [record for record in records if month_of(record.ended) == month]
     automatic = [record for record in current if is_automatic(record)]
-    comparison = held_against_people(current, records)
+    comparison = compare_with_baselines(current, records)
     sections = (
         Section("Time to recovery", [*_build_durations(current)]),
         Section("Monthly trend", [_build_trend(records)] if records else []),
@@ -94,7 +101,9 @@ def month_report(
     )
 
 
-def nothing_in(month: str, namespace: str | None, team: str | None, records: Sequence[Record], now: datetime) -> str:
+def explain_empty_report(
+    month: str, namespace: str | None, team: str | None, records: Sequence[Record], now: datetime
+) -> str:
     """Explain why a report is empty, and list what has records. ``records`` must be unfiltered."""
     if month > month_of(now):
         return f"This month is in the future; {_describe_available(month_of(record.ended) for record in records)}"
@@ -128,8 +137,8 @@ def _build_figures(records: Sequence[Record], previous_month: Sequence[Record]) 
     if not records:
         return
     yield Figure(str(len(records)), "incidents", f"{len(previous_month)} the month before" if previous_month else "")
-    if times := times_of(records):
-        yield Figure(span(half(times)), "median time to recovery", _describe_tail(times))
+    if times := list_recovery_times(records):
+        yield Figure(span(median_duration(times)), "median time to recovery", _describe_tail(times))
     for currency, total in sum_costs(records).items():
         priced = sum(record.currency == currency for record in records)
         yield Figure(f"{total:,.0f} {currency}", "estimated cost", f"known for {priced} of {len(records)}")
@@ -139,7 +148,7 @@ def _build_figures(records: Sequence[Record], previous_month: Sequence[Record]) 
 
 
 def _build_durations(records: Sequence[Record]) -> Iterator[Block]:
-    times = times_of(records)
+    times = list_recovery_times(records)
     if not times:
         return
     buckets, at_least = [], timedelta(0)
@@ -154,14 +163,14 @@ def _build_durations(records: Sequence[Record]) -> Iterator[Block]:
         ("Automatic", [r for r in records if is_automatic(r)]),
         ("With manual action", [r for r in records if not is_automatic(r)]),
     ):
-        if durations := times_of(group):
-            rows.append((name, str(len(durations)), span(half(durations)), span(max(durations))))
+        if durations := list_recovery_times(group):
+            rows.append((name, str(len(durations)), span(median_duration(durations)), span(max(durations))))
     yield Table(("", "Incidents", "Median", "Maximum"), rows, numbers=True)
 
 
 def _build_outcomes(records: Sequence[Record]) -> Iterator[Block]:
     names = {outcome.value: text.label for outcome, text in OUTCOMES.items()}
-    counts = Counter(names.get(record.outcome, spaced(record.outcome)) for record in records)
+    counts = Counter(names.get(record.outcome, split_camel_case(record.outcome)) for record in records)
     if counts:
         yield Bars("Incidents by outcome", [(name, float(count)) for name, count in counts.most_common()])
 
@@ -174,9 +183,9 @@ def _build_manual_reasons(records: Sequence[Record]) -> Iterator[Block]:
             causes[record.why][record.cause or "unknown"] += 1
     rows = [
         (
-            spaced(reason) or "unknown",
+            split_camel_case(reason) or "unknown",
             str(counts.total()),
-            ", ".join(spaced(cause) for cause, _ in counts.most_common(3)),
+            ", ".join(split_camel_case(cause) for cause, _ in counts.most_common(3)),
         )
         for reason, counts in sorted(causes.items(), key=lambda pair: -pair[1].total())
     ]
@@ -202,7 +211,7 @@ def _build_noisy_alerts(records: Sequence[Record]) -> Iterator[Block]:
 def _build_failed_fixes(records: Sequence[Record]) -> Iterator[Block]:
     failed = [record for record in records if has_failed_fix(record)]
     if failed:
-        rows = [(_format_name(r), r.runbook, spaced(r.cause), _describe_undo(r)) for r in failed]
+        rows = [(_format_name(r), r.runbook, split_camel_case(r.cause), _describe_undo(r)) for r in failed]
         yield Table(("Incident", "Runbook", "Cause", "Result"), rows[:_MAX_ROWS])
 
 
@@ -220,12 +229,15 @@ def _build_impact(records: Sequence[Record]) -> Iterator[Block]:
     if unmeasured := sum(bool(record.minutes_unmeasured) for record in records):
         yield Prose(f"User impact was not measured for {unmeasured} of {len(records)} incidents.")
     if priced:
-        rows = [(_format_name(r), spaced(r.cause), r.minutes, f"{r.money} {r.currency}") for r in priced[:_MAX_ROWS]]
+        rows = [
+            (_format_name(r), split_camel_case(r.cause), r.minutes, f"{r.money} {r.currency}")
+            for r in priced[:_MAX_ROWS]
+        ]
         yield Table(("Incident", "Cause", "Minutes", "Estimated cost"), rows)
         yield Prose("Costs come from each target's ServiceProfile; the Incident's own report shows the formula.")
 
 
-def _build_avoided(comparison: Held) -> Iterator[Block]:
+def _build_avoided(comparison: BaselineComparison) -> Iterator[Block]:
     if comparison.found:
         yield Prose(
             f"About {span(comparison.total)} avoided: the typical manual recovery time minus the actual time, summed "
@@ -234,7 +246,7 @@ def _build_avoided(comparison: Held) -> Iterator[Block]:
         rows = [
             (
                 str(len(times)),
-                span(half(times)),
+                span(median_duration(times)),
                 span(baseline.half),
                 span(avoided.time),
                 avoided.between,
@@ -246,7 +258,8 @@ def _build_avoided(comparison: Held) -> Iterator[Block]:
     if comparison.unknown:
         yield Prose(
             f"No estimate for {comparison.unknown} fixed incident{'' if comparison.unknown == 1 else 's'}: a "
-            f"baseline needs {ENOUGH} manually fixed incidents in the namespace, or byHand in a ServiceProfile."
+            f"baseline needs {MIN_BASELINE_SAMPLES} manually fixed incidents in the namespace, or byHand in a "
+            "ServiceProfile."
         )
 
 
@@ -256,9 +269,12 @@ def _build_trend(records: Sequence[Record]) -> Table:
         months[month_of(record.ended)].append(record)
     rows = []
     for month, group in sorted(months.items()):
-        times, money = times_of(group), ", ".join(f"{total:,.0f} {name}" for name, total in sum_costs(group).items())
+        times, money = (
+            list_recovery_times(group),
+            ", ".join(f"{total:,.0f} {name}" for name, total in sum_costs(group).items()),
+        )
         ratio = f"{sum(map(is_automatic, group)) / len(group):.0%}"
-        rows.append((month, str(len(group)), ratio, span(half(times)) if times else "", money))
+        rows.append((month, str(len(group)), ratio, span(median_duration(times)) if times else "", money))
     return Table(("Month", "Incidents", "Automatic", "Median recovery", "Estimated cost"), rows, numbers=True)
 
 
@@ -283,8 +299,8 @@ def _build_auto_candidates(records: Sequence[Record]) -> Iterator[Block]:
 
 def _build_accuracy(records: Sequence[Record]) -> Iterator[Block]:
     """Yield accuracy tables over all recorded months, because one month has too few samples."""
-    for name, standings in (("Runbook", of_runbooks(records)), ("Agent", of_agents(records))):
-        if rows := in_words([standing for standing in standings if standing.judged][:_MAX_ROWS]):
+    for name, standings in (("Runbook", score_runbooks(records)), ("Agent", score_agents(records))):
+        if rows := format_standings([standing for standing in standings if standing.judged][:_MAX_ROWS]):
             yield Table((name, *HEADS), rows, numbers=True)
 
 
@@ -304,12 +320,12 @@ def has_failed_fix(record: Record) -> bool:
 
 def is_automatic(record: Record) -> bool:
     """Return True if the Incident was resolved without manual action."""
-    return record.outcome in ALONE and not record.people and not record.human_involved
+    return record.outcome in RECOVERED_OUTCOMES and not record.people and not record.human_involved
 
 
 def _describe_tail(times: Sequence[timedelta]) -> str:
     """Describe the p90 duration, or the maximum if there are too few samples."""
-    if len(times) < 2 * ENOUGH:
+    if len(times) < 2 * MIN_BASELINE_SAMPLES:
         return f"the longest took {span(max(times))}"
     seconds = quantiles([time.total_seconds() for time in times], n=10)[-1]
     return f"p90: {span(timedelta(seconds=seconds))}"

@@ -14,7 +14,7 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.record import Record
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.history.reports.document import Document
-from incident_commander.history.reports.month import last_month, month_report, nothing_in
+from incident_commander.history.reports.month import explain_empty_report, last_month, month_report
 from incident_commander.ports import Cluster
 from incident_commander.ports.cluster import pages
 
@@ -56,7 +56,7 @@ async def read_month(cluster: Cluster, scope: Month, now: datetime) -> MonthData
     # Only records have a team, so unrecorded Incidents cannot be attributed to one.
     unrecorded = await _list_unrecorded(cluster, namespace, month) if team is None else []
     missing = [earlier for earlier in incomplete if earlier <= month]
-    empty_headline = nothing_in(month, namespace, team, records, now)
+    empty_headline = explain_empty_report(month, namespace, team, records, now)
     report = month_report(selected, month, str(scope), missing, now, empty_headline, unrecorded)
     return MonthData(month, selected, redact(report))
 

@@ -22,7 +22,7 @@ from incident_commander.history.reports.document import (
     Table,
 )
 from incident_commander.history.reports.drawing import COLOURS, TONES, Stroke, drawing
-from incident_commander.history.words.text import ALIKE, safe
+from incident_commander.history.words.text import ASCII_FALLBACKS, safe
 
 _FONTS = (
     ("DejaVuSans", "DejaVuSans-Bold"),
@@ -135,7 +135,8 @@ class _Pages:
             spaceAfter=spacing.get("after", 0),
         )
         printable = "".join(
-            char if ord(char) in self._glyphs else ALIKE.get(char, "?") for char in safe(text, _MAX_TEXT_LENGTH)
+            char if ord(char) in self._glyphs else ASCII_FALLBACKS.get(char, "?")
+            for char in safe(text, _MAX_TEXT_LENGTH)
         )
         return self._pages.Paragraph(escape(printable), style)
 

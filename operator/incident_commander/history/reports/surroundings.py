@@ -15,8 +15,8 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.errors import ClusterError, MetricsUnavailable
 from incident_commander.evidence import namespace_queries, queries
-from incident_commander.evidence.edited import Edited, edits
-from incident_commander.evidence.query_selection import worth_asking
+from incident_commander.evidence.edited import ObjectChange, edits
+from incident_commander.evidence.query_selection import select_queries
 from incident_commander.history.audience import select_visible_edits
 from incident_commander.history.words.story import began_at, opened_at
 from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object, Query, Series
@@ -40,13 +40,13 @@ class Measured:
 
 
 @dataclass(frozen=True, slots=True)
-class Surroundings:
+class ReportContext:
     """A report's context: ``changes`` before the Incident, newest first, and the current ``target`` if it was read."""
 
     start: datetime
     end: datetime
     measured: Sequence[Measured] = ()
-    changes: Sequence[Edited] = ()
+    changes: Sequence[ObjectChange] = ()
     target: Object | None = None
     gaps: Sequence[str] = ()
 
@@ -57,14 +57,14 @@ def span(incident: Incident, now: datetime) -> tuple[datetime, datetime]:
     return began - _PLOT_LEAD, min(now, max(end, began) + _PLOT_TRAIL)
 
 
-async def surroundings(
+async def read_report_context(
     incident: Incident,
     *,
     now: datetime,
     metrics: Metrics | None = None,
     history: ChangeHistory | None = None,
     cluster: Cluster | None = None,
-) -> Surroundings:
+) -> ReportContext:
     """Read the metrics, changes and target for a report."""
     start, end = span(incident, now)
     gaps: list[str] = []
@@ -74,13 +74,13 @@ async def surroundings(
     else:
         step = max(15, int((end - start).total_seconds() / _POINTS))
         try:
-            for query, cited in worth_plotting(incident):
+            for query, cited in select_plot_queries(incident):
                 measured.append(Measured(query, await metrics.query_range(query, start, end, step), cited))
         except MetricsUnavailable as error:
             gaps.append(f"metrics: {error}")
         if measured and not any(result.series for result in measured):
             gaps.append("metrics: Prometheus has no data for this period")
-    changes: Sequence[Edited] = ()
+    changes: Sequence[ObjectChange] = ()
     if history is None:
         gaps.append("changes: the cluster was not queried")
     else:
@@ -89,18 +89,23 @@ async def surroundings(
             gaps += [f"changes: {finding}" for finding in await history.findings(start - CHANGED_BEFORE)]
         except ClusterError as error:
             gaps.append(f"changes: {error}")
-    return Surroundings(start, end, measured, changes, await _read_target(cluster, incident), gaps)
+    return ReportContext(start, end, measured, changes, await _read_target(cluster, incident), gaps)
 
 
-def worth_plotting(incident: Incident) -> Iterator[tuple[Query, bool]]:
+def select_plot_queries(incident: Incident) -> Iterator[tuple[Query, bool]]:
     """Yield the queries to plot and whether each is cited: cited ones first, then errors, latency and readiness."""
     ref = incident.spec.target_ref
     namespace = ref.namespace if ref is not None else None
     known: dict[str, Query] = {}
     if namespace is not None:
-        ranges, _ = worth_asking(ref, namespace, None, claims=True, alert_labels=())
-        known = {query.promql: query for query in (*ranges.values(), *namespace_queries.around(namespace, ()))}
-    cited = dict.fromkeys(citation.ref for citation in _metrics(incident) if len(citation.ref) < _MAX_QUERY_LENGTH)
+        ranges, _ = select_queries(ref, namespace, None, claims=True, alert_labels=())
+        known = {
+            query.promql: query
+            for query in (*ranges.values(), *namespace_queries.build_namespace_queries(namespace, ()))
+        }
+    cited = dict.fromkeys(
+        citation.ref for citation in _iter_metric_citations(incident) if len(citation.ref) < _MAX_QUERY_LENGTH
+    )
     yield from ((known.get(ref) or queries.expression("", ref), True) for ref in list(cited)[:_MAX_CITED_QUERIES])
     if ref is None or namespace is None:
         return
@@ -111,14 +116,14 @@ def worth_plotting(incident: Incident) -> Iterator[tuple[Query, bool]]:
         yield queries.unready_pods(ref), False
 
 
-def _metrics(incident: Incident) -> Iterator[Citation]:
+def _iter_metric_citations(incident: Incident) -> Iterator[Citation]:
     status = incident.status
     citations = [citation for hypothesis in status.hypotheses[:1] for citation in hypothesis.evidence]
     citations += status.forecast.evidence if status.forecast is not None else []
     yield from (citation for citation in citations if citation.kind is CitationKind.METRIC)
 
 
-async def changed_before(history: ChangeHistory, incident: Incident) -> list[Edited]:
+async def changed_before(history: ChangeHistory, incident: Incident) -> list[ObjectChange]:
     """Return journaled edits from the hour before the first alert, the target's first. Raises ``ClusterError``."""
     began, opened = began_at(incident), opened_at(incident)
     if began is None or opened is None:

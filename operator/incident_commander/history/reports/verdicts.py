@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from incident_commander.api.evaluation import proves_end
+from incident_commander.api.evaluation import confirms_recovery
 from incident_commander.api.incident import (
     Attempt,
     CheckResult,
@@ -38,10 +38,10 @@ def verdict(incident: Incident) -> tuple[str, Tone]:
         return f"Ongoing{': a plan awaits approval' if is_waiting else ''}", Tone.PLAIN
     if has_shared_fix(incident):
         return "Recovered after another Incident's fix", Tone.GOOD
-    if outcome is Outcome.ESCALATED and standing(incident) is not None:
+    if outcome is Outcome.ESCALATED and get_applied_attempt(incident) is not None:
         return "Mitigated, but manual action is still required", Tone.BAD
-    if outcome is Outcome.ROLLED_BACK and (undo := taken_back(incident)) is not None:
-        template, tone = _USER_UNDO_VERDICTS[measured(incident, incident.status.execution.attempts[-1])]
+    if outcome is Outcome.ROLLED_BACK and (undo := get_user_undo(incident)) is not None:
+        template, tone = _USER_UNDO_VERDICTS[get_verification_result(incident, incident.status.execution.attempts[-1])]
         return template.format(undo.requester), tone
     changed = has_changes(incident)
     if outcome is Outcome.INCONCLUSIVE and not changed:
@@ -77,7 +77,7 @@ def involves_human(incident: Incident) -> bool:
         or entry.reason == Reason.CLAIMED
         for entry in incident.status.timeline
     )
-    return needed_user or is_manual(incident) or bool(people(incident))
+    return needed_user or is_manual(incident) or bool(list_involved_users(incident))
 
 
 def has_shared_fix(incident: Incident) -> bool:
@@ -85,14 +85,14 @@ def has_shared_fix(incident: Incident) -> bool:
     return any(condition.reason == Reason.SHARED_FIX for condition in incident.status.conditions)
 
 
-def taken_back(incident: Incident) -> UndoRequest | None:
+def get_user_undo(incident: Incident) -> UndoRequest | None:
     """Return the user's undo request if it caused the last attempt to be undone."""
     attempts = incident.status.execution.attempts
     undone = bool(attempts) and attempts[-1].outcome is StepOutcome.UNDONE
     return incident.spec.undo if undone and incident.undo_asked(attempts[-1]) else None
 
 
-def measured(incident: Incident, attempt: Attempt) -> CheckResult | None:
+def get_verification_result(incident: Incident, attempt: Attempt) -> CheckResult | None:
     """Return the attempt's verification result, if it has one."""
     verification = incident.status.verification
     return verification.result if verification is not None and verification.attempt_id == attempt.id else None
@@ -101,18 +101,18 @@ def measured(incident: Incident, attempt: Attempt) -> CheckResult | None:
 def first_end(incident: Incident) -> datetime | None:
     """Return when the Incident finished, ignoring a later undo by a user."""
     status = incident.status
-    if taken_back(incident) is None:
+    if get_user_undo(incident) is None:
         return status.finished_at
     return next((entry.at for entry in status.timeline if entry.outcome is not None), status.finished_at)
 
 
-def standing(incident: Incident) -> Attempt | None:
+def get_applied_attempt(incident: Incident) -> Attempt | None:
     """Return the last attempt if its changes are still applied."""
     attempts = incident.status.execution.attempts
     return attempts[-1] if attempts and attempts[-1].outcome is StepOutcome.APPLIED else None
 
 
-def over_at(incident: Incident) -> datetime | None:
+def get_outage_end(incident: Incident) -> datetime | None:
     """Return when the outage ended: when its alerts resolved or, if that shows nothing, when recovery was verified."""
     impact = incident.status.impact
     unconfirmed = impact is not None and impact.end_unconfirmed
@@ -122,7 +122,7 @@ def over_at(incident: Incident) -> datetime | None:
 def get_alerts_end(incident: Incident) -> datetime | None:
     """Return when the last alert resolved; None if one still fires, or ended for a reason other than its condition."""
     alerts = incident.spec.alerts
-    ends = [alert.ends_at for alert in alerts if proves_end(alert) and alert.ends_at is not None]
+    ends = [alert.ends_at for alert in alerts if confirms_recovery(alert) and alert.ends_at is not None]
     return max(ends) if alerts and len(ends) == len(alerts) else None
 
 
@@ -130,33 +130,33 @@ def is_recovery_confirmed(incident: Incident) -> bool:
     """Return True if verification or the impact calculation saw the target healthy after the alerts resolved."""
     if get_verified_end(incident) is not None:
         return True
-    impact, end = incident.status.impact, over_at(incident)
+    impact, end = incident.status.impact, get_outage_end(incident)
     return impact is not None and end is not None and end <= impact.until
 
 
 def get_verified_end(incident: Incident) -> datetime | None:
     """Return when the target was verified healthy, or None if it was not."""
     status, problem = incident.status, incident.status.problem
-    if problem is not None and problem.recovered_at is not None and taken_back(incident) is None:
+    if problem is not None and problem.recovered_at is not None and get_user_undo(incident) is None:
         return problem.healthy_since
     if status.outcome in _VERIFIED_OUTCOMES:
         return status.finished_at
     verified_at = next((entry.at for entry in status.timeline if entry.outcome in _VERIFIED_OUTCOMES), None)
-    return verified_at if taken_back(incident) is not None else None
+    return verified_at if get_user_undo(incident) is not None else None
 
 
-def lasted(incident: Incident) -> timedelta | None:
+def get_outage_duration(incident: Incident) -> timedelta | None:
     """Return the time from the first alert to the end of the outage, or None if unknown."""
-    began, over = began_at(incident), over_at(incident)
+    began, over = began_at(incident), get_outage_end(incident)
     return over - began if began is not None and over is not None and over >= began else None
 
 
-def left_to_people(incident: Incident) -> bool:
+def needs_manual_action(incident: Incident) -> bool:
     """Return True if the outcome requires manual action. A recommendation does not."""
     return incident.status.outcome is not None and verdict(incident)[1] is Tone.BAD
 
 
-def people(incident: Incident) -> list[str]:
+def list_involved_users(incident: Incident) -> list[str]:
     """Return the users who approved, rejected, undid or claimed the Incident."""
     spec, approval = incident.spec, incident.status.approval
     names = (

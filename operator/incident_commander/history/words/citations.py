@@ -6,7 +6,7 @@ from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.ports.recording import UNNAMED
 
 
-def where(citation: Citation) -> str:
+def describe_source(citation: Citation) -> str:
     """Describe a citation's source, for example ``log of Pod/shop/web-1/web, line 4711``."""
     match citation.kind:
         case CitationKind.LOG:

@@ -23,7 +23,7 @@ _NODE_COMMANDS = {
     ActionName.DRAIN_NODE: "drain {} --ignore-daemonsets",
 }
 _AMOUNT = re.compile(r"/resources/(limits|requests)/(\w+)$")
-_LONGEST = 400
+_MAX_COMMAND_LENGTH = 400
 """A longer command is too long to review before running it."""
 
 
@@ -35,13 +35,13 @@ def commands(plan: Plan) -> list[str]:
         if step.verb is Verb.NONE or (drained and step.verb is Verb.EVICT):
             continue
         command = _build_command(step)
-        if not command or len(command) > _LONGEST:
+        if not command or len(command) > _MAX_COMMAND_LENGTH:
             return []
         command_lines.append(command)
     return command_lines
 
 
-def in_a_sentence(plan: Plan) -> str:
+def format_commands(plan: Plan) -> str:
     """Join the plan's commands, in backticks, with "then"; return an empty string if it has none."""
     return ", then ".join(f"`{command}`" for command in commands(plan))
 

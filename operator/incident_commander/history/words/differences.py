@@ -33,11 +33,17 @@ def changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue]) ->
     A field without a pre-image is shown as previously absent. Secrets are masked, because diffs get shared.
     """
     before = {field.path: field.value for field in pre_image}
-    names = {path.removesuffix(_NAME): parsed(value) for path, value in before.items() if path.endswith(_NAME)}
+    names = {
+        path.removesuffix(_NAME): parse_recorded_value(value) for path, value in before.items() if path.endswith(_NAME)
+    }
     diff: list[Change] = []
     for operation in operations:
         new = None if operation.op is Op.REMOVE else operation.value
-        diff += _diff_values(_to_dotted_path(operation.path, names), parsed(before.get(operation.path)), parsed(new))
+        diff += _diff_values(
+            _to_dotted_path(operation.path, names),
+            parse_recorded_value(before.get(operation.path)),
+            parse_recorded_value(new),
+        )
     return [
         Change(change.path, _mask_value(change.path, change.before), _mask_value(change.path, change.after))
         for change in diff
@@ -48,7 +54,7 @@ def _mask_value(path: str, value: str | None) -> str | None:
     """Mask JSON text. A value that is hidden completely becomes a bare marker."""
     if value is None:
         return None
-    masked = mask_field(split_path(path), withheld.display(parsed(value)))
+    masked = mask_field(split_path(path), withheld.display(parse_recorded_value(value)))
     return masked if isinstance(masked, str) and re.fullmatch(r"\[REDACTED:[a-z-]+\]", masked) else _to_json(masked)
 
 
@@ -59,7 +65,7 @@ class _Absent:
 _Json = Any
 
 
-def parsed(text: str | None) -> _Json:
+def parse_recorded_value(text: str | None) -> _Json:
     """Parse a recorded JSON value. Text that is not JSON is returned unchanged."""
     if text is None:
         return _Absent()

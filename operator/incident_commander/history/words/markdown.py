@@ -14,7 +14,7 @@ _BARE_LINK = re.compile(r"\b(www)\.", re.IGNORECASE)
 _HTML = {"&": "&amp;", "<": "&lt;", ">": "&gt;"}
 
 
-def escaped(value: object, limit: int = 600) -> str:
+def escape_markdown(value: object, limit: int = 600) -> str:
     """Escape a value as one line of literal Markdown text."""
     text = "".join(_HTML.get(char, char) for char in _SPECIAL.sub(r"\\\1", safe(value, limit)))
     # Renderers detect mentions and bare links after resolving escapes, so these need extra handling.

@@ -13,9 +13,9 @@ from incident_commander.api.plan import ActionName, FieldValue, Op, Plan, Step, 
 from incident_commander.api.statement import Decision
 from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.history.words.differences import Change, changes, parsed
+from incident_commander.history.words.differences import Change, changes, parse_recorded_value
 
-_MAX_LISTED, _LONGEST = 5, 60
+_MAX_LISTED, _MAX_VALUE_LENGTH = 5, 60
 """The number of fields or steps listed, and the displayed length of a value."""
 _CONTAINER = re.compile(r".*?\b(?:initContainers|containers)\[(?P<name>[^\]]*)\]\.?(?P<field>.*)")
 _ENV = re.compile(r"env\[([^\]]*)\](?:\.value)?")
@@ -35,7 +35,7 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
     if not steps:
         return
     for index, step in enumerate(steps[:_MAX_LISTED]):
-        yield "" if index else "Fix", step_in_words(step)
+        yield "" if index else "Fix", describe_step(step)
     if len(steps) > _MAX_LISTED:
         yield "", f"and {len(steps) - _MAX_LISTED} more steps"
     if plan.proposal_only:
@@ -52,7 +52,7 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
     yield "Risk", f"{plan.risk}; {undo if irreversible is None else f'cannot be undone: {irreversible.undo.reason}'}"
 
 
-def measured(how: VerificationPlan) -> str:
+def describe_verification(how: VerificationPlan) -> str:
     """Describe the verification checks, for example ``whether the workload is healthy and error-ratio < 0.01``."""
     checks = ["the workload is healthy"] if how.workload_healthy else []
     checks += ["the alert has resolved"] if how.alert_resolved else []
@@ -60,7 +60,7 @@ def measured(how: VerificationPlan) -> str:
     return f"whether {' and '.join(filter(None, [', '.join(checks[:-1]), *checks[-1:]]))}" if checks else "nothing"
 
 
-def step_in_words(step: Step) -> str:
+def describe_step(step: Step) -> str:
     """Describe what a step changes, and in which object."""
     if "toRevision" not in step.parameters and step.action is not ActionName.ROLLBACK_ROLLOUT:
         return step.summary or f"{step.action} {step.target}"
@@ -69,16 +69,20 @@ def step_in_words(step: Step) -> str:
     )
     diff = changes(step.operations, step.pre_image)
     same_image = "" if any(change.path.endswith(".image") for change in diff) else "; image unchanged"
-    return f"{step.target} back to {revision}: {in_words(diff)}{same_image}"
+    return f"{step.target} back to {revision}: {describe_changes(diff)}{same_image}"
 
 
-def written(step: Step | StepRecord) -> list[list[Marked]]:
+def build_step_diff(step: Step | StepRecord) -> list[list[Marked]]:
     """Return a step's diff: for each field, its path, old value (``-``) and new value (``+``)."""
     if step.verb in (Verb.DELETE, Verb.EVICT):
         verb = "evicted" if step.verb is Verb.EVICT else "deleted"
         return [[("-", f"the object {step.target} (uid {step.target.uid or 'not pinned'}) is {verb}")]]
     if step.verb is Verb.CREATE:
-        manifest = mask_field((), withheld.display(parsed(step.operations[0].value or "{}"))) if step.operations else {}
+        manifest = (
+            mask_field((), withheld.display(parse_recorded_value(step.operations[0].value or "{}")))
+            if step.operations
+            else {}
+        )
         return [[("+", line)] for line in yaml.safe_dump(manifest, sort_keys=True, width=70).splitlines()]
     if step.verb is Verb.NONE and step.action is not ActionName.GITOPS_PROPOSAL:
         return []
@@ -98,7 +102,7 @@ def undo_rows(attempt: Attempt) -> Iterator[Row]:
         elif step.undo_possible:
             applied = [FieldValue(path=o.path, value=o.value) for o in step.operations if o.op is not Op.REMOVE]
             names = [field for field in step.pre_image if field.path.endswith("/name")]
-            description = in_words(changes(step.undo_operations, [*names, *applied]))
+            description = describe_changes(changes(step.undo_operations, [*names, *applied]))
         elif step.verb is Verb.NONE:
             continue
         else:
@@ -106,12 +110,12 @@ def undo_rows(attempt: Attempt) -> Iterator[Row]:
         yield "" if index else "Undo", f"{step.target}: {description}"
 
 
-def restarts(found: Sequence[Change]) -> bool:
+def is_restart_only(found: Sequence[Change]) -> bool:
     """Return True if the only change is the restart annotation."""
     return all(_RESTART in change.path or _RESTART in (change.after or "") for change in found)
 
 
-def in_words(found: Sequence[Change]) -> str:
+def describe_changes(found: Sequence[Change]) -> str:
     """Summarise changes, as in ``removes env PYTHONHOME; image 1.4.0 → 1.3.2``. Name containers if several change."""
     found = [change for change in found if _RESTART not in change.path] or list(found)
     matches = [_CONTAINER.fullmatch(change.path) for change in found]
@@ -142,14 +146,14 @@ def _describe_change(change: Change, field: str) -> str:
 
 def _format_value(text: str | None) -> str:
     """Format a JSON value for display, unquoted and truncated."""
-    value = parsed(text)
+    value = parse_recorded_value(text)
     if isinstance(value, dict) and isinstance(value.get("value"), str):
         value = value["value"]  # An environment variable.
     shown = value if isinstance(value, str) else text or ""
-    return shown if len(shown) <= _LONGEST else f"{shown[:_LONGEST]}…"
+    return shown if len(shown) <= _MAX_VALUE_LENGTH else f"{shown[:_MAX_VALUE_LENGTH]}…"
 
 
-def votes_in_words(consensus: Consensus) -> str:
+def describe_votes(consensus: Consensus) -> str:
     """Summarise the votes, for example ``5 of 6 approve, 4 needed; verification rejects: NotMeasurable``."""
     votes = {vote.agent: vote for vote in consensus.votes}
     approvals = sum(vote.decision is Decision.APPROVE for vote in consensus.votes)

@@ -19,8 +19,8 @@ def seen_before(found: Sequence[Similar]) -> Iterator[Row]:
         return
     nearest = found[0].pattern
     frequency = "once" if len(found) == 1 else f"{len(found)} times, the most similar"
-    title = nearest.title or ": ".join(filter(None, (named(nearest), nearest.cause)))
-    yield "Seen before", f"{frequency} {begun(nearest)}{': ' if nearest.title else ' as '}{title}"
+    title = nearest.title or ": ".join(filter(None, (format_pattern_name(nearest), nearest.cause)))
+    yield "Seen before", f"{frequency} {format_pattern_start(nearest)}{': ' if nearest.title else ' as '}{title}"
     if record := successes(found):
         yield "", record
     documented = next((match.pattern for match in found if match.pattern.links), None)
@@ -28,7 +28,7 @@ def seen_before(found: Sequence[Similar]) -> Iterator[Row]:
         yield "", f"{documented.says}: {documented.links[0]}" if documented is not nearest else documented.links[0]
 
 
-def begun(past: Pattern) -> str:
+def format_pattern_start(past: Pattern) -> str:
     """Format a past Incident's start. An imported one without a time of day shows only the date."""
     if past.began == UNDATED:
         return "(undated)"
@@ -36,7 +36,7 @@ def begun(past: Pattern) -> str:
     return at.removesuffix(" 00:00:00Z") if past.source else at
 
 
-def named(past: Pattern) -> str:
+def format_pattern_name(past: Pattern) -> str:
     """Return ``namespace/name``, or only the name for an import without a namespace."""
     return f"{past.namespace}/{past.name}" if past.namespace else past.name
 
@@ -58,7 +58,7 @@ def successes(found: Sequence[Similar]) -> str:
     return "; ".join(parts)
 
 
-def trial_in_words(trial: Trial) -> str:
+def describe_trial(trial: Trial) -> str:
     """Describe a past fix and its result, for example ``RollbackRollout (image 2 → 1): helped``."""
     change = f" ({trial.change})" if trial.change and trial.action else trial.change.rstrip(".")
     if trial.taken_back:

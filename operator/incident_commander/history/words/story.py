@@ -15,7 +15,7 @@ _DISTINGUISHING_LABELS = ("pod", "container", "node", "instance", "job_name", "s
 """Labels that distinguish alerts with the same name, most specific first."""
 
 
-def story(incident: Incident) -> list[TimelineEntry]:
+def merge_timeline(incident: Incident) -> list[TimelineEntry]:
     """Return timeline entries and alert transitions by time. Simultaneous entries keep their recorded order."""
     entries = [*incident.status.timeline, *_iter_alert_entries(incident)]
     return sorted(entries, key=lambda entry: entry.at)

@@ -11,7 +11,7 @@ import re
 import unicodedata
 from datetime import UTC, datetime, timedelta
 
-ALIKE = {"→": ">", "…": "...", "·": "-", "✓": "+", "✗": "x"}
+ASCII_FALLBACKS = {"→": ">", "…": "...", "·": "-", "✓": "+", "✗": "x"}
 """ASCII substitutes for characters that a terminal or font may lack."""
 _UNSAFE_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})
 """Controls, format characters (bidirectional, zero width), surrogates, private and unassigned, line separators."""
@@ -33,7 +33,7 @@ def safe_lines(value: object, limit: int = 8000) -> list[str]:
     return [safe(line, limit) for line in str(value)[:limit].split("\n")]
 
 
-def folded(text: str, width: int) -> list[str]:
+def wrap_text(text: str, width: int) -> list[str]:
     """Wrap text at ``width``. Paths and commands in backticks are never split, so that they can be pasted."""
     lines = [""]
     for word in _UNBREAKABLE.findall(text):
@@ -87,12 +87,12 @@ def span(value: timedelta) -> str:
     )
 
 
-def counted(count: int, one: str, many: str = "") -> str:
+def format_count(count: int, one: str, many: str = "") -> str:
     """Format a count with its noun: ``1 entry``, ``2 entries``."""
     return f"{count} {one if count == 1 else many or f'{one}s'}"
 
 
-def spaced(name: str) -> str:
+def split_camel_case(name: str) -> str:
     """Convert a CamelCase name to a phrase, such as ``Quorum reached``."""
     words = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", " ", name)
     return words[:1] + re.sub(r"\b[A-Z](?=[a-z])", lambda match: match[0].lower(), words[1:])

@@ -24,7 +24,7 @@ from incident_commander.errors import (
 )
 from incident_commander.history.events import event
 from incident_commander.notifier.decisions.choice import build_request, describe_refusal
-from incident_commander.notifier.sample import DIGEST, answer
+from incident_commander.notifier.sample import DIGEST, build_test_reply
 from incident_commander.ports import Clock, Cluster, Press
 
 FIELD_MANAGER = "incident-commander-chat"
@@ -74,7 +74,7 @@ class Decisions:
     async def _decide(self, press: Press) -> str:
         user = self._people().get((press.chat, press.person))
         if press.plan_digest == DIGEST:
-            return answer(user, press.person)
+            return build_test_reply(user, press.person)
         try:
             stored = await self._cluster.get(kinds.INCIDENT, press.namespace, press.name)
             incident: Incident | None = Incident.model_validate(stored)

@@ -10,7 +10,7 @@ _SYSTEM = "system:"
 """Prefix of Kubernetes system identities, including the operator's ServiceAccounts."""
 
 
-def people_of(entries: object) -> Mapping[tuple[str, str], str]:
+def parse_user_mapping(entries: object) -> Mapping[tuple[str, str], str]:
     """Parse a list such as ``[{user: ann@example.com, slack: T012/U034}]`` into user names by chat and account.
 
     Raises ``ConfigurationError`` for a malformed entry, a duplicate account or a system identity.

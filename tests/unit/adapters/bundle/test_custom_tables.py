@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.custom_tables import states
+from incident_commander.adapters.bundle.pasted.custom_tables import infer_status
 
 
 @pytest.mark.parametrize(
@@ -25,17 +25,17 @@ from incident_commander.adapters.bundle.pasted.custom_tables import states
     ],
 )
 def test_columns_that_hold_or_not_are_conditions(row: dict[str, str], condition: dict[str, str]) -> None:
-    assert states(row)["conditions"] == [condition]
+    assert infer_status(row)["conditions"] == [condition]
 
 
 def test_a_state_comes_with_its_reason() -> None:
-    assert states({"STATE": "pending", "REASON": "404", "READY": "2"}) == {"phase": "pending", "reason": "404"}
+    assert infer_status({"STATE": "pending", "REASON": "404", "READY": "2"}) == {"phase": "pending", "reason": "404"}
 
 
 def test_what_shows_no_state_has_none() -> None:
-    assert states({"NAME": "lan", "AUTO ASSIGN": "true", "AGE": "2h"}) == {}
+    assert infer_status({"NAME": "lan", "AUTO ASSIGN": "true", "AGE": "2h"}) == {}
 
 
 def test_argo_cd_has_two() -> None:
     row = {"SYNC STATUS": "OutOfSync", "HEALTH STATUS": "Degraded"}
-    assert states(row) == {"sync": {"status": "OutOfSync"}, "health": {"status": "Degraded"}}
+    assert infer_status(row) == {"sync": {"status": "OutOfSync"}, "health": {"status": "Degraded"}}

@@ -17,7 +17,7 @@ from incident_agents.diagnosis.report.document import document
 from incident_agents.diagnosis.report.report import Report, report_of
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.cli.diagnose.markdown import report_markdown
-from incident_commander.cli.diagnose.terminal import page, whole
+from incident_commander.cli.diagnose.terminal import page, render_full_report
 from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.cli.render.graph import dot, mermaid
 from incident_commander.evidence.graph import graph
@@ -93,7 +93,7 @@ def told(root: Path) -> Report:
     workup = diagnose_bundle(root)
     report = report_of("bundle", workup)
     console = Console(width=80, record=True, file=Path("/dev/null").open("w"), markup=False)  # noqa: SIM115
-    console.print(page(report), whole(report))
+    console.print(page(report), render_full_report(report))
     shown = console.export_text()
     console.file.close()
     assert not CONTROL.search(shown)

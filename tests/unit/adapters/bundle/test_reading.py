@@ -13,7 +13,7 @@ import pytest
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.cluster import BundleCluster
-from incident_commander.adapters.bundle.folder import Bounds, Broken, Folder
+from incident_commander.adapters.bundle.folder import Bounds, BundleFileError, Folder
 from incident_commander.adapters.bundle.metrics import BundleMetrics
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.api import kinds
@@ -363,14 +363,14 @@ class TestNothingOutside:
         root = bundle(tmp_path / "b", WEB)
         write(root, "logs/x", "")
         (root / "logs/ns").symlink_to(tmp_path / "elsewhere")
-        with pytest.raises(Broken, match="leads out of the bundle"):
+        with pytest.raises(BundleFileError, match="leads out of the bundle"):
             Folder(root).read("logs/ns/app.log")
 
     def test_sizes_and_numbers_of_files_are_bounded(self, tmp_path: Path) -> None:
         root = bundle(tmp_path, WEB)
         write(root, "objects/pods.json", listed([SICK]))
         small = Bundle(root, Bounds(file_bytes=100))
-        with pytest.raises(Broken, match="file too large"):
+        with pytest.raises(BundleFileError, match="file too large"):
             small.objects(kinds.POD)
         for n in range(20):
             write(root, f"extra/{n}.txt", "x")

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from incident_commander.adapters.bundle.bundle import Bundle
-from incident_commander.adapters.bundle.folder import Broken
+from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.usage import memory_of
 
 POD = {
@@ -30,5 +30,5 @@ def test_it_stands_for_the_memory_that_prometheus_would_tell(tmp_path: Path) -> 
 def test_what_tells_no_time_or_amount_is_left_out_and_what_is_no_json_is_named() -> None:
     without = [{**POD, "timestamp": ""}, {**POD, "containers": [{"name": "web"}]}]
     assert memory_of("x.json", json.dumps({"items": without}).encode()) == []
-    with pytest.raises(Broken, match=r"x\.json"):
+    with pytest.raises(BundleFileError, match=r"x\.json"):
         memory_of("x.json", b"{")

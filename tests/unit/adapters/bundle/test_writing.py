@@ -24,7 +24,7 @@ from incident_commander.evidence.evidence import target_of
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.scope import RECORDED
-from incident_commander.ports import LogPlace, Object, Series
+from incident_commander.ports import LogRef, Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,
@@ -163,7 +163,7 @@ class TestTheFolder:
         def full(*_: Any, **__: Any) -> None:
             raise OSError(28, "No space left on device")
 
-        monkeypatch.setattr("incident_commander.adapters.bundle.writer._manifest", full)
+        monkeypatch.setattr("incident_commander.adapters.bundle.writer._build_manifest", full)
         with pytest.raises(BundleError, match="No space left on device"):
             write_bundle(tmp_path / "b", record(objects={kinds.POD: [SICK]}), Redactor())
         assert list(tmp_path.iterdir()) == []
@@ -172,7 +172,7 @@ class TestTheFolder:
         def stop(*_: Any, **__: Any) -> None:
             raise KeyboardInterrupt
 
-        monkeypatch.setattr("incident_commander.adapters.bundle.writer._manifest", stop)
+        monkeypatch.setattr("incident_commander.adapters.bundle.writer._build_manifest", stop)
         with pytest.raises(KeyboardInterrupt):
             write_bundle(tmp_path / "b", record(), Redactor())
         assert list(tmp_path.iterdir()) == []
@@ -184,7 +184,7 @@ class TestTheFolder:
     def test_names_that_lead_elsewhere_are_not_written(self, tmp_path: Path) -> None:
         series = [Series({"a": "b"}, ((NOW.timestamp(), 1.0),))]
         made = record(
-            logs={LogPlace("..", "..", "x"): "out", LogPlace(NS, "p", "c"): "in"},
+            logs={LogRef("..", "..", "x"): "out", LogRef(NS, "p", "c"): "in"},
             series={"../x": series, "expression:y": series},
             notes={"/etc/passwd": "x"},
         )

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.adapters.destinations.content import MOST_LINES, Stage, Tone, content, line, meaning
+from incident_commander.adapters.destinations.content import MAX_LINES, Stage, Tone, classify_notice, content, line
 from tests.unit.adapters.destinations.test_destinations import NOTICE
 
 texts = st.text(max_size=60) | st.sampled_from(["", "x" * 900, "a\r\nBcc: b"])
@@ -23,7 +23,7 @@ def test_it_is_never_longer_than_a_screen(
     notice = replace(NOTICE, event=event, message=message, plan=plan, wanted=wanted, evidence=evidence, changes=changes)
     said = content(notice)
     lines = said.text().split("\n")
-    assert len(lines) <= MOST_LINES
+    assert len(lines) <= MAX_LINES
     assert all(one.isprintable() for one in lines)
     assert lines[0] == said.verdict
     assert lines[-1] == said.commands[-1]
@@ -87,7 +87,7 @@ def test_links_lead_to_the_web_only() -> None:
 def test_an_end_that_leaves_something_to_do_silences_no_pager(
     phase: str, outcome: str, title: str, stage: Stage
 ) -> None:
-    assert meaning(replace(NOTICE, event="Ended", phase=phase, outcome=outcome)) == (title, stage)
+    assert classify_notice(replace(NOTICE, event="Ended", phase=phase, outcome=outcome)) == (title, stage)
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.destinations.mail import DRIVER, message, people
+from incident_commander.adapters.destinations.mail import DRIVER, message, parse_sender_and_recipients
 from incident_commander.errors import ConfigurationError, NotDelivered
 from tests.unit.adapters.destinations.products.mail import MailServer
 from tests.unit.adapters.destinations.test_destinations import KEY, NOTICE
@@ -75,14 +75,18 @@ async def test_a_subject_in_any_script_arrives(server: MailServer, tmp_path: Pat
 
 
 def test_recipients_may_be_separated_by_semicolons() -> None:
-    _, to = people({"from": "ic@example.com", "to": '"Ada; SRE" <ada@example.com>; bo@example.com; '})
+    _, to = parse_sender_and_recipients(
+        {"from": "ic@example.com", "to": '"Ada; SRE" <ada@example.com>; bo@example.com; '}
+    )
     assert [(address.display_name, address.username) for address in to] == [("Ada; SRE", "ada"), ("", "bo")]
 
 
 def test_wire_format_is_seven_bit_with_unencoded_ids() -> None:
     domain = f"{'d' * 50}.example.com"
     notice = replace(NOTICE, name="", plan="a → b", changes=(), links=())
-    raw = message(notice, KEY, *people({"from": f"ic@{domain}", "to": "ada@example.com"})).as_bytes()
+    raw = message(
+        notice, KEY, *parse_sender_and_recipients({"from": f"ic@{domain}", "to": "ada@example.com"})
+    ).as_bytes()
     assert raw.isascii()
     assert f"<{NOTICE.uid}@{domain}>".encode() in raw
     assert f"<{NOTICE.uid}.7@{domain}>".encode() in raw

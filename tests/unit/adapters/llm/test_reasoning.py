@@ -11,7 +11,7 @@ from aiohttp import web
 from incident_commander.adapters.llm import DRIVERS
 from incident_commander.errors import ConfigurationError
 from incident_commander.llm.budget import Amount, Limits, Period
-from incident_commander.llm.models import Models, NobodyAnswered
+from incident_commander.llm.models import AllModelsFailed, Models
 from tests.unit.adapters.llm.products import Bedrock, OpenAiCompatible
 from tests.unit.llm.scripted import SAY, ledger
 
@@ -47,7 +47,7 @@ async def test_incomplete_response_is_explained_and_not_retried(
 ) -> None:
     async with (server := ThinkingServer()).serving():
         server.refusal = refusal
-        with pytest.raises(NobodyAnswered, match=reason) as error:
+        with pytest.raises(AllModelsFailed, match=reason) as error:
             await Models({"own": server.reached(DRIVERS, tmp_path)}, {}, ledger()).ask(SAY, "[]", critical=False)
     assert error.value.final
 
@@ -56,7 +56,7 @@ async def test_reasoning_tokens_are_reserved_from_the_budget(tmp_path: Path) -> 
     budget = ledger(Limits({Period.HOUR: Amount(Decimal(1), 1000)}, reserve=0))
     async with (server := ThinkingServer()).serving():
         model = server.reached(DRIVERS, tmp_path, reasoningTokens="1000")
-        with pytest.raises(NobodyAnswered) as error:
+        with pytest.raises(AllModelsFailed) as error:
             await Models({"own": model}, {}, budget).ask(SAY, "[]", critical=False)
     assert [call.result for call in error.value.calls] == ["NotPaid"]
 

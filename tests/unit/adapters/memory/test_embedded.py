@@ -13,7 +13,7 @@ pytest.importorskip("tantivy", reason="an extra: pip install 'incident-commander
 from incident_commander.adapters.memory.embedded import EmbeddedStore
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import StoreError
-from incident_commander.evidence.texts import near
+from incident_commander.evidence.texts import find_similar_texts
 
 
 def past(uid: str, says: str, **fields: object) -> Pattern:
@@ -71,7 +71,7 @@ async def test_what_happened_often_is_found_as_surely_as_what_happened_once(stor
 
 @pytest.mark.parametrize("text", ["No space left on this device", "does the image and its tag exist?", "Sunday"])
 async def test_an_index_of_many_finds_what_is_found_without_one(many: EmbeddedStore, text: str) -> None:
-    without = sorted(near(text, await many.listed()), key=lambda one: one.share, reverse=True)
+    without = sorted(find_similar_texts(text, await many.listed()), key=lambda one: one.share, reverse=True)
     there = await many.nearest(text, 10)
     assert [one.pattern.uid for one in there[:1]] == [one.pattern.uid for one in without[:1]]
     assert [(one.common, one.share) for one in there[:1]] == [(one.common, one.share) for one in without[:1]]

@@ -11,7 +11,7 @@ from aiohttp import web
 from incident_commander.adapters.memory import DRIVERS
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import ConfigurationError, StoreError
-from incident_commander.history.words.seen_before import begun
+from incident_commander.history.words.seen_before import format_pattern_start
 from incident_commander.ports import PatternStore
 from tests.unit.adapters.llm.service import refused
 from tests.unit.adapters.memory.services import (
@@ -47,7 +47,10 @@ async def test_a_page_of_a_knowledge_base_is_read_as_a_post_mortem(tmp_path: Pat
     async with (service := KnowledgeBase()).serving():
         service.has(PAGE, "# No space left\n\nNobody knows when.\n", "# Another matter\n\nDate: 2024-05-03\n")
         found, undated = await store(service, tmp_path).nearest("no space left", 10)
-        assert (begun(found.pattern), begun(undated.pattern)) == ("2024-05-03", "(undated)")
+        assert (format_pattern_start(found.pattern), format_pattern_start(undated.pattern)) == (
+            "2024-05-03",
+            "(undated)",
+        )
         assert (found.pattern.says, found.pattern.links) == ("No space left", ["https://wiki.example/0"])
         assert found.pattern.tried[0].change == "We grew the volume."
         with pytest.raises(StoreError, match="data source"):
@@ -106,7 +109,7 @@ async def test_chunks_of_a_managed_knowledge_base_are_named_after_their_source(t
     async with (service := ManagedKnowledgeBase()).serving():
         service.has("## Resolution\nWe grew the volume.", "## Action items\nAdd an alert.\nDate: 2027-01-31")
         hits = [hit.pattern for hit in await store(service, tmp_path).nearest("disk", 10)]
-    assert [(hit.says, begun(hit)) for hit in hits] == [("disk full", "(undated)")] * 2
+    assert [(hit.says, format_pattern_start(hit)) for hit in hits] == [("disk full", "(undated)")] * 2
     assert hits[0].tried[0].change == "We grew the volume."
     assert hits[0].links == ["https://s3.console.aws.amazon.com/s3/object/wiki?prefix=db/disk%20full.md"]
 

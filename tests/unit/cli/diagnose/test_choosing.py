@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from incident_commander.cli.diagnose.choosing import chosen
+from incident_commander.cli.diagnose.choosing import select_changes
 from incident_commander.evidence.changes import Change
 from tests.unit.diagnosis.builders import NOW
 
@@ -22,11 +22,11 @@ def test_what_is_about_the_cause_or_near_its_symptoms_comes_first() -> None:
     failing = ago(100, "Pod/shop/web-abc-1", "BackOff: restarting", symptom=True)
     others = [ago(n, f"ConfigMap/shop/other-{n}") for n in range(80, 40, -1)]
     noise = [ago(n, f"Pod/shop/api-{n}", "Unhealthy: 503", symptom=True) for n in range(40, 20, -1)]
-    shown = chosen([own, near, failing, *others, *noise], ABOUT, 8)
+    shown = select_changes([own, near, failing, *others, *noise], ABOUT, 8)
     assert shown[:3] == [own, near, failing]
     assert len(shown) == 8
 
 
 def test_without_symptoms_the_latest_are_shown() -> None:
     changes = [ago(n, f"ConfigMap/shop/c-{n}") for n in range(30, 0, -1)]
-    assert chosen(changes, (), 8) == changes[-8:]
+    assert select_changes(changes, (), 8) == changes[-8:]

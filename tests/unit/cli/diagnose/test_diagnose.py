@@ -17,11 +17,11 @@ from incident_agents.diagnosis.report.document import DiagnosisReport
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.cli.apps import full_app
-from incident_commander.cli.options import Where
+from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.work.session import Connection, Session
 from incident_commander.errors import Forbidden
-from incident_commander.history.words.citations import where
-from incident_commander.history.words.markdown import code, escaped
+from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.markdown import code, escape_markdown
 from incident_commander.ports import Object
 from tests.unit.adapters.bundle.folders import MANIFEST, bundle, listed, write
 from tests.unit.diagnosis.builders import (
@@ -49,7 +49,7 @@ HOSTILE = "\x1b[2J\x1b]0;owned\x07[bold red]x[/] <script>alert(1)</script> [a](h
 
 
 def run(*arguments: str, cluster: FakeCluster | None = None, width: int = 80) -> Result:
-    async def connect(_: Where) -> Connection:
+    async def connect(_: ConnectionOptions) -> Connection:
         async def close() -> None:
             pass
 
@@ -412,7 +412,7 @@ class TestHostileText:
         ],
     )
     def test_markdown_mentions_nobody_and_has_no_bare_links(self, text: str, shown: str) -> None:
-        assert escaped(text) == shown
+        assert escape_markdown(text) == shown
 
     @pytest.mark.parametrize("text", ["a`b", "``", "`", "", " ", "x``y`z", "<b>", "1. one", "# h", "- l", "| t |"])
     def test_code_and_text_end_where_they_should(self, text: str) -> None:
@@ -421,14 +421,14 @@ class TestHostileText:
         assert run_ is not None
         assert fenced.endswith(run_.group())
         assert run_.group() not in fenced[len(run_.group()) : -len(run_.group())]
-        assert not re.match(r"\s*([#>|-]|\d+\.)\s", escaped(text))
+        assert not re.match(r"\s*([#>|-]|\d+\.)\s", escape_markdown(text))
 
 
 def test_a_cited_series_says_whose_it_is_and_a_query_is_named() -> None:
     ref = 'cpu_cores{pod="web-a"}'
-    assert where(Citation(kind=CitationKind.METRIC, ref=ref, path="cpu_cores", value="1")) == f"metric {ref}"
+    assert describe_source(Citation(kind=CitationKind.METRIC, ref=ref, path="cpu_cores", value="1")) == f"metric {ref}"
     query = Citation(kind=CitationKind.METRIC, ref="sum(rate(cpu[5m]))", path="container_cpu_usage", value="1")
-    assert where(query) == "metric container_cpu_usage"
+    assert describe_source(query) == "metric container_cpu_usage"
 
 
 class TestALiveNamespace:

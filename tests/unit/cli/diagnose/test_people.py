@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.report.people import avoided, mender
+from incident_agents.diagnosis.report.people import get_avoid_advice, get_responsible_party
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.meta import TargetRef
@@ -27,20 +27,20 @@ def case(*objects: dict) -> Case:
 
 class TestWhatNotToDo:
     def test_is_what_usually_does_not_help_against_the_cause(self) -> None:
-        assert avoided(found(Cause.CONFIG_MISSING)) == "a restart: new pods need the same configuration"
+        assert get_avoid_advice(found(Cause.CONFIG_MISSING)) == "a restart: new pods need the same configuration"
         known = {"dependency": "Service/shop/db", "dependent": "Deployment/shop/web"}
-        assert "Deployment/shop/web" in avoided(found(Cause.DEPENDENCY_DOWN, **known))
+        assert "Deployment/shop/web" in get_avoid_advice(found(Cause.DEPENDENCY_DOWN, **known))
 
     def test_is_what_does_harm_in_this_very_case_where_that_is_known(self) -> None:
-        assert avoided(found(Cause.CONFIG_MISSING, avoid="deleting it")) == "deleting it"
+        assert get_avoid_advice(found(Cause.CONFIG_MISSING, avoid="deleting it")) == "deleting it"
 
     def test_is_no_guess_where_a_fact_is_missing_or_a_remedy_is_special(self) -> None:
-        assert avoided(found(Cause.DEPENDENCY_DOWN)) == ""
-        assert avoided(found(Cause.CRASH_LOOP, remedy="Take back its last change.")) == ""
+        assert get_avoid_advice(found(Cause.DEPENDENCY_DOWN)) == ""
+        assert get_avoid_advice(found(Cause.CRASH_LOOP, remedy="Take back its last change.")) == ""
 
     def test_is_a_rollback_when_pods_of_the_same_revision_are_well(self) -> None:
         alone = {"otherReplicasHealthy": "true", "recentRollout": "false", "remedy": "Delete pod web-1."}
-        assert "same revision" in avoided(found(Cause.CRASH_LOOP, **alone))
+        assert "same revision" in get_avoid_advice(found(Cause.CRASH_LOOP, **alone))
 
 
 class TestWhoMendsIt:
@@ -48,15 +48,15 @@ class TestWhoMendsIt:
         web = deployment()
         web["metadata"]["labels"] = {"team": "payments"}
         about = WEB.model_copy(update={"namespace": web["metadata"]["namespace"], "name": web["metadata"]["name"]})
-        assert mender(found(Cause.CRASH_LOOP, about), case(web)).startswith("payments")
+        assert get_responsible_party(found(Cause.CRASH_LOOP, about), case(web)).startswith("payments")
 
     def test_is_its_owner_or_whoever_runs_the_cluster_or_the_store(self) -> None:
         node = TargetRef(api_version="v1", kind="Node", name="node-a")
         dns = WEB.model_copy(update={"namespace": "kube-system", "name": "coredns"})
-        assert mender(found(Cause.CRASH_LOOP), case()) == "the owner of Deployment/shop/web"
-        assert mender(found(Cause.CPU_SATURATED, node), case()) == "the cluster administrators"
-        assert mender(found(Cause.DNS_RESOLUTION_FAILURE, dns), case()) == "the cluster administrators"
-        assert mender(found(Cause.DATABASE_READ_ONLY, dependency="db"), case()) == "the owners of db"
+        assert get_responsible_party(found(Cause.CRASH_LOOP), case()) == "the owner of Deployment/shop/web"
+        assert get_responsible_party(found(Cause.CPU_SATURATED, node), case()) == "the cluster administrators"
+        assert get_responsible_party(found(Cause.DNS_RESOLUTION_FAILURE, dns), case()) == "the cluster administrators"
+        assert get_responsible_party(found(Cause.DATABASE_READ_ONLY, dependency="db"), case()) == "the owners of db"
 
 
 @pytest.mark.parametrize("cause", Cause)
@@ -67,4 +67,4 @@ def test_it_names_only_facts_that_the_cause_has(cause: Cause) -> None:
 
 def test_a_limit_of_the_node_is_for_whoever_runs_the_cluster():
     limited = found(Cause.RESOURCE_LIMIT_REACHED).model_copy(update={"facts": {"resource": "fileWatches"}})
-    assert mender(limited, case()) == "the cluster administrators"
+    assert get_responsible_party(limited, case()) == "the cluster administrators"

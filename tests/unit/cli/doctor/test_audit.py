@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.cli.doctor.audit import look, recorded
+from incident_commander.cli.doctor.audit import check_audit_sinks, read_sinks
 from incident_commander.cli.doctor.facts import Facts, Unread
 from incident_commander.cli.doctor.finding import Finding, Verdict
 from incident_commander.errors import NotDelivered
@@ -33,8 +33,8 @@ def installed(*names: str) -> Stage:
 async def said(stage: Stage, minutes: int = 0) -> Finding:
     """What the doctor says so many minutes later."""
     stage.world.clock.advance(60 * minutes)
-    sinks = await look(stage.world.cluster(), NAMESPACE, stage.world.clock.now())
-    (finding,) = recorded(Facts(stage.world.clock.now(), NAMESPACE, "ann", sinks=sinks))
+    sinks = await read_sinks(stage.world.cluster(), NAMESPACE, stage.world.clock.now())
+    (finding,) = check_audit_sinks(Facts(stage.world.clock.now(), NAMESPACE, "ann", sinks=sinks))
     return finding
 
 
@@ -95,7 +95,7 @@ async def test_where_nothing_has_ended_yet_it_is_too_early_to_tell() -> None:
 
 async def test_without_a_sink_nothing_is_said_and_what_cannot_be_read_is() -> None:
     facts = Facts(datetime(2026, 3, 4, tzinfo=UTC), NAMESPACE, "ann")
-    assert [*recorded(facts)] == []
-    assert await look(World(1).cluster(), NAMESPACE, facts.now) == []
-    (finding,) = recorded(Facts(facts.now, NAMESPACE, "ann", sinks=Unread("forbidden")))
+    assert [*check_audit_sinks(facts)] == []
+    assert await read_sinks(World(1).cluster(), NAMESPACE, facts.now) == []
+    (finding,) = check_audit_sinks(Facts(facts.now, NAMESPACE, "ann", sinks=Unread("forbidden")))
     assert finding.message == "forbidden"

@@ -12,13 +12,13 @@ import pytest
 import yaml
 from rich.console import Console
 
-from incident_commander.adapters.kubernetes.http_answer import Reached
+from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.api.schemas import schemas
 from incident_commander.cli.doctor import cluster_checks, install_checks, monitoring_checks, needs, scope
-from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Right, Token, Unread
+from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Permission, Token, Unread
 from incident_commander.cli.doctor.finding import Finding, Verdict
 from incident_commander.cli.doctor.report import examine, healthy, report
 from incident_commander.cli.doctor.runbooks import runbooks
@@ -100,7 +100,7 @@ def installation(**changes: Any) -> Facts:
         | {kinds.VALIDATING_ADMISSION_POLICY_BINDING.resource: True, "pods/resize": True},
         shipped=schemas(),
         rights=rights,
-        gateway=Reached(200, b"ok", "directly"),
+        gateway=ServiceResponse(200, b"ok", "directly"),
         token=Token("alertmanager", everywhere=True),
         prometheus="http://prometheus:9090",
         metrics={"reachable": 1.0, "kube-state-metrics": 9.0, "cAdvisor": 9.0, "own metrics": 9.0},
@@ -161,7 +161,7 @@ class TestTheCluster:
     @pytest.mark.parametrize("served", [True, False])
     def test_rights_that_an_interrupted_helm_left_to_its_hook_are_a_failure(self, served: bool) -> None:
         """Installed or not."""
-        left = needs.of_the_setup_hook(NAMESPACE)[0]
+        left = needs.setup_hook_permissions(NAMESPACE)[0]
         facts = installation() if served else installation(offered={})
         facts = replace(facts, rights={**facts.rights, left: True})
         finding = the("Setup hook", examine(facts))
@@ -170,12 +170,12 @@ class TestTheCluster:
         assert "helm uninstall" in finding.advice
 
     def test_without_such_rights_nothing_is_said(self) -> None:
-        ended = dict.fromkeys(needs.of_the_setup_hook(NAMESPACE), False)
+        ended = dict.fromkeys(needs.setup_hook_permissions(NAMESPACE), False)
         assert not list(cluster_checks.setup_hook(installation(rights=ended)))
 
     def test_before_an_installation_only_what_it_needs_is_asked(self) -> None:
         facts = installation(offered={"pods/resize": True}, rights=dict.fromkeys(needs.installing(NAMESPACE), True))
-        checks = {f.check: f.verdict for f in cluster_checks.rights_to_install(facts)}
+        checks = {f.check: f.verdict for f in cluster_checks.check_install_permissions(facts)}
         assert checks == {"Your permissions": Verdict.OK}
         assert not facts.installed
 
@@ -323,7 +323,7 @@ class TestTheInstallation:
         rights = dict(installation().rights)
         wrong = next(r for r in needs.forbidden(NAMESPACE) if "coordinator" in r.user and "deployments" in r.resource)
         rights[wrong] = True
-        finding = the("RBAC", install_checks.rights(installation(rights=rights)))
+        finding = the("RBAC", install_checks.check_rbac(installation(rights=rights)))
         assert finding.verdict is Verdict.FAIL
         assert "coordinator: patch deployments.apps" in finding.message
 
@@ -540,5 +540,5 @@ def test_only_the_journal_agents_may_list_secrets_and_only_if_configured(
 ) -> None:
     container = {"env": [{"name": "INCIDENT_COMMANDER_CHANGES_RESOURCES", "value": resources}]}
     facts = installation(objects={kinds.DEPLOYMENT: [{"spec": {"template": {"spec": {"containers": [container]}}}}]})
-    granted = {Right(needs.service_account(NAMESPACE, name), "list", "secrets"): True for name in accounts}
-    assert the("RBAC", install_checks.rights(replace(facts, rights={**facts.rights, **granted}))).verdict is verdict
+    granted = {Permission(needs.service_account(NAMESPACE, name), "list", "secrets"): True for name in accounts}
+    assert the("RBAC", install_checks.check_rbac(replace(facts, rights={**facts.rights, **granted}))).verdict is verdict

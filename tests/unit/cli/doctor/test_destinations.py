@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.cli.doctor.destinations import trouble, who_is_told
+from incident_commander.cli.doctor.destinations import check_routing, validate_webhook
 from incident_commander.cli.doctor.facts import Facts, Unread
 from incident_rehearsal.world import World
 
@@ -36,7 +36,7 @@ async def test_an_address_in_a_secret_is_read_and_judged(address: str, wrong: st
     data = {"url": base64.b64encode(address.encode()).decode()}
     world.apply(kinds.SECRET, NAMESPACE, {"metadata": {"name": "chat"}, "data": data})
     told = [deployment(URL_FILE="/run/notify-url/value", FORMAT=style)]
-    found = await trouble(world.cluster(), told, NAMESPACE)
+    found = await validate_webhook(world.cluster(), told, NAMESPACE)
     assert isinstance(found, str)
     assert (wrong in found) if wrong else found == ""
     assert "chat.example" not in found, "it is a secret"
@@ -44,8 +44,10 @@ async def test_an_address_in_a_secret_is_read_and_judged(address: str, wrong: st
 
 async def test_one_that_cannot_be_read_is_no_trouble_and_none_is_none() -> None:
     cluster = World(1).cluster()
-    assert isinstance(await trouble(cluster, [deployment(URL_FILE="/run/notify-url/value")], NAMESPACE), Unread)
-    assert await trouble(cluster, [deployment()], NAMESPACE) is None
+    assert isinstance(
+        await validate_webhook(cluster, [deployment(URL_FILE="/run/notify-url/value")], NAMESPACE), Unread
+    )
+    assert await validate_webhook(cluster, [deployment()], NAMESPACE) is None
 
 
 def told_of(policies: list[dict[str, Any]], names: Sequence[str] = ("chat",)) -> str:
@@ -56,7 +58,7 @@ def told_of(policies: list[dict[str, Any]], names: Sequence[str] = ("chat",)) ->
         kinds.NAMESPACE.resource: [{"metadata": {"name": name}} for name in ("shop", "bank")],
     }
     facts = Facts(datetime(2026, 3, 4, 23, tzinfo=UTC), NAMESPACE, "ann", objects=objects, destinations=names)
-    return "; ".join(finding.message for finding in who_is_told(facts))
+    return "; ".join(finding.message for finding in check_routing(facts))
 
 
 def test_policies_that_tell_nobody_are_named() -> None:

@@ -12,11 +12,11 @@ from typing import Any
 import pytest
 from aiohttp import web as http
 
-from incident_commander.adapters.kubernetes.http_answer import Reached
+from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
 from incident_commander.api import kinds
 from incident_commander.cli.doctor.facts import Facts
 from incident_commander.cli.doctor.finding import Finding, Verdict
-from incident_commander.cli.doctor.models import language_models, look
+from incident_commander.cli.doctor.models import check_models, language_models
 from incident_commander.errors import Unavailable
 from incident_rehearsal.world import World
 from tests.unit.adapters.destinations.products.amazon import Amazon
@@ -65,11 +65,11 @@ class Web:
     def __init__(self, **answers: tuple[int, object]) -> None:
         self.answers = {f"http://{name}.models/v1/models": answer for name, answer in answers.items()}
 
-    async def get(self, url: str) -> Reached:
+    async def get(self, url: str) -> ServiceResponse:
         if url not in self.answers:
             raise Unavailable("nobody is there")
         status, body = self.answers[url]
-        return Reached(status, json.dumps(body).encode(), "directly")
+        return ServiceResponse(status, json.dumps(body).encode(), "directly")
 
 
 async def said(
@@ -79,7 +79,7 @@ async def said(
     data = {"language-models.yaml": json.dumps({"models": models, **settings})}
     world.apply(kinds.CONFIG_MAP, NAMESPACE, {"metadata": {"name": "language-models"}, "data": data})
     deployment = {"spec": {"template": {"spec": {"containers": [{"env": [TOLD]}]}}}}
-    found = await look(world.cluster(), web or Web(), [deployment], facts)  # type: ignore[arg-type]
+    found = await check_models(world.cluster(), web or Web(), [deployment], facts)  # type: ignore[arg-type]
     assert isinstance(found, Mapping)
     return dict(found)
 
@@ -178,7 +178,7 @@ async def test_a_mistake_for_which_no_model_is_asked_is_told_first(monkeypatch: 
 
 async def test_who_names_none_hears_nothing() -> None:
     facts = Facts(NOW, NAMESPACE, "ann")
-    assert await look(World(1).cluster(), Web(), [], facts) == {}  # type: ignore[arg-type]
+    assert await check_models(World(1).cluster(), Web(), [], facts) == {}  # type: ignore[arg-type]
     assert [*language_models(facts)] == []
 
 

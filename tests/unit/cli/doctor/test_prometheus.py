@@ -7,15 +7,15 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.kubernetes.http_answer import Reached
+from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
 from incident_commander.adapters.kubernetes.service_proxy import proxy_path
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.api import kinds
 from incident_commander.cli.doctor import login, monitoring, monitoring_checks
-from incident_commander.cli.doctor.asking import Wanted
-from incident_commander.cli.doctor.facts import Around, Facts, Queries, Unread
+from incident_commander.cli.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
 from incident_commander.cli.doctor.finding import Verdict
-from incident_commander.cli.doctor.letting_in import keeping_out
+from incident_commander.cli.doctor.inputs import DoctorOptions
+from incident_commander.cli.doctor.network_policies import find_blocking_policy
 from incident_commander.errors import NotFound, Unavailable
 from tests.unit.cli.doctor.test_checks import NAMESPACE, installation, the
 from tests.unit.consensus.council import NOW
@@ -61,13 +61,15 @@ OURS = {"podSelector": {"matchLabels": {"app.kubernetes.io/name": "incident-comm
 
 class TestNetworkPolicies:
     def test_that_let_in_chosen_pods_only_are_named_with_the_value_that_helps(self) -> None:
-        finding = the("Network", monitoring_checks.prometheus(installation(around=Around(PROMETHEUS, [OWN_ONLY]))))
+        finding = the(
+            "Network", monitoring_checks.prometheus(installation(around=PrometheusNetwork(PROMETHEUS, [OWN_ONLY])))
+        )
         assert finding.verdict is Verdict.WARN
         assert "monitoring/prometheus-k8s" in finding.message
         assert "networkPolicies.prometheusIngress.namespace=monitoring" in finding.advice
 
     def test_are_not_spoken_of_when_prometheus_answers_the_operator_all_the_same(self) -> None:
-        facts = installation(around=Around(PROMETHEUS, [OWN_ONLY]), queries=Queries(1, 0))
+        facts = installation(around=PrometheusNetwork(PROMETHEUS, [OWN_ONLY]), queries=Queries(1, 0))
         assert not [f for f in monitoring_checks.prometheus(facts) if f.check == "Network"]
 
     @pytest.mark.parametrize(
@@ -93,7 +95,7 @@ class TestNetworkPolicies:
     def test_add_up(self, policies: list[dict[str, Any]], kept_out: bool) -> None:
         home = {"metadata": {"name": NAMESPACE, "labels": HOME}}
         caller = {"app.kubernetes.io/name": "incident-commander"}
-        assert bool(keeping_out(policies, PROMETHEUS, caller, home)) is kept_out
+        assert bool(find_blocking_policy(policies, PROMETHEUS, caller, home)) is kept_out
 
 
 class Stored:
@@ -119,11 +121,11 @@ class Pages:
         self._pages = pages
         self.sent: list[dict[str, str]] = []
 
-    async def get(self, url: str, access: PrometheusAccess | None = None) -> Reached:
+    async def get(self, url: str, access: PrometheusAccess | None = None) -> ServiceResponse:
         self.sent.append(access.read_headers() if access is not None else {})
         for part, page in self._pages.items():
             if part in url:
-                return Reached(200, page.encode(), "directly")
+                return ServiceResponse(200, page.encode(), "directly")
         raise Unavailable(f"{url}: no route to host")
 
 
@@ -146,7 +148,7 @@ ANSWER = '{"status": "success", "data": {"result": [{"value": [0, "7"]}]}}'
 
 async def looked(web: Pages, url: str, **objects: list[dict[str, Any]]) -> Facts:
     facts = Facts(NOW, NAMESPACE, "jane", objects={kinds.DEPLOYMENT.resource: [deployment(url)]})
-    return await monitoring.look(facts, Stored(secrets=[SECRET], **objects), web, Wanted())  # type: ignore[arg-type]
+    return await monitoring.add_monitoring_facts(facts, Stored(secrets=[SECRET], **objects), web, DoctorOptions())  # type: ignore[arg-type]
 
 
 class TestWhatIsRead:
@@ -169,7 +171,7 @@ class TestWhatIsRead:
         container["env"] += [{"name": f"INCIDENT_COMMANDER_{name}", "value": value} for name, value in told.items()]
         facts = Facts(NOW, NAMESPACE, "jane", objects={kinds.DEPLOYMENT.resource: [operator]})
         web = Pages(north='{"status": "success", "data": {"result": []}}', query=ANSWER)
-        facts = await monitoring.look(facts, Stored(), web, Wanted())  # type: ignore[arg-type]
+        facts = await monitoring.add_monitoring_facts(facts, Stored(), web, DoctorOptions())  # type: ignore[arg-type]
         finding = the("kube-state-metrics", monitoring_checks.prometheus(facts))
         assert (finding.verdict, "cluster=north" in finding.message) == (verdict, verdict is Verdict.FAIL)
 
@@ -191,8 +193,8 @@ class TestWhatIsRead:
 
     async def test_who_runs_it_can_give_a_login_before_anything_is_installed(self) -> None:
         web, own = Pages(query=ANSWER), PrometheusAccess(headers={"X-Scope-OrgID": "mine"})
-        wanted = Wanted(prometheus_url="http://localhost:9090", access=own)
-        await monitoring.look(Facts(NOW, NAMESPACE, "jane"), Stored(), web, wanted)  # type: ignore[arg-type]
+        wanted = DoctorOptions(prometheus_url="http://localhost:9090", access=own)
+        await monitoring.add_monitoring_facts(Facts(NOW, NAMESPACE, "jane"), Stored(), web, wanted)  # type: ignore[arg-type]
         assert web.sent[0] == own.headers
 
     async def test_the_queries_of_the_operators_processes_are_added_up(self) -> None:
@@ -206,7 +208,7 @@ class TestWhatIsRead:
     async def test_the_policies_beside_a_service_are_read(self) -> None:
         service = {"metadata": {"name": "prometheus"}, "spec": {"selector": {"app.kubernetes.io/name": "prometheus"}}}
         objects = {"services": [service], "pods": [PROMETHEUS], "networkpolicies": [OWN_ONLY]}
-        assert (await looked(Pages(), "http://prometheus.monitoring.svc:9090", **objects)).around == Around(
+        assert (await looked(Pages(), "http://prometheus.monitoring.svc:9090", **objects)).around == PrometheusNetwork(
             PROMETHEUS, [OWN_ONLY]
         )
         assert (await looked(Pages(), "http://10.0.0.1:9090", **objects)).around is None

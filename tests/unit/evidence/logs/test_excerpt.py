@@ -11,9 +11,9 @@ from itertools import count
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs import Excerpt, Room, Skipped, excerpt, sampled
+from incident_commander.evidence.logs import Excerpt, ExcerptLimits, Skipped, excerpt, sample_lines
 
-ROOM = Room(lines=400, bytes=256 * 1024)
+ROOM = ExcerptLimits(lines=400, bytes=256 * 1024)
 CHATTER = b"2026-01-31T12:00:00Z INFO order %d placed in %d ms"
 TRACE = (
     b"Traceback (most recent call last):",
@@ -133,7 +133,7 @@ class TestWhatIsNoText:
     st.integers(1, 400),
 )
 def test_every_kept_line_stands_where_its_number_says(lines: list[bytes], most: int, size: int) -> None:
-    found = excerpt(lines, Room(most, size))
+    found = excerpt(lines, ExcerptLimits(most, size))
     assert list(found.numbers) == sorted(set(found.numbers))
     for number, line in numbered(found).items():
         assert line == lines[number - 1].decode().strip()
@@ -145,7 +145,7 @@ class TestOutOfTime:
     def test_only_the_end_is_read_any_more(self) -> None:
         text = b"".join(b"INFO line %09d\n" % n for n in range(400_000))
         asked = count()
-        read = list(sampled(io.BytesIO(text), len(text), max_bytes=len(text), in_time=lambda: next(asked) < 5))
+        read = list(sample_lines(io.BytesIO(text), len(text), max_bytes=len(text), in_time=lambda: next(asked) < 5))
         lines = [line for line in read if isinstance(line, bytes)]
         assert lines[0].endswith(b"000000000")
         assert lines[-1].endswith(b"000399999")
@@ -155,9 +155,9 @@ class TestOutOfTime:
 
     def test_a_sample_ends_with_the_end_as_well(self) -> None:
         text = b"".join(b"INFO line %09d\n" % n for n in range(400_000))
-        read = list(sampled(io.BytesIO(text), len(text), max_bytes=4_000_000, in_time=lambda: False))
+        read = list(sample_lines(io.BytesIO(text), len(text), max_bytes=4_000_000, in_time=lambda: False))
         assert read[-1] == b"INFO line 000399999"
         assert sum(len(line) for line in read if isinstance(line, bytes)) <= 1024 * 1024
 
     def test_a_short_file_is_read_whole_nevertheless(self) -> None:
-        assert list(sampled(io.BytesIO(b"a\nb"), 3, max_bytes=10, in_time=lambda: False)) == [b"a", b"b"]
+        assert list(sample_lines(io.BytesIO(b"a\nb"), 3, max_bytes=10, in_time=lambda: False)) == [b"a", b"b"]

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs.matcher import Phrase, Phrases, holding, in_lower_case, required
+from incident_commander.evidence.logs.matcher import Phrase, Phrases, filter_lines_containing, in_lower_case, required
 
 PATTERNS = (
     r"(?:no|find) (?:servers?)? for",
@@ -89,5 +89,5 @@ def test_a_phrase_without_plain_text_is_refused() -> None:
 
 def test_only_lines_that_hold_a_text_are_looked_at_closer() -> None:
     lines = ["Started", "Node is FULL", "nothing", "a full stop"]
-    assert list(holding(lines, ["full"])) == ["Node is FULL", "a full stop"]
-    assert not holding(lines, ["absent"])
+    assert list(filter_lines_containing(lines, ["full"])) == ["Node is FULL", "a full stop"]
+    assert not filter_lines_containing(lines, ["absent"])

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs import Level, Limits, LogSummary, Skipped, lines_of, sampled, summarise
+from incident_commander.evidence.logs import Level, Limits, LogSummary, Skipped, lines_of, sample_lines, summarise
 from incident_commander.evidence.logs.times import time_in
 
 JAVA = """2026-01-31 12:00:00,001 ERROR c.x.Pool - Failed to obtain JDBC Connection
@@ -207,7 +207,7 @@ def test_no_more_shapes_are_told_apart_than_there_is_room_for() -> None:
 
 def test_of_a_file_that_is_too_large_a_sample_is_read_and_the_rest_is_accounted_for() -> None:
     text = b"".join(b"INFO line %09d\n" % n for n in range(100_000))
-    read = list(sampled(io.BytesIO(text), len(text), max_bytes=100_000))
+    read = list(sample_lines(io.BytesIO(text), len(text), max_bytes=100_000))
     lines = [line for line in read if isinstance(line, bytes)]
     skipped = sum(gap.bytes for gap in read if isinstance(gap, Skipped))
     assert all(line.startswith(b"INFO line ") and len(line) == 19 for line in lines)
@@ -215,7 +215,7 @@ def test_of_a_file_that_is_too_large_a_sample_is_read_and_the_rest_is_accounted_
     assert lines[-1].endswith(b"000099999")
     assert len(text) - sum(len(line) + 1 for line in lines) - skipped in range(64)
     assert sum(len(line) for line in lines) <= 100_000
-    whole = list(sampled(io.BytesIO(text), len(text), max_bytes=len(text)))
+    whole = list(sample_lines(io.BytesIO(text), len(text), max_bytes=len(text)))
     assert len(whole) == 100_000
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.differences import differing
+from incident_commander.evidence.differences import diff_values
 from incident_commander.evidence.redaction.settings import HIDDEN_VALUE, is_harmless, mask_config, mask_value
 
 
@@ -33,5 +33,5 @@ def test_a_file_keeps_its_keys() -> None:
 @pytest.mark.parametrize("line", ["app:{}", "app {}", "<x>{}</x>", '{{"k": "{}"}}', "- {}", "{}==", "# use {} here"])
 def test_a_diff_hides_passwords_in_unknown_formats(line: str) -> None:
     old, new = ({"data": {"conf": f"a\n{line.format(password)}\nb"}} for password in ("swordfish", "catfish"))
-    (difference,) = differing(old, new)
+    (difference,) = diff_values(old, new)
     assert "fish" not in str(difference)

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from bench.series import CORRELATED, INDEPENDENT, false_alarms, points, steps_found
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.series import Shape, Window, changes, moved_first, rates
+from incident_commander.evidence.series import Shape, Window, changes, order_by_onset, rates
 from incident_commander.evidence.series.changes import Change
 from incident_commander.ports import Query
 
@@ -125,9 +125,9 @@ def _change(earliest: float, latest: float) -> Change:
 
 
 def test_what_moved_first_is_told_as_far_as_the_samples_can_tell() -> None:
-    told = moved_first({"errors": _change(100, 130), "memory": _change(0, 30), "cpu": _change(10, 40)})
+    told = order_by_onset({"errors": _change(100, 130), "memory": _change(0, 30), "cpu": _change(10, 40)})
     assert told == (("memory", "cpu"), ("errors",))
-    assert moved_first({}) == ()
+    assert order_by_onset({}) == ()
 
 
 @given(st.dictionaries(st.text(max_size=3), st.tuples(st.floats(0, 100), st.floats(0, 30)), max_size=8))
@@ -135,7 +135,7 @@ def test_every_change_is_in_one_group_and_none_precedes_one_that_was_over_before
     spans: dict[str, tuple[float, float]],
 ) -> None:
     told = {name: _change(start, start + length) for name, (start, length) in spans.items()}
-    groups = moved_first(told)
+    groups = order_by_onset(told)
     assert sorted(name for group in groups for name in group) == sorted(told)
     for place, group in enumerate(groups):
         later = [name for after in groups[place + 1 :] for name in after]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.series import growths, inline, joined, latest
+from incident_commander.evidence.series import growths, inline, latest, merge_restarts
 from incident_commander.evidence.series.growth import rank_correlation
 
 
@@ -47,8 +47,8 @@ def test_the_latest_level_is_none_when_the_series_has_ended() -> None:
 
 def test_the_lives_of_a_container_are_one_line_whatever_their_order() -> None:
     older, newer = [(0.0, 1.0), (15.0, 2.0), (30.0, 2.0)], [(30.0, 9.0), (45.0, 8.0)]
-    assert joined([newer, older, []]) == [(0.0, 1.0), (15.0, 2.0), (30.0, 9.0), (45.0, 8.0)]
-    assert joined([]) == []
+    assert merge_restarts([newer, older, []]) == [(0.0, 1.0), (15.0, 2.0), (30.0, 9.0), (45.0, 8.0)]
+    assert merge_restarts([]) == []
 
 
 def test_a_series_fits_into_a_sentence_with_its_change_marked() -> None:

@@ -6,11 +6,11 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase, Recorded, TimelineEntry
+from incident_commander.api.incident import AuditSinkStatus, Incident, IncidentStatus, Outcome, Phase, TimelineEntry
 from incident_commander.api.meta import ObjectMeta
-from incident_commander.history.audit.pending import following
-from incident_commander.history.timeline import extended
-from incident_commander.ports import AuditEvent, KeptEvent
+from incident_commander.history.audit.pending import next_audit_step
+from incident_commander.history.timeline import append_entry
+from incident_commander.ports import AuditEvent, StoredEvent
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
 
@@ -22,7 +22,7 @@ class Story:
     uid: str = "u-web"
     status: IncidentStatus = field(default_factory=IncidentStatus)
     now: datetime = NOW
-    mark: Recorded = field(default_factory=Recorded)
+    mark: AuditSinkStatus = field(default_factory=AuditSinkStatus)
     taken: list[AuditEvent] = field(default_factory=list)
     lost: int = 0
 
@@ -30,7 +30,7 @@ class Story:
         self.now += timedelta(seconds=7)
         entry = TimelineEntry(at=self.now, actor="coordinator", reason="Told", phase=phase, outcome=outcome)
         ended = self.now if phase.terminal else None
-        change = {"timeline": extended(self.status.timeline, entry), "phase": phase, "finished_at": ended}
+        change = {"timeline": append_entry(self.status.timeline, entry), "phase": phase, "finished_at": ended}
         self.status = self.status.model_copy(update={**change, "outcome": outcome})
         return self
 
@@ -44,7 +44,7 @@ class Story:
 
     def deliver(self, *, wait: bool = True) -> Story:
         """Bring the sink what it lacks; ``wait``: also what comes later."""
-        while step := following(self.body(), self.mark, "incident-commander", self.now):
+        while step := next_audit_step(self.body(), self.mark, "incident-commander", self.now):
             if isinstance(step, timedelta):
                 if not wait:
                     break
@@ -55,5 +55,5 @@ class Story:
         return self
 
 
-def kept(event: AuditEvent, place: str = "line", *, keyed: bool = False) -> KeptEvent:
-    return KeptEvent(place, event.text, event.incident, event.number) if keyed else KeptEvent(place, event.text)
+def kept(event: AuditEvent, place: str = "line", *, keyed: bool = False) -> StoredEvent:
+    return StoredEvent(place, event.text, event.incident, event.number) if keyed else StoredEvent(place, event.text)

@@ -11,10 +11,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_commander.api.incident import Recorded
+from incident_commander.api.incident import AuditSinkStatus
 from incident_commander.history.audit.check import Chains, Finding
 from incident_commander.history.audit.event import digest_of
-from incident_commander.ports import AuditEvent, KeptEvent
+from incident_commander.ports import AuditEvent, StoredEvent
 from tests.unit.history.audit.stories import Story, kept
 
 few = settings(max_examples=40)  # each looks at some twenty events
@@ -42,12 +42,12 @@ def mixed(draw: st.DrawFn, found: list[Story]) -> list[AuditEvent]:
     return [queues[place].pop(0) for place in order]
 
 
-def findings(events: Iterable[KeptEvent], taken: dict[str, Recorded] | None = None) -> list[Finding]:
+def findings(events: Iterable[StoredEvent], taken: dict[str, AuditSinkStatus] | None = None) -> list[Finding]:
     chains = Chains()
     return [one for event in events for one in chains.saw(event)] + list(chains.end(taken))
 
 
-def marks(found: list[Story]) -> dict[str, Recorded]:
+def marks(found: list[Story]) -> dict[str, AuditSinkStatus]:
     return {story.uid: story.mark for story in found}
 
 
@@ -108,7 +108,7 @@ def test_any_event_that_is_changed_is_named(data: st.DataObject, found: list[Sto
     was = events[place]
     body = changed(data, was)
     lines = [kept(one, keyed=keyed) for one in events]
-    lines[place] = KeptEvent("line", json.dumps(body), lines[place].incident, lines[place].number)
+    lines[place] = StoredEvent("line", json.dumps(body), lines[place].incident, lines[place].number)
     if body == json.loads(was.text):
         assert findings(lines, marks(found)) == []
     else:
@@ -126,7 +126,7 @@ def test_a_change_with_a_new_digest_is_named_too(data: st.DataObject, found: lis
     body["data"]["lie"] = "it was somebody else"
     body["digest"] = digest_of(body)
     lines = [kept(one) for one in events]
-    lines[place] = KeptEvent("line", json.dumps(body))
+    lines[place] = StoredEvent("line", json.dumps(body))
     named = findings(lines, marks(found))
     assert [(one.uid, one.number) for one in named if one.tampered] == [(was.incident, was.number)]
 
@@ -139,8 +139,8 @@ def test_two_that_changed_places_are_found(data: st.DataObject, found: list[Stor
     lines = [kept(event, keyed=keyed) for event in story.taken]
     if keyed:  # the keys stay, and the contents change places
         texts = lines[one].text, lines[other].text
-        lines[one] = KeptEvent("row", texts[1], lines[one].incident, lines[one].number)
-        lines[other] = KeptEvent("row", texts[0], lines[other].incident, lines[other].number)
+        lines[one] = StoredEvent("row", texts[1], lines[one].incident, lines[one].number)
+        lines[other] = StoredEvent("row", texts[0], lines[other].incident, lines[other].number)
     else:
         lines[one], lines[other] = lines[other], lines[one]
     named = {found.number for found in findings(lines, {story.uid: story.mark})}
@@ -150,7 +150,7 @@ def test_two_that_changed_places_are_found(data: st.DataObject, found: list[Stor
 
 @pytest.mark.parametrize("text", ["", "{", "[]", "{}", '{"id": "u/1"}', '{"id": "u/x", "number": 1}', "[" * 100_000])
 def test_what_is_no_event_is_told_by_its_place(text: str) -> None:
-    (one,) = findings([KeptEvent("line 7", text)])
+    (one,) = findings([StoredEvent("line 7", text)])
     assert (one.incident, one.what[:24]) == ("line 7", "not a valid audit event:")
 
 
@@ -158,7 +158,7 @@ def test_a_number_that_no_event_can_have_costs_no_memory() -> None:
     (event,) = Story().tell().deliver().taken
     body = json.loads(event.text) | {"number": 10**15, "id": f"u-web/{10**15}"}
     body["digest"] = digest_of(body)
-    (one,) = findings([KeptEvent("line 1", json.dumps(body))])
+    (one,) = findings([StoredEvent("line 1", json.dumps(body))])
     assert one.number == 10**15
 
 

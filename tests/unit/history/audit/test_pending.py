@@ -5,7 +5,14 @@ from datetime import timedelta
 
 from incident_commander.api.names import LABEL_ARCHIVED
 from incident_commander.history.audit.event import ENTRY, RECORD
-from incident_commander.history.audit.pending import PATIENCE, REST, SETTLES, following, lacking, waits_for
+from incident_commander.history.audit.pending import (
+    MAX_SINK_WAIT,
+    MIN_SNAPSHOT_INTERVAL,
+    SNAPSHOT_DELAY,
+    has_pending_events,
+    list_pending_sinks,
+    next_audit_step,
+)
 from tests.unit.history.audit.stories import Story
 
 
@@ -26,12 +33,12 @@ def test_the_whole_incident_follows_a_moment_after_its_end_and_again_when_it_cha
     assert types(story) == [ENTRY, ENTRY]
     ended = story.now
     story.deliver()
-    assert (types(story)[-1], story.now - ended) == (RECORD, SETTLES)
-    assert not lacking(story.body(), story.mark)
+    assert (types(story)[-1], story.now - ended) == (RECORD, SNAPSHOT_DELAY)
+    assert not has_pending_events(story.body(), story.mark)
     story.status = story.status.model_copy(update={"story": "what it was about"})
     recorded = story.now
     story.deliver()
-    assert (len(story.taken), story.now - recorded) == (4, REST)
+    assert (len(story.taken), story.now - recorded) == (4, MIN_SNAPSHOT_INTERVAL)
     whole = json.loads(story.taken[-1].text)["data"]["incident"]
     assert whole["status"]["story"] == "what it was about"
     assert "recorded" not in whole["status"]
@@ -39,7 +46,7 @@ def test_the_whole_incident_follows_a_moment_after_its_end_and_again_when_it_cha
 
 def test_the_same_event_is_made_when_it_is_not_known_whether_the_sink_took_it() -> None:
     story = Story().tell().tell()
-    again = [following(story.body(), story.mark, "s", story.now + timedelta(hours=hours)) for hours in (0, 5)]
+    again = [next_audit_step(story.body(), story.mark, "s", story.now + timedelta(hours=hours)) for hours in (0, 5)]
     assert again[0] == again[1]
 
 
@@ -52,9 +59,9 @@ def test_what_a_full_timeline_dropped_meanwhile_is_counted() -> None:
 
 def test_an_ended_incident_is_kept_for_a_sink_that_lacks_it_but_not_for_ever() -> None:
     story = Story().tell().end()
-    assert waits_for(story.body(), ["file"], story.now) == ["file"]
-    assert waits_for(story.body(), ["file"], story.now + PATIENCE + timedelta(seconds=1)) == []
+    assert list_pending_sinks(story.body(), ["file"], story.now) == ["file"]
+    assert list_pending_sinks(story.body(), ["file"], story.now + MAX_SINK_WAIT + timedelta(seconds=1)) == []
     archived = story.body()
     archived["metadata"]["labels"] = {LABEL_ARCHIVED: "true"}
-    assert waits_for(archived, ["file"], story.now) == [], "a new sink is not told of what was over before"
-    assert waits_for(story.deliver().body(), ["file"], story.now) == []
+    assert list_pending_sinks(archived, ["file"], story.now) == [], "a new sink is not told of what was over before"
+    assert list_pending_sinks(story.deliver().body(), ["file"], story.now) == []

@@ -2,7 +2,7 @@ import copy
 from datetime import UTC, datetime, timedelta
 
 from incident_commander.api.kinds import CONFIG_MAP, DEPLOYMENT, SECRET
-from incident_commander.history.changes.journal import MOST_AN_HOUR, Journal, Key, Known
+from incident_commander.history.changes.journal import MAX_CHANGES_PER_HOUR, Journal, Key, Known
 
 NOON = datetime(2026, 1, 31, 12, tzinfo=UTC)
 
@@ -105,8 +105,8 @@ def test_a_program_that_writes_its_state_every_second_does_not_push_out_the_rest
         at = NOON + timedelta(seconds=second)
         journal.saw(CONFIG_MAP, obj(at=at, data={"n": str(second)}), at)
     found = journal.take(NOON)
-    assert len(found) <= MOST_AN_HOUR + 2
-    assert journal.dropped == 999 - MOST_AN_HOUR
+    assert len(found) <= MAX_CHANGES_PER_HOUR + 2
+    assert journal.dropped == 999 - MAX_CHANGES_PER_HOUR
     (last,) = journal.take(NOON + timedelta(hours=2))
     assert last.content["data"] == {"n": "999"}
 

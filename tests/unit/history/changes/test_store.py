@@ -5,7 +5,7 @@ from incident_commander.api.role import Role
 from incident_commander.evidence.content import digest_of
 from incident_commander.history.changes import store as stores
 from incident_commander.history.changes.journal import Key
-from incident_commander.history.changes.memory import Memory, agreed
+from incident_commander.history.changes.memory import Memory, merge_journals
 from incident_commander.history.changes.store import Store
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Version
@@ -34,7 +34,7 @@ async def test_what_is_stored_survives_the_process_that_stored_it():
 
 async def test_the_oldest_goes_first_and_what_an_object_was_before_last(monkeypatch):
     monkeypatch.setattr(stores, "PART_BYTES", 4000)
-    monkeypatch.setattr(stores, "_TAKEN_ALONG", 2000)
+    monkeypatch.setattr(stores, "_MAX_CARRY_OVER_BYTES", 2000)
     world = World(1)
     for writer in WRITERS:
         store = Store(world.cluster(), HERE, writer)
@@ -64,14 +64,14 @@ async def test_one_journal_alone_confirms_nothing():
 def test_a_liar_is_believed_neither_about_a_content_nor_about_the_order():
     told = [version(size=1, digest="x"), version(size=2, at=1, digest="y"), version(size=3, at=2, digest="z")]
     forged = [told[0], version(size=9, at=1, digest="w"), told[2]]
-    assert [(v.digest, v.confirmed) for v in agreed(told, forged)] == [
+    assert [(v.digest, v.confirmed) for v in merge_journals(told, forged)] == [
         ("z", True),
         ("w", False),
         ("y", False),
         ("x", True),
     ]
     swapped = [version(size=3, at=0, digest="z"), version(size=1, at=2, digest="x")]
-    assert sum(v.confirmed for v in agreed([told[0], told[2]], swapped)) == 1
+    assert sum(v.confirmed for v in merge_journals([told[0], told[2]], swapped)) == 1
 
 
 async def test_what_an_object_was_ends_where_one_journal_lies():

@@ -1,12 +1,12 @@
 """What a language model wrote is marked as its own, each sentence with what it cites."""
 
 from incident_commander.history.reports.document import Prose, Table
-from incident_commander.history.reports.drafted import drafted
+from incident_commander.history.reports.drafted import build_model_draft
 from tests.unit.llm.explained import explained
 
 
 def test_each_sentence_stands_beside_what_it_rests_on() -> None:
-    first, table = drafted(explained().status.explanation)
+    first, table = build_model_draft(explained().status.explanation)
     assert isinstance(first, Prose)
     assert "model-summary" in first.text
     assert isinstance(table, Table)
@@ -18,4 +18,4 @@ def test_each_sentence_stands_beside_what_it_rests_on() -> None:
 
 
 def test_where_no_model_wrote_there_is_nothing() -> None:
-    assert [*drafted(None)] == []
+    assert [*build_model_draft(None)] == []

@@ -28,7 +28,7 @@ from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.markdown import markdown
 from incident_commander.history.reports.page import page
 from incident_commander.history.reports.pdf import pdf
-from incident_commander.history.reports.surroundings import Measured, Surroundings
+from incident_commander.history.reports.surroundings import Measured, ReportContext
 from incident_commander.ports import Query, Series
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW, plan
@@ -40,7 +40,7 @@ START, END = NOW - timedelta(minutes=30), NOW + timedelta(minutes=10)
 
 
 def told(of: Incident, *measured: Measured) -> Document:
-    return incident_report(of, Surroundings(START, END, measured, gaps=["changes: no cluster was asked"]), END)
+    return incident_report(of, ReportContext(START, END, measured, gaps=["changes: no cluster was asked"]), END)
 
 
 def ended(outcome: Outcome, phase: Phase = Phase.CLOSED, **status: object) -> Incident:
@@ -224,8 +224,8 @@ def test_what_was_avoided_stands_beside_the_cost_with_its_formula() -> None:
     fixed = ended(Outcome.REMEDIATED, Phase.RESOLVED, execution=applied())
     impact = Impact(since=START, until=END, by_hand=ByHand(minutes="60", basis="our pager, 2025"))
     of = fixed.model_copy(update={"status": fixed.status.model_copy(update={"impact": impact})})
-    shown = markdown(incident_report(of, Surroundings(START, END), END))
+    shown = markdown(incident_report(of, ReportContext(START, END), END))
     assert "54 min" in shown
     assert "1 h typical manual recovery time, minus 6 min for this Incident" in shown
     assert "our pager, 2025" in shown
-    assert "Avoided" not in markdown(incident_report(fixed, Surroundings(START, END), END)), "nothing is known"
+    assert "Avoided" not in markdown(incident_report(fixed, ReportContext(START, END), END)), "nothing is known"

@@ -10,7 +10,7 @@ from incident_commander.history.record import Record
 from incident_commander.history.records import months_until
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.markdown import markdown
-from incident_commander.history.reports.month import last_month, month_report, nothing_in
+from incident_commander.history.reports.month import explain_empty_report, last_month, month_report
 
 NOW = datetime(2026, 12, 1, 8, tzinfo=UTC)
 
@@ -47,8 +47,8 @@ def test_only_the_month_counts_and_those_before_are_its_trend() -> None:
 )
 def test_where_there_is_nothing_it_says_why_and_what_there_is(asked: tuple[str, str, str], said: str) -> None:
     records = [record(Outcome.REMEDIATED, team="checkout"), record(Outcome.ESCALATED, month=10)]
-    assert nothing_in(*asked, records, NOW) == said
-    assert nothing_in(*asked, [], NOW).endswith("; there are no records")
+    assert explain_empty_report(*asked, records, NOW) == said
+    assert explain_empty_report(*asked, [], NOW).endswith("; there are no records")
 
 
 def test_who_approved_was_needed() -> None:

@@ -3,18 +3,18 @@
 import pytest
 
 from incident_commander.errors import ConfigurationError
-from incident_commander.notifier.decisions.people import people_of
+from incident_commander.notifier.decisions.people import parse_user_mapping
 from incident_commander.runtime.drivers import read_yaml
 
 
 def test_a_person_has_a_name_for_each_chat() -> None:
     text = "- {user: ann@example.com, slack: T1/U1, teams: a1}\n- {user: bob, slack: T1/U2}\n"
-    assert people_of(read_yaml(text)) == {
+    assert parse_user_mapping(read_yaml(text)) == {
         ("slack", "T1/U1"): "ann@example.com",
         ("teams", "a1"): "ann@example.com",
         ("slack", "T1/U2"): "bob",
     }
-    assert people_of(read_yaml("")) == {}
+    assert parse_user_mapping(read_yaml("")) == {}
 
 
 @pytest.mark.parametrize(
@@ -31,4 +31,4 @@ def test_a_person_has_a_name_for_each_chat() -> None:
 )
 def test_what_could_mean_two_things_or_too_much_is_refused(text: str, said: str) -> None:
     with pytest.raises(ConfigurationError, match=said):
-        people_of(read_yaml(text))
+        parse_user_mapping(read_yaml(text))

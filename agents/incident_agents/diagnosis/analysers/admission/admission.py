@@ -10,11 +10,11 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.analysers.admission.commands import refused
-from incident_agents.diagnosis.analysers.admission.pod_refusals import Refusal, never_made, refusals
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.analysers.admission.commands import find_command_errors
+from incident_agents.diagnosis.analysers.admission.pod_refusals import Refusal, has_uncreated_pods, refusals
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -65,7 +65,7 @@ class _Reason:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failed command and each workload whose pods are rejected, except by a quota."""
-    yield from refused(case)
+    yield from find_command_errors(case)
     for workload in case.workloads:
         rejections = list(refusals(case, workload))
         for refusal in rejections:
@@ -74,7 +74,11 @@ def analyse(case: Case) -> Iterator[Finding]:
             if (reason := _classify_rejection(case, workload, refusal)) is not None:
                 yield _build_finding(case, workload, [refusal.citation], reason)
                 break
-        if all_read(case.evidence, kinds.POD) and not any(r.message for r in rejections) and never_made(workload):
+        if (
+            is_fully_listed(case.evidence, kinds.POD)
+            and not any(r.message for r in rejections)
+            and has_uncreated_pods(workload)
+        ):
             account = fields.text(workload.object, "spec", "template", "spec", "serviceAccountName")
             if (
                 account not in ("", "default")
@@ -89,7 +93,7 @@ def _build_finding(case: Case, workload: Workload, citations: list[Citation], re
         evidence.append(citing.of_object(workload.object, "spec.template.spec.serviceAccountName"))
     if workload.kind == "Deployment":
         evidence.append(citing.of_object(workload.object, "status.readyReplicas"))
-    return of_workload(
+    return build_workload_finding(
         reason.cause,
         workload,
         confidence=reason.confidence,
@@ -153,4 +157,4 @@ def _score_missing_account(case: Case, workload: Workload, name: str) -> int:
     current_name = fields.text(workload.object, "spec", "template", "spec", "serviceAccountName")
     if current_name and current_name != name:
         return 0  # only an older revision used it
-    return 94 if collected and all_read(case.evidence, kinds.SERVICE_ACCOUNT) else _UNCONFIRMED_CONFIDENCE
+    return 94 if collected and is_fully_listed(case.evidence, kinds.SERVICE_ACCOUNT) else _UNCONFIRMED_CONFIDENCE

@@ -9,7 +9,7 @@ from functools import partial
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms import known_errors
-from incident_agents.diagnosis.symptoms.known_errors import Told
+from incident_agents.diagnosis.symptoms.known_errors import KnownErrorMatch
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
@@ -18,7 +18,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import target_of
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.matcher import holding
+from incident_commander.evidence.logs.matcher import filter_lines_containing
 
 _COMMANDS = ("kubectl", "helm")
 _COMMAND_ERRORS = [error for error in known_errors.ALL if error.system in _COMMANDS]
@@ -40,9 +40,9 @@ _OBJECT_REFERENCE = re.compile(
 """An object reference in an API server or Helm error."""
 
 
-def refused(case: Case) -> Iterator[Finding]:
+def find_command_errors(case: Case) -> Iterator[Finding]:
     """Yield one finding for each known error in saved command output."""
-    first_matches: dict[str, tuple[Told, str, Callable[[str], Citation]]] = {}
+    first_matches: dict[str, tuple[KnownErrorMatch, str, Callable[[str], Citation]]] = {}
     for line, cite in _iter_saved_lines(case):
         if (candidate := _match_known_error(case, line)) is not None:
             first_matches.setdefault(candidate.error.name, (candidate, line, cite))
@@ -65,7 +65,7 @@ def refused(case: Case) -> Iterator[Finding]:
         )
 
 
-def _is_in_release_status(case: Case, match: Told) -> bool:
+def _is_in_release_status(case: Case, match: KnownErrorMatch) -> bool:
     """Return True if a Helm Release reports the same error in its conditions, and so gets its own finding."""
     releases = (
         release for group in case.evidence.objects.values() for release in group if release.get("kind") == "Release"
@@ -78,17 +78,19 @@ def _is_in_release_status(case: Case, match: Told) -> bool:
     return any(map(match.error.phrases.search, messages))
 
 
-def _match_known_error(case: Case, line: str) -> Told | None:
+def _match_known_error(case: Case, line: str) -> KnownErrorMatch | None:
     if not case.evidence.pasted:
-        return known_errors.first_of(_SAVED_OUTPUT_ERRORS, line)
+        return known_errors.match_known_error(_SAVED_OUTPUT_ERRORS, line)
     from_server = line.startswith(_SERVER_ERROR_PREFIX)
-    return known_errors.first_of(_PASTED_ERRORS, line) or (known_errors.told_by_product(line) if from_server else None)
+    return known_errors.match_known_error(_PASTED_ERRORS, line) or (
+        known_errors.match_product_error(line) if from_server else None
+    )
 
 
 def _iter_saved_lines(case: Case) -> Iterator[tuple[str, Callable[[str], Citation]]]:
     """Yield each line that belongs to no collected pod, with a function that cites it."""
     for note in case.evidence.notes:
-        lines = note.lines if case.evidence.pasted else holding(note.lines, _KEYWORDS)
+        lines = note.lines if case.evidence.pasted else filter_lines_containing(note.lines, _KEYWORDS)
         yield from ((line, partial(citing.of_note, note)) for line in lines)
     for log in case.evidence.logs if case.evidence.pasted else ():
         if case.find(kinds.POD, log.namespace, log.pod) is None:
@@ -114,7 +116,7 @@ def _find_exhausted_budget(case: Case, namespace: str) -> TargetRef | None:
     return target_of(exhausted[0]) if len(exhausted) == 1 else None
 
 
-def _find_target(case: Case, match: Told) -> TargetRef | None:
+def _find_target(case: Case, match: KnownErrorMatch) -> TargetRef | None:
     """Return the object named in the error, falling back to the only unhealthy workload."""
     groups = match.said.groupdict()
     if groups.get("node"):

@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.topology.makers import custom
+from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -60,7 +60,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 action=f"kubectl describe namespace {name}",
             )
         }
-        yield of_object(
+        yield build_object_finding(
             Cause.NAMESPACE_TERMINATING,
             namespace,
             confidence=84 if blocking else 66,
@@ -91,7 +91,7 @@ def _find_deleted_application(case: Case, namespace: Object) -> str:
     name = fields.strings(namespace, "metadata", "annotations").get(_TRACKING_ANNOTATION, "").partition(":")[0]
     is_active = any(
         fields.name(obj) == name and not fields.text(obj, "metadata", "deletionTimestamp")
-        for obj in custom(case)
+        for obj in iter_custom_resources(case)
         if fields.text(obj, "kind") == "Application"
     )
     return "" if is_active else name

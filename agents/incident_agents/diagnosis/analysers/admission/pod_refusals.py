@@ -11,7 +11,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.webhooks import failed_call
 from incident_commander.ports import Object
 
@@ -55,7 +55,7 @@ def _find_logged_rejections(case: Case, workload: Workload) -> Iterator[Refusal]
         for entry in transcript.holding(("is forbidden: ", "failed calling webhook")):
             message = entry.line.replace('\\"', '"')
             refused = _POD_FORBIDDEN.search(message) or failed_call(message)
-            ongoing = transcript.recency(entry.last) >= LATELY or "must specify" in message
+            ongoing = transcript.recency(entry.last) >= RECENCY_RECENT or "must specify" in message
             if refused is not None and ongoing:
                 yield Refusal(message, citing.of_log(transcript.log, entry.line))
 
@@ -70,7 +70,7 @@ def _find_replica_set_events(case: Case, workload: Workload) -> Iterator[Object]
             yield event
 
 
-def never_made(workload: Workload) -> bool:
+def has_uncreated_pods(workload: Workload) -> bool:
     """Return True if fewer pods exist than desired, counting pending and failing pods."""
     desired = workload.health.desired
     alive = [p for p in workload.pods if not pods.terminating(p) and not pods.finished(p)]

@@ -7,22 +7,22 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.analysers.admission.pod_refusals import never_made, refusals
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.analysers.admission.pod_refusals import has_uncreated_pods, refusals
 from incident_agents.diagnosis.analysers.scheduling import filters
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.topology.configuration import given
-from incident_agents.diagnosis.topology.names import in_cluster, passes_on
-from incident_agents.diagnosis.topology.routes import routed
+from incident_agents.diagnosis.topology.configuration import settings_by_host
+from incident_agents.diagnosis.topology.names import has_gateway_name, in_cluster
+from incident_agents.diagnosis.topology.routes import list_routes
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import in_value, is_ip
+from incident_commander.evidence.addresses import is_ip, parse_config_addresses
 from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.ports import Object
 
@@ -48,7 +48,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             if (finding := _build_finding(case, workload, refusal.message, refusal.citation)) is not None:
                 yield finding
                 break
-        if not any(r.message for r in rejections) and never_made(workload):
+        if not any(r.message for r in rejections) and has_uncreated_pods(workload):
             yield from _infer_exceeded_quotas(case, workload)
 
 
@@ -81,7 +81,7 @@ def _build_finding(case: Case, workload: Workload, message: str, citation: Citat
             f"Set {match['what']} for each container of {workload.short}, or add defaults with a LimitRange.",
             target=workload.short,
         )
-    finding = of_workload(
+    finding = build_workload_finding(
         Cause.QUOTA_EXCEEDED,
         workload,
         confidence=90,
@@ -104,7 +104,9 @@ def _count_pods_if_usage_stale(case: Case, namespace: str, used: str) -> int | N
     """Return the actual pod count if the quota records far more, or None if not or if the pod list is incomplete."""
     recorded = next((int(m[1]) * (1000 if m[2] else 1) for m in [_POD_USAGE.search(used)] if m is not None), 0)
     actual = sum(fields.namespace(pod) == namespace for pod in case.evidence.of(kinds.POD))
-    partial = not all_read(case.evidence, kinds.POD, namespace) or any("pods" in gap for gap in case.evidence.gaps)
+    partial = not is_fully_listed(case.evidence, kinds.POD, namespace) or any(
+        "pods" in gap for gap in case.evidence.gaps
+    )
     return actual if recorded > _STALE_USAGE_FACTOR * max(actual, _STALE_USAGE_FACTOR) and not partial else None
 
 
@@ -124,7 +126,7 @@ def _resolve_quota(case: Case, workload: Workload, name: str, quota: Object | No
     """Return a reference to the quota, even if quotas were not collected, or None if it no longer exists."""
     if quota is not None:
         return target_of(quota)
-    if all_read(case.evidence, kinds.RESOURCE_QUOTA, workload.namespace):
+    if is_fully_listed(case.evidence, kinds.RESOURCE_QUOTA, workload.namespace):
         return None
     kind = kinds.RESOURCE_QUOTA
     return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=workload.target.namespace, name=name)
@@ -152,7 +154,7 @@ def _infer_exceeded_quotas(case: Case, workload: Workload) -> Iterator[Finding]:
                 "used": ",".join(f"{r}={used.get(r, 0)}" for r in exceeded),
                 "hard": ",".join(f"{r}={hard[r]}" for r in exceeded),
             }
-            yield of_object(
+            yield build_object_finding(
                 Cause.QUOTA_EXCEEDED,
                 quota,
                 confidence=84,
@@ -174,7 +176,7 @@ def _compute_pod_usage(template: Object, resource: str) -> Decimal:
     if kind == "limits":
         limits = (fields.quantity(c.spec, "resources", "limits", name) for c in pods.containers(template) if not c.init)
         return sum((amount for amount in limits if amount is not None), Decimal(0))
-    return filters.requested(template, name)
+    return filters.compute_request(template, name)
 
 
 def _cite_quota(quota: Object | None) -> list[Citation]:
@@ -237,12 +239,12 @@ def _find_missing_service(case: Case, quota: Object) -> _MissingObject:
 def _group_callers_by_host(case: Case, namespace: str) -> dict[str, list[tuple[Workload, Citation]]]:
     """Map possible Service names to the workloads whose settings or gateway routes refer to them."""
     callers_by_host: dict[str, list[tuple[Workload, Citation]]] = {}
-    for host, settings in given(case, namespace).items():
+    for host, settings in settings_by_host(case, namespace).items():
         if callers := [(w, s.citation) for w, s in settings if s.sure and _may_be_a_service(s.address.host, namespace)]:
             callers_by_host[host] = callers
-    for workload in (w for w in case.workloads if w.namespace == namespace and passes_on(w)):
-        for route in routed(case, workload):
-            for address in in_value(route.to) if route.service is None else ():
+    for workload in (w for w in case.workloads if w.namespace == namespace and has_gateway_name(w)):
+        for route in list_routes(case, workload):
+            for address in parse_config_addresses(route.to) if route.service is None else ():
                 if _may_be_a_service(address.host, namespace):
                     callers_by_host.setdefault(address.host.split(".")[0], []).append((workload, route.citation))
     return callers_by_host
@@ -272,7 +274,7 @@ def _find_missing_claim(case: Case, quota: Object) -> _MissingObject:
 def _build_exhausted_finding(quota: Object, resource: str, missing: _MissingObject) -> Finding:
     hard, used = (str(fields.mapping(quota, "status", part).get(resource, ""))[:64] for part in ("hard", "used"))
     name = fields.name(quota)
-    return of_object(
+    return build_object_finding(
         Cause.QUOTA_EXCEEDED,
         quota,
         confidence=missing.confidence,

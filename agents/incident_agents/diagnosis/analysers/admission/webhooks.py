@@ -8,12 +8,12 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from incident_agents.diagnosis.analysers.admission.pod_refusals import refusals
-from incident_agents.diagnosis.analysers.custom.remarks import remarks
-from incident_agents.diagnosis.analysers.custom.ties import resources
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.status_problems import find_status_problems
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -52,19 +52,19 @@ class _FailedCall:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failing webhook Service, attributed to its backend or else its configuration."""
-    for (namespace, name), calls in grouped(_calls(case), lambda call: call.service).items():
-        backend = behind_service(case, case.find(kinds.SERVICE, namespace, name))
+    for (namespace, name), calls in group_by(_find_failed_calls(case), lambda call: call.service).items():
+        backend = find_service_backend(case, case.find(kinds.SERVICE, namespace, name))
         yield _build_finding(case, calls, backend, _find_configuration(case, calls[0].name))
 
 
-def _calls(case: Case) -> Iterator[_FailedCall]:
+def _find_failed_calls(case: Case) -> Iterator[_FailedCall]:
     for workload in case.workloads:
         for refusal in refusals(case, workload):
             if (failure := failed_call(refusal.message)) is not None:
                 service = failure["place"], failure["service"]
                 yield _FailedCall(failure["name"], service, failure["why"], workload, workload.ref, refusal.citation)
     for ref, obj in resources(case).items():
-        for remark in remarks(obj):
+        for remark in find_status_problems(obj):
             if (failure := failed_call(remark.whole)) is not None:
                 cited = citing.of_object(obj, remark.path)
                 yield _FailedCall(
@@ -106,7 +106,7 @@ def _build_finding(
         if all(failure.cited.kind is CitationKind.LOG or failure.refused is None for failure in calls)
         else "pods of"
     )
-    finding = of_object(
+    finding = build_object_finding(
         Cause.ADMISSION_REFUSED,
         obj,
         confidence=94,

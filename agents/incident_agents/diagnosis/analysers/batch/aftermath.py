@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.failure_rate import fails_since, failure_behind
-from incident_agents.diagnosis.topology.calls import below, calls
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
@@ -39,7 +39,7 @@ def aftermath(case: Case, job: Object) -> Aftermath | None:
         for candidate in case.workloads
         if candidate.kind != "Job" and candidate.namespace == fields.namespace(job)
     ):
-        shared = sorted(dependencies & below(call_graph, workload.ref))
+        shared = sorted(dependencies & transitive_callees(call_graph, workload.ref))
         if (
             started_at is None
             or (dependencies and not shared)

@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from incident_agents.diagnosis.analysers.batch.contested import contested
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.analysers.batch.scaling_conflicts import find_scaling_conflicts
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
-from incident_agents.diagnosis.topology.controllers import without_figures
+from incident_agents.diagnosis.topology.controllers import advise_on_missing_metrics
+from incident_agents.diagnosis.topology.custom_owners import find_replica_controllers
 from incident_agents.diagnosis.topology.injectors import annotation
-from incident_agents.diagnosis.topology.makers import taken_over
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -35,7 +35,7 @@ _EVICTION_REFUSED = phrases("EvictionRefused")
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failing or conflicting HPA, and for each PodDisruptionBudget that blocks a drain."""
-    yield from contested(case)
+    yield from find_scaling_conflicts(case)
     yield from _find_overlapping_budgets(case)
     for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
         for n, condition in enumerate(fields.items(hpa, "status", "conditions")):
@@ -63,7 +63,7 @@ def _is_scaled_to_zero(case: Case, hpa: Object, condition: Object) -> bool:
     if (scaled := case.topology.scale_target(hpa)) is not None:
         return fields.integer(scaled, "spec", "replicas") == 0
     kind, name = (fields.text(hpa, "spec", "scaleTargetRef", part) for part in ("kind", "name"))
-    is_taken_over = f"{kind}/{fields.namespace(hpa)}/{name}" in taken_over(case)
+    is_taken_over = f"{kind}/{fields.namespace(hpa)}/{name}" in find_replica_controllers(case)
     return is_taken_over and fields.integer(hpa, "status", "currentReplicas") == 0
 
 
@@ -89,7 +89,7 @@ def _find_overlapping_budgets(case: Case) -> Iterator[Finding]:
         ]
         if len(budgets) > 1:
             names = " and ".join(fields.name(budget) for budget in budgets[:3])
-            yield of_object(
+            yield build_object_finding(
                 Cause.DISRUPTION_BLOCKED,
                 budgets[0],
                 confidence=90,
@@ -133,7 +133,7 @@ def _find_blocked_drain(case: Case, budget: Object) -> Iterator[Finding]:
     nodes = [cordoned[fields.text(p, "spec", "nodeName")] for p in remaining]
     permanent_block = _explain_permanent_block(case, budget, covered)
     movable = _find_movable_deployment(case, covered) if permanent_block and remaining and healthy >= desired else ""
-    yield of_object(
+    yield build_object_finding(
         Cause.DISRUPTION_BLOCKED,
         budget,
         confidence=confidence,
@@ -157,7 +157,7 @@ _DRAIN_ERROR = re.compile(
 """https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/drain/drain.go"""
 
 
-@once
+@cached_per_case
 def _parse_drain_errors(case: Case) -> Iterator[tuple[str, str, Citation]]:
     """Yield namespace, name and citation for each pod that a budget blocked in saved ``kubectl drain`` output."""
     seen: set[tuple[str, str]] = set()
@@ -252,7 +252,7 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
     scaled = case.topology.scale_target(hpa)
     workload = case.workload_of(scaled) if scaled is not None else None
     facts = {"hpa": fields.name(hpa), "reason": reason or clean_line(message)[:256]}
-    metrics_remedy, servers = without_figures(case, message)
+    metrics_remedy, servers = advise_on_missing_metrics(case, message)
     no_request = _NO_REQUEST.search(message)
     if (
         no_request is not None
@@ -294,7 +294,7 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
             ),
         )
     cited_fields = ("reason", "message") if reason else ("message",)
-    finding = of_object(
+    finding = build_object_finding(
         Cause.HPA_CANNOT_SCALE,
         hpa,
         confidence=66,
@@ -347,7 +347,7 @@ def _build_selector_overlap_finding(
     """
     labels = ",".join(f"{k}={v}" for k, v in fields.strings(workload.object, "spec", "selector", "matchLabels").items())
     problem = f"container {no_request['container']} has no request for {no_request['resource']}"
-    return of_object(
+    return build_object_finding(
         Cause.HPA_CANNOT_SCALE,
         other.object,
         confidence=86,

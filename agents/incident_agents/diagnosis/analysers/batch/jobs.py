@@ -9,15 +9,15 @@ from typing import Any
 
 from incident_agents.diagnosis.analysers.batch.aftermath import aftermath
 from incident_agents.diagnosis.analysers.batch.interruptions import interruption
-from incident_agents.diagnosis.analysers.batch.time_zones import by_another_clock
-from incident_agents.diagnosis.analysers.custom.ties import made_with
+from incident_agents.diagnosis.analysers.batch.time_zones import check_time_zone
+from incident_agents.diagnosis.analysers.custom.relations import find_managers_and_services
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.alerts import alerted
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.exit_reason import exit_reason
-from incident_agents.diagnosis.symptoms.log_highlights import last_words, quote
-from incident_agents.diagnosis.symptoms.old_jobs import failed, followed, is_over
+from incident_agents.diagnosis.symptoms.log_highlights import cite_last_lines, quote
+from incident_agents.diagnosis.symptoms.old_jobs import has_job_failed, has_successful_successor, is_obsolete_job
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -52,12 +52,12 @@ def analyse(case: Case) -> Iterator[Finding]:
             or _check_overlapping_runs(case, cron_job)
             or _check_failed_runs(case, cron_job)
             or _check_hung_run(case, cron_job)
-            or (by_another_clock(cron_job) if case.evidence.pasted and not case.sick else None)
+            or (check_time_zone(cron_job) if case.evidence.pasted and not case.sick else None)
         )
         if finding is not None:
             yield finding
     for job in case.evidence.of(kinds.JOB):
-        standalone = case.topology.owner(job) is None and not followed(case, job)
+        standalone = case.topology.owner(job) is None and not has_successful_successor(case, job)
         if (standalone or case.is_target(job)) and (
             finding := _check_failed_job(case, job) or _check_blocking_sidecar(case, job)
         ) is not None:
@@ -113,7 +113,7 @@ def _check_schedule(case: Case, cron_job: Object) -> Finding | None:
         detail = clean_line(fields.text(event, "message"))[:300]
         remedy = _SCHEDULE_REMEDIES[fields.text(event, "reason")].format(name=name)
         evidence = [citing.of_event(event)]
-    return of_object(
+    return build_object_finding(
         Cause.CRON_JOB_FAILING,
         cron_job,
         confidence=84 if event is not None else 66,
@@ -137,7 +137,7 @@ def _check_overlapping_runs(case: Case, cron_job: Object) -> Finding | None:
         return None
     waiting = [w for w, pod in case.sick if fields.condition(pod, "PodScheduled").get("status") == "False"]
     name = fields.name(cron_job)
-    return of_object(
+    return build_object_finding(
         Cause.CRON_JOB_FAILING,
         cron_job,
         confidence=92 if waiting else 58,
@@ -165,7 +165,7 @@ def _check_blocking_sidecar(case: Case, job: Object) -> Finding | None:
     if not sidecars or (started_at is not None and case.now - started_at < _SIDECAR_GRACE_PERIOD):
         return None
     detail = f"its work is done, but the sidecar {sidecars} is still running"
-    return of_object(
+    return build_object_finding(
         Cause.JOB_FAILED,
         job,
         confidence=72,
@@ -190,11 +190,11 @@ def _check_failed_runs(case: Case, cron_job: Object) -> Finding | None:
         if last_success is None
         or (created_at := fields.created(job)) is None
         or created_at >= last_success
-        or not (failed(job) or _count_failed_pods(job))
+        or not (has_job_failed(job) or _count_failed_pods(job))
     ]
     finished = [(at, job) for job in owned if (at := finished_at(job)) is not None]
     finished.sort(key=lambda pair: pair[0], reverse=True)
-    failures = len(list(takewhile(failed, (job for _, job in finished))))
+    failures = len(list(takewhile(has_job_failed, (job for _, job in finished))))
     retrying = [j for j in owned if finished_at(j) is None and _count_failed_pods(j)]
     if not retrying and (failures == 0 or fields.flag(cron_job, "spec", "suspend")):
         return None
@@ -205,7 +205,7 @@ def _check_failed_runs(case: Case, cron_job: Object) -> Finding | None:
         advice = {"remedy": interrupted.remedy}
     name = fields.name(cron_job)
     outcome = f"{failures} Jobs failed, the latest is" if failures > 1 else "Job failed,"
-    return of_object(
+    return build_object_finding(
         Cause.CRON_JOB_FAILING,
         cron_job,
         confidence=80 if failures >= 2 else 70 if failures == 1 else 58,
@@ -234,7 +234,7 @@ def _check_hung_run(case: Case, cron_job: Object) -> Finding | None:
         return None
     skip_events = case.events(cron_job, "JobAlreadyActive")[:1]
     missed = sum(fields.integer(e, "count") or 1 for e in skip_events)
-    has_alert = any(workload.ref == reference(cron_job) for _, workload in alerted(case))
+    has_alert = any(workload.ref == reference(cron_job) for _, workload in find_workload_alerts(case))
     if missed < _MIN_MISSED_RUNS and not has_alert:
         return None
     name, hours = fields.name(cron_job), elapsed.total_seconds() / 3600
@@ -251,8 +251,8 @@ def _check_hung_run(case: Case, cron_job: Object) -> Finding | None:
             f"Check what the Job is waiting for, then delete it: {delete_command}. Set activeDeadlineSeconds in the "
             "Job template."
         )
-    log_citations = [cited for pod in case.topology.pods_of(job) for cited in last_words(case, pod)]
-    return of_object(
+    log_citations = [cited for pod in case.topology.pods_of(job) for cited in cite_last_lines(case, pod)]
+    return build_object_finding(
         Cause.CRON_JOB_FAILING,
         cron_job,
         confidence=76 if has_alert and missed else 68,
@@ -293,7 +293,9 @@ def _cite_last_success(cron_job: Object) -> list[Citation]:
 
 
 def _check_failed_job(case: Case, job: Object) -> Finding | None:
-    if fields.condition(job, "Complete").get("status") == "True" or not (failed(job) or _count_failed_pods(job)):
+    if fields.condition(job, "Complete").get("status") == "True" or not (
+        has_job_failed(job) or _count_failed_pods(job)
+    ):
         return None
     failure, evidence = _describe_failure(case, job)
     facts = {"job": fields.name(job), "failure": failure}
@@ -313,18 +315,18 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
     exit_message, advice = _explain_exit(case, job)
     if interrupted is None and (impact := aftermath(case, job)) is not None:
         exit_message, evidence, advice = exit_message + impact.words, [*evidence, impact.cited], impact.advice | advice
-    return of_object(
+    return build_object_finding(
         Cause.JOB_FAILED,
         job,
         confidence=_OLD_FAILURE_CONFIDENCE
-        if is_over(case, job)
+        if is_obsolete_job(case, job)
         else 78
-        if failed(job) or interrupted is not None
+        if has_job_failed(job) or interrupted is not None
         else 58,
-        summary=f"Job {fields.name(job)} {'failed' if failed(job) else 'is failing'}: {failure}{exit_message}",
+        summary=f"Job {fields.name(job)} {'failed' if has_job_failed(job) else 'is failing'}: {failure}{exit_message}",
         evidence=evidence,
         facts=advice | facts,
-        about=[*case.topology.pods_of(job), *made_with(case, job)],
+        about=[*case.topology.pods_of(job), *find_managers_and_services(case, job)],
     )
 
 
@@ -338,7 +340,7 @@ def _advise_on_deadline(job: Object, failure: str, other_runs: Sequence[Object])
     durations = [
         (end - start).total_seconds()
         for run in other_runs
-        if not failed(run)
+        if not has_job_failed(run)
         and (start := fields.moment(run, "status", "startTime")) is not None
         and (end := finished_at(run)) is not None
     ]

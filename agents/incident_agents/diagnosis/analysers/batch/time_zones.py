@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -18,7 +18,7 @@ _HOUR = re.compile(r"\S+\s+\d[\d,-]*\s")
 _CONFIDENCE = 76
 
 
-def by_another_clock(cron_job: Object) -> Finding | None:
+def check_time_zone(cron_job: Object) -> Finding | None:
     """Return a finding if the CronJob's container sets a time zone that its schedule does not use.
 
     Call this only for a CronJob that the user asked about: most UTC schedules are intentional.
@@ -32,7 +32,7 @@ def by_another_clock(cron_job: Object) -> Finding | None:
     if _HOUR.match(schedule) is None:
         return None
     name = fields.name(cron_job)
-    return of_object(
+    return build_object_finding(
         Cause.CRON_JOB_FAILING,
         cron_job,
         confidence=_CONFIDENCE,

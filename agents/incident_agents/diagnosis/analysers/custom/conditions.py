@@ -8,23 +8,34 @@ from datetime import UTC, datetime, timedelta
 from itertools import islice
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.analysers.custom.echoes import echoed
-from incident_agents.diagnosis.analysers.custom.reconcile_errors import ReconcileError, logged_about, unseen
-from incident_agents.diagnosis.analysers.custom.remarks import Remark, innermost, remarks
-from incident_agents.diagnosis.analysers.custom.retired_labels import lost_nodes
-from incident_agents.diagnosis.analysers.custom.ties import RUN, brings_nodes, naming, owner, resources, ties
-from incident_agents.diagnosis.analysers.custom.unattended import unattended
-from incident_agents.diagnosis.case import Case, grouped, once
-from incident_agents.diagnosis.finding import Finding, Question, of_object
-from incident_agents.diagnosis.symptoms.suffering import suffers
-from incident_agents.diagnosis.topology.controllers import AUTOSCALER, keepers, responsible
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.analysers.custom.echoes import find_matching_log_line
+from incident_agents.diagnosis.analysers.custom.reconcile_errors import (
+    ReconcileError,
+    find_errors_of_uncollected,
+    find_reconcile_errors,
+)
+from incident_agents.diagnosis.analysers.custom.relations import (
+    RUN,
+    find_alert_for,
+    find_relations,
+    owner,
+    provisions_nodes,
+    resources,
+)
+from incident_agents.diagnosis.analysers.custom.retired_labels import find_retired_label_selectors
+from incident_agents.diagnosis.analysers.custom.status_problems import StatusProblem, find_status_problems, unwrap_error
+from incident_agents.diagnosis.analysers.custom.unreconciled import find_unreconciled
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_agents.diagnosis.finding import Finding, Question, build_object_finding
+from incident_agents.diagnosis.symptoms.impact import is_affected
+from incident_agents.diagnosis.topology.controllers import AUTOSCALER, find_controllers, find_resource_controllers
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import in_value
+from incident_commander.evidence.addresses import parse_config_addresses
 from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.ports import Object
 
@@ -51,18 +62,18 @@ _MAX_SUMMARY_MESSAGES = 2
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failed custom resource. Failed children are merged into their owner's finding."""
     failed = _find_failed_resources(case)
-    for root, objects in grouped(failed.values(), lambda obj: _find_failed_root(case, obj, failed)).items():
+    for root, objects in group_by(failed.values(), lambda obj: _find_failed_root(case, obj, failed)).items():
         yield _build_finding(case, failed[root], objects, failed)
-    for (kind, namespace, name), errors in unseen(case).items():
+    for (kind, namespace, name), errors in find_errors_of_uncollected(case).items():
         yield _build_log_only_finding(kind, namespace, name, errors)
-    yield from (finding for finding in unattended(case) if not finding.about & failed.keys())
-    yield from lost_nodes(case)
+    yield from (finding for finding in find_unreconciled(case) if not finding.about & failed.keys())
+    yield from find_retired_label_selectors(case)
 
 
 def _build_log_only_finding(kind: str, namespace: str, name: str, errors: Sequence[ReconcileError]) -> Finding:
     """Build the finding for a resource that was not collected and appears only in its controller's log."""
-    message = innermost(errors[0].error)
-    obj: Object = {**tools.typed(kind), "metadata": {"name": name, "namespace": namespace}}
+    message = unwrap_error(errors[0].error)
+    obj: Object = {**tools.get_type_meta(kind), "metadata": {"name": name, "namespace": namespace}}
     return Finding(
         Cause.CUSTOM_RESOURCE_FAILED,
         target_of(obj),
@@ -74,7 +85,7 @@ def _build_log_only_finding(kind: str, namespace: str, name: str, errors: Sequen
     )
 
 
-@once
+@cached_per_case
 def _find_failed_resources(case: Case) -> dict[str, Object]:
     """Return custom resources that report a problem, keyed by reference, excluding superseded runs and revisions."""
     candidates = (
@@ -99,7 +110,7 @@ def _is_superseded_revision(case: Case, obj: Object) -> bool:
     return int(number) < _index_ready_revisions(case).get((fields.namespace(obj), name), 0)
 
 
-@once
+@cached_per_case
 def _index_ready_revisions(case: Case) -> dict[tuple[str, str], int]:
     """Return the highest ready Revision number for each namespace and base name."""
     newest: dict[tuple[str, str], int] = {}
@@ -115,12 +126,12 @@ def _is_ready(obj: Object) -> bool:
     return fields.condition(obj, "Ready").get("status") == "True"
 
 
-@once
-def _collect_problems(case: Case, obj: Object) -> Sequence[tuple[Remark, Citation]]:
+@cached_per_case
+def _collect_problems(case: Case, obj: Object) -> Sequence[tuple[StatusProblem, Citation]]:
     """Return the resource's problems from its status and controller log, falling back to recent Warning events."""
     problems = [
         problem
-        for problem in remarks(obj)
+        for problem in find_status_problems(obj)
         if not problem.undecided or case.now - (problem.since or case.now) > _STUCK_AFTER
     ]
     created_at = fields.created(obj)
@@ -132,16 +143,19 @@ def _collect_problems(case: Case, obj: Object) -> Sequence[tuple[Remark, Citatio
             _is_resource_only_case(case) or ((since := problem.since or created_at) and case.now - since > _STUCK_AFTER)
         )
     ]
-    errors = logged_about(case, obj)
-    logged = [(Remark(innermost(problem.error), "", "", None, False), problem.cited) for problem in errors]
+    errors = find_reconcile_errors(case, obj)
+    logged = [(StatusProblem(unwrap_error(problem.error), "", "", None, False), problem.cited) for problem in errors]
     warnings = [
-        (Remark(innermost(fields.text(e, "message")), fields.text(e, "reason"), "", None, False), citing.of_event(e))
+        (
+            StatusProblem(unwrap_error(fields.text(e, "message")), fields.text(e, "reason"), "", None, False),
+            citing.of_event(e),
+        )
         for e in [e for e in case.events(obj) if e.get("type") == "Warning"][:1]
     ]
     if failures := [problem for problem in problems if not problem.works] or stuck:
         return [
             *logged,
-            *echoed(case, obj, failures),
+            *find_matching_log_line(case, obj, failures),
             *((problem, citing.of_object(obj, problem.path)) for problem in failures),
             *warnings,
         ]
@@ -178,15 +192,15 @@ class _RunSummary:
     mostly_failed: bool
 
 
-@once
+@cached_per_case
 def _summarise_runs(case: Case) -> dict[tuple[str, str, str], _RunSummary]:
     """Summarise every series of runs in a single pass, because there may be thousands of runs."""
     summaries = {}
-    for series, runs in grouped(resources(case).values(), _get_series_key).items():
+    for series, runs in group_by(resources(case).values(), _get_series_key).items():
         starts = [(at, fields.text(run, "status", "phase")) for run in runs if (at := fields.created(run)) is not None]
         finished = [at for at, phase in starts if phase not in ("Running", "Pending")]
         if starts:
-            mostly_failed = sum(bool(remarks(run)) for run in runs) >= max(_MIN_FAILED_RUNS, len(runs) / 2)
+            mostly_failed = sum(bool(find_status_problems(run)) for run in runs) >= max(_MIN_FAILED_RUNS, len(runs) / 2)
             summaries[series] = _RunSummary(max(starts)[0], max(finished, default=_NEVER), mostly_failed)
     return summaries
 
@@ -203,7 +217,7 @@ def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: 
     problems = [pair for obj in sorted(objects, key=lambda o: o is root) for pair in _collect_problems(case, obj)]
     problems.sort(key=lambda pair: (pair[0].summary, not pair[0].known))
     distinct = _deduplicate([remark for remark, _ in problems])
-    relations = ties(case, root)
+    relations = find_relations(case, root)
     # A generic "not ready" status may be caused by the workloads that the resource manages.
     is_generic = all(remark.summary for remark in distinct) or fields.text(root, "kind") == kinds.API_SERVICE.kind
     affected = _find_affected_resources(case, reference(root), failed)
@@ -213,7 +227,7 @@ def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: 
     final = any(remark.final for remark, _ in problems)
     state = "has stopped retrying" if final else "is ready, but reports" if _is_ready(root) else "is not ready"
     confidence = _score_confidence(case, affected, [remark for remark, _ in problems])
-    finding = of_object(
+    finding = build_object_finding(
         _choose_cause(root),
         root,
         confidence=min(confidence, _ISOLATED_CONFIDENCE)
@@ -226,24 +240,28 @@ def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: 
         | tools.remedy(root, combined_text, final=final, whole=full_text)
         | _get_host_fact(root),
         about=(
-            *(workload for obj in affected for workload in ties(case, obj).workloads),
+            *(workload for obj in affected for workload in find_relations(case, obj).workloads),
             *(ref for ref in relations.named if ref.startswith(("Service/", "Ingress/"))),
             *relations.claims,
             *_find_missing_services(case, root),
             # Pending pods depend on the node autoscaler, which depends on this resource.
-            *(responsible(case, AUTOSCALER) if brings_nodes(root) else ()),
+            *(find_controllers(case, AUTOSCALER) if provisions_nodes(root) else ()),
         ),
     )
     children = (
         *relations.makes,
         *(w for w in case.workloads if any(fields.name(pod) in combined_text for pod in w.pods)),
     )
-    unhealthy = (w.ref for w in (*keepers(case, root), *_find_referenced_backends(case, root)) if case.sick_of(w))
+    unhealthy = (
+        w.ref
+        for w in (*find_resource_controllers(case, root), *_find_referenced_backends(case, root))
+        if case.sick_of(w)
+    )
     dependencies = frozenset((*waits_for, *(w.ref for w in children if is_generic), *unhealthy))
     return replace(finding, depends_on=dependencies)
 
 
-@once
+@cached_per_case
 def _has_specific_failure(case: Case) -> bool:
     """Return True if any failed resource reports a specific reason. kubectl tables usually show only the state."""
     return any(
@@ -255,8 +273,8 @@ def _has_specific_failure(case: Case) -> bool:
 
 def _find_referenced_backends(case: Case, obj: Object) -> Iterator[Workload]:
     """Yield the workloads behind the Service addresses in the resource's spec."""
-    for address in in_value(str(fields.mapping(obj, "spec"))):
-        backend = behind_service(case, case.service_at(address, fields.namespace(obj)))
+    for address in parse_config_addresses(str(fields.mapping(obj, "spec"))):
+        backend = find_service_backend(case, case.service_at(address, fields.namespace(obj)))
         if backend is not None:
             yield backend
 
@@ -282,7 +300,7 @@ def _find_affected_resources(case: Case, ref: str, failed: dict[str, Object]) ->
     return list(affected.values())
 
 
-@once
+@cached_per_case
 def _find_failed_dependencies(case: Case, obj: Object) -> set[str]:
     """Return references to the failed resources named in the object's spec or status messages.
 
@@ -295,16 +313,16 @@ def _find_failed_dependencies(case: Case, obj: Object) -> set[str]:
     mentioned = (
         ref for ref, other in failed.items() if f"{fields.text(other, 'kind')} {fields.name(other)} " in messages
     )
-    return {*mentioned, *(ties(case, obj).named & failed.keys())}
+    return {*mentioned, *(find_relations(case, obj).named & failed.keys())}
 
 
-def _format_problem(remark: Remark) -> str:
+def _format_problem(remark: StatusProblem) -> str:
     omit_suffix = remark.reason.lower() in remark.words.lower() or not remark.words
     return remark.words or remark.reason if omit_suffix else f"{remark.words} ({remark.reason})"
 
 
-def _deduplicate(problems: Sequence[Remark]) -> list[Remark]:
-    distinct: list[Remark] = []
+def _deduplicate(problems: Sequence[StatusProblem]) -> list[StatusProblem]:
+    distinct: list[StatusProblem] = []
     for remark in problems:
         if not any(remark.words in other.words or other.words in remark.words for other in distinct):
             distinct.append(remark)
@@ -316,11 +334,11 @@ def _get_host_fact(obj: Object) -> dict[str, str]:
     return {"host": hosts[0]} if hosts else {}
 
 
-def _score_confidence(case: Case, affected: Sequence[Object], problems: Sequence[Remark]) -> int:
+def _score_confidence(case: Case, affected: Sequence[Object], problems: Sequence[StatusProblem]) -> int:
     owners = (owner(case, obj) for obj in affected)
-    if any(obj is not None and naming(case, obj) is not None for obj in (*affected, *owners)):
+    if any(obj is not None and find_alert_for(case, obj) is not None for obj in (*affected, *owners)):
         return _ALERTED_CONFIDENCE
-    if any(suffers(case, workload) for obj in affected for workload in ties(case, obj).workloads):
+    if any(is_affected(case, workload) for obj in affected for workload in find_relations(case, obj).workloads):
         return _IMPACT_CONFIDENCE
     if _is_resource_only_case(case):
         return _IMPACT_CONFIDENCE
@@ -363,6 +381,6 @@ def _are_pods_only_unready(case: Case, obj: Object) -> bool:
     reasons = {
         problem.reason
         for pod in (case.sick_of(workload) if workload is not None else ())
-        for problem in pods.troubles(pod)
+        for problem in pods.find_container_problems(pod)
     }
     return reasons == {"NotReady"}

@@ -5,36 +5,46 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.analysers.custom.remarks import Remark
-from incident_agents.diagnosis.analysers.custom.ties import ties
+from incident_agents.diagnosis.analysers.custom.relations import find_relations
+from incident_agents.diagnosis.analysers.custom.status_problems import StatusProblem
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.known_errors import told_by_product
+from incident_agents.diagnosis.symptoms.known_errors import match_product_error
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
 _MAX_QUOTE_LENGTH = 160
 
 
-def echoed(case: Case, obj: Object, said: Sequence[Remark]) -> list[tuple[Remark, Citation]]:
+def find_matching_log_line(
+    case: Case, obj: Object, said: Sequence[StatusProblem]
+) -> list[tuple[StatusProblem, Citation]]:
     """Return at most one recent pod log line that matches the same known error as the resource's status."""
     errors = [
-        known_error.error for entry in said if (known_error := told_by_product(entry.whole or entry.words)) is not None
+        known_error.error
+        for entry in said
+        if (known_error := match_product_error(entry.whole or entry.words)) is not None
     ]
     for error in errors[:1]:
         for transcript in (case.listen(log) for pod in _iter_pods(case, obj) for log in case.logs(pod)):
             for entry in reversed(list(transcript.holding(tuple(error.phrases.texts)))):
-                if transcript.recency(entry.last) >= LATELY and (match := error.phrases.match(entry.line)) is not None:
+                if (
+                    transcript.recency(entry.last) >= RECENCY_RECENT
+                    and (match := error.phrases.match(entry.line)) is not None
+                ):
                     excerpt = gist(entry.line, _MAX_QUOTE_LENGTH, about=match.re)
-                    return [(Remark(excerpt, "", "", None, False), citing.of_log(transcript.log, entry.line))]
+                    return [(StatusProblem(excerpt, "", "", None, False), citing.of_log(transcript.log, entry.line))]
     return []
 
 
 def _iter_pods(case: Case, obj: Object) -> Iterator[Object]:
     """Yield the resource's pods. A pod known only from its log matches if it is named ``<resource>-<number>``."""
-    managed, numbered = {w.ref for w in ties(case, obj).makes}, re.compile(rf"{re.escape(fields.name(obj))}-\d+")
+    managed, numbered = (
+        {w.ref for w in find_relations(case, obj).makes},
+        re.compile(rf"{re.escape(fields.name(obj))}-\d+"),
+    )
     for workload in case.workloads:
         is_local_pod = workload.kind == "Pod" and workload.namespace == fields.namespace(obj)
         if workload.ref in managed or (is_local_pod and numbered.fullmatch(workload.name)):

@@ -8,11 +8,16 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.analysers.custom.suspended_jobs import missed
-from incident_agents.diagnosis.analysers.custom.ties import instructions, naming, resources, ties
+from incident_agents.diagnosis.analysers.custom.relations import (
+    find_alert_for,
+    find_relations,
+    get_controller_annotations,
+    resources,
+)
+from incident_agents.diagnosis.analysers.custom.suspended_jobs import find_suspended_cron_jobs
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Question, of_object
-from incident_agents.diagnosis.symptoms.suffering import suffers
+from incident_agents.diagnosis.finding import Finding, Question, build_object_finding
+from incident_agents.diagnosis.symptoms.impact import is_affected
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
@@ -42,22 +47,22 @@ class _Pause:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each paused resource that could explain an alert or an unhealthy workload."""
-    yield from missed(case)
+    yield from find_suspended_cron_jobs(case)
     for obj in resources(case).values():
         pause = _detect_pause(obj)
         if pause is None:
             continue
-        relations = ties(case, obj)
+        relations = find_relations(case, obj)
         idle = [w for w in relations.makes if not w.living and fields.integer(w.object, "spec", "replicas") == 0]
-        affected = [w for w in relations.workloads if suffers(case, w)]
-        alert = naming(case, obj)
+        affected = [w for w in relations.workloads if is_affected(case, w)]
+        alert = find_alert_for(case, obj)
         # A paste with a paused resource, its idle workload and no other failure is a question about missing pods.
         is_quiet_paste = case.evidence.pasted and not case.sick
         if alert is None and not affected and not (idle and (case.alerts or is_quiet_paste)):
             continue
         kind, name = fields.text(obj, "kind"), fields.name(obj)
         idle_note = f", which keeps {idle[0].ref} at zero replicas" if idle else ""
-        yield of_object(
+        yield build_object_finding(
             Cause.RECONCILIATION_PAUSED,
             obj,
             confidence=92 if alert is not None else 84 if idle and (case.alerts or affected) else 70,
@@ -75,7 +80,7 @@ def _detect_pause(obj: Object) -> _Pause | None:
     for field in _PAUSE_FIELDS:
         if fields.flag(obj, "spec", field):
             return _Pause(f"spec.{field}", f"spec.{field}: true", False)
-    for key, value in instructions(obj).items():
+    for key, value in get_controller_annotations(obj).items():
         name, off = key.rpartition("/")[2], value.lower() in _OFF
         if (_PAUSE_ANNOTATION.search(name) and not off) or (
             _RECONCILE_ANNOTATION.search(name) and not _PAUSE_ANNOTATION.search(name) and off
@@ -98,7 +103,7 @@ def _build_resume_command(obj: Object, pause: _Pause) -> str:
     if pause.annotation:
         return f"kubectl annotate {kind} {name}{namespace_flag} {pause.path}-"
     patch = json.dumps({"spec": {pause.path.removeprefix("spec."): False}})
-    return tools.resumption(obj) or f"kubectl patch {kind} {name}{namespace_flag} --type=merge -p '{patch}'"
+    return tools.get_resume_command(obj) or f"kubectl patch {kind} {name}{namespace_flag} --type=merge -p '{patch}'"
 
 
 def _describe_author(obj: Object, pause: _Pause) -> str:

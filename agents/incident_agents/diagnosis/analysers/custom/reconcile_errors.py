@@ -17,15 +17,15 @@ from functools import cache
 from typing import Any
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.analysers.custom.ties import RUN, resources
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.analysers.custom.relations import RUN, resources
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.heads import level_in
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.structured import record_of
 from incident_commander.ports import Object
 
@@ -69,14 +69,14 @@ class ReconcileError:
         return citing.of_log(self.log, self.line)
 
 
-def logged_about(case: Case, obj: Object) -> list[ReconcileError]:
+def find_reconcile_errors(case: Case, obj: Object) -> list[ReconcileError]:
     """Return the latest reconcile errors for the resource, newest first."""
     kind, namespace = fields.text(obj, "kind").lower(), fields.namespace(obj)
     errors = _index_errors(case).get((namespace, fields.name(obj)), [])
     return [error for error in errors if error.kind in (kind, "")][:_MAX_ERRORS]
 
 
-def unseen(case: Case) -> dict[tuple[str, str, str], list[ReconcileError]]:
+def find_errors_of_uncollected(case: Case) -> dict[tuple[str, str, str], list[ReconcileError]]:
     """Return reconcile errors for uncollected resources of known tools, keyed by kind, namespace and name."""
     by_resource: dict[tuple[str, str, str], list[ReconcileError]] = {}
     for (namespace, name), errors in _index_errors(case).items():
@@ -90,11 +90,13 @@ def unseen(case: Case) -> dict[tuple[str, str, str], list[ReconcileError]]:
 @cache
 def _index_tool_kinds() -> Mapping[str, str]:
     """Return the custom resource kinds in ``tools.toml``, keyed by their lower-case form."""
-    names = (kind.partition(".")[0] for kind, entry in tools.known().items() if "group" in entry or "." in kind)
+    names = (
+        kind.partition(".")[0] for kind, entry in tools.load_tool_entries().items() if "group" in entry or "." in kind
+    )
     return {kind.lower(): kind for kind in names if kinds.kind_named(kind) is None}
 
 
-@once
+@cached_per_case
 def _index_errors(case: Case) -> dict[tuple[str, str], list[ReconcileError]]:
     """Return the reconcile errors in all current logs, keyed by resource namespace and name."""
     errors: dict[tuple[str, str], list[ReconcileError]] = {}
@@ -105,7 +107,7 @@ def _index_errors(case: Case) -> dict[tuple[str, str], list[ReconcileError]]:
                 continue
             if _TRANSIENT.search(entry.line):
                 continue
-            is_recent = transcript.recency(entry.last) >= LATELY
+            is_recent = transcript.recency(entry.last) >= RECENCY_RECENT
             for error in _parse_error(transcript.log, entry.line, is_recent, custom_kinds):
                 errors.setdefault((error.namespace, error.name), []).append(error)
     return errors
@@ -120,7 +122,7 @@ def subject(line: str) -> Object | None:
     builtin = next((candidate for candidate in kinds.ALL if candidate.kind.lower() == kind.lower()), None)
     if not name or (builtin is None and kind.lower() not in _index_tool_kinds()):
         return None
-    type_meta = builtin.body() if builtin is not None else tools.typed(_index_tool_kinds()[kind.lower()])
+    type_meta = builtin.body() if builtin is not None else tools.get_type_meta(_index_tool_kinds()[kind.lower()])
     return {**type_meta, "metadata": {"name": name, "namespace": namespace}}
 
 

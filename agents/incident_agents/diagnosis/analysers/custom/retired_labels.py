@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
+from incident_agents.diagnosis.analysers.custom.relations import resources
 from incident_agents.diagnosis.analysers.scheduling.placement_remedies import RENAMED
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_object
-from incident_agents.diagnosis.symptoms.suffering import felt
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -18,7 +18,7 @@ _IMPACT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 60
 """The confidence with and without an affected workload."""
 
 
-def lost_nodes(case: Case) -> Iterator[Finding]:
+def find_retired_label_selectors(case: Case) -> Iterator[Finding]:
     """Yield a finding for each renamed node label that a custom resource still uses."""
     labels = {label for node in case.evidence.of(kinds.NODE) for label in fields.strings(node, "metadata", "labels")}
     removed = [old for old, new in RENAMED.items() if old not in labels and new in labels]
@@ -26,15 +26,15 @@ def lost_nodes(case: Case) -> Iterator[Finding]:
         return
     specs = {ref: json.dumps(fields.mapping(obj, "spec")) for ref, obj in resources(case).items()}
     usages = ((old, ref) for ref, spec in specs.items() for old in removed if old in spec)
-    for old, group in grouped(usages, lambda usage: usage[0]).items():
+    for old, group in group_by(usages, lambda usage: usage[0]).items():
         affected = [resources(case)[ref] for _, ref in group]
         first = affected[0]
         names = ", ".join(f"{fields.text(resource, 'kind')} {fields.name(resource)}" for resource in affected[:3])
-        yield of_object(
+        yield build_object_finding(
             Cause.CUSTOM_RESOURCE_FAILED,
             first,
             confidence=_IMPACT_CONFIDENCE
-            if any(felt(case, workload) for workload in case.workloads)
+            if any(find_affected_workloads(case, workload) for workload in case.workloads)
             else _NO_IMPACT_CONFIDENCE,
             summary=f"no node has the label {old} any more, but the node selector of {names} requires it",
             evidence=[citing.of_object(first, "spec")],

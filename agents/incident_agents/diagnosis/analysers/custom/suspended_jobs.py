@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -22,7 +22,7 @@ _GENERIC_TOKENS = frozenset({"cron", "cronjob", "sync", "refresh", "update", "im
 _CONFIDENCE = 72
 
 
-def missed(case: Case) -> Iterator[Finding]:
+def find_suspended_cron_jobs(case: Case) -> Iterator[Finding]:
     """Yield a finding for each suspended CronJob whose name matches a stale-data warning in a workload's log."""
     for cron_job in (obj for obj in case.evidence.of(kinds.CRON_JOB) if fields.flag(obj, "spec", "suspend")):
         name, namespace = fields.name(cron_job), fields.namespace(cron_job)
@@ -30,7 +30,7 @@ def missed(case: Case) -> Iterator[Finding]:
             (workload, log, line)
             for workload in case.workloads
             if workload.namespace == namespace and workload.name != name
-            for log, line in said(case, workload, _STALE_DATA)
+            for log, line in find_recent_matches(case, workload, _STALE_DATA)
             if level_in(line) >= Level.WARN
             and (
                 name in line
@@ -40,7 +40,7 @@ def missed(case: Case) -> Iterator[Finding]:
         if warnings:
             workload, log, line = warnings[-1]
             patch = """-p '{"spec":{"suspend":false}}'"""
-            yield of_object(
+            yield build_object_finding(
                 Cause.RECONCILIATION_PAUSED,
                 cron_job,
                 confidence=_CONFIDENCE,

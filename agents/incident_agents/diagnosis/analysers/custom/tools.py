@@ -9,7 +9,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from incident_agents.diagnosis.finding import LONGEST
+from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_commander.evidence import fields
@@ -20,15 +20,18 @@ _ANY_KIND = "*"
 
 
 @cache
-def known() -> Mapping[str, dict[str, Any]]:
+def load_tool_entries() -> Mapping[str, dict[str, Any]]:
     """Return the entries of ``tools.toml``, keyed by kind."""
     return tomllib.loads(_FILE.read_text(encoding="utf-8"))
 
 
-def typed(kind: str) -> Object:
+def get_type_meta(kind: str) -> Object:
     """Return ``apiVersion`` and ``kind`` for a kind in ``tools.toml``. The version is a placeholder."""
-    entry_name = next(name for name in known() if name.partition(".")[0] == kind)
-    return {"apiVersion": f"{known()[entry_name].get('group') or entry_name.partition('.')[2]}/v1", "kind": kind}
+    entry_name = next(name for name in load_tool_entries() if name.partition(".")[0] == kind)
+    return {
+        "apiVersion": f"{load_tool_entries()[entry_name].get('group') or entry_name.partition('.')[2]}/v1",
+        "kind": kind,
+    }
 
 
 def remedy(obj: Object, said: str, *, final: bool, whole: str = "") -> dict[str, str]:
@@ -49,19 +52,19 @@ def remedy(obj: Object, said: str, *, final: bool, whole: str = "") -> dict[str,
 
 def advice(entry: str, obj: Object, said: str) -> dict[str, str]:
     """Return advice facts for the error message of a built-in object, from the named ``tools.toml`` entry."""
-    return _match_advice(known().get(entry, {}), obj, said)
+    return _match_advice(load_tool_entries().get(entry, {}), obj, said)
 
 
-def refused_by_cloud(obj: Object, said: str) -> dict[str, str]:
+def advise_on_cloud_error(obj: Object, said: str) -> dict[str, str]:
     """Return advice facts if the message is a known cloud provider API error, otherwise {}."""
-    return _match_first_rule(known()["Cloud"]["when"], obj, said)
+    return _match_first_rule(load_tool_entries()["Cloud"]["when"], obj, said)
 
 
 def _match_advice(entry: Mapping[str, Any], obj: Object, message: str, full_message: str = "") -> dict[str, str]:
     return (
         _match_first_rule(entry.get("when", ()), obj, message)
         or _match_known_error(entry, obj, f"{message} {full_message}")
-        or _match_first_rule(known()[_ANY_KIND]["when"], obj, message)
+        or _match_first_rule(load_tool_entries()[_ANY_KIND]["when"], obj, message)
     )
 
 
@@ -80,7 +83,7 @@ def _match_known_error(entry: Mapping[str, Any], obj: Object, message: str) -> d
     with_retry = f"{facts['remedy'].rstrip('.')}. Then: {retry_command}" if retry_command else ""
     return (
         {**facts, "remedy": Remedy.of(facts["remedy"]).with_text(with_retry)}
-        if 0 < len(with_retry) <= LONGEST
+        if 0 < len(with_retry) <= MAX_FACT_LENGTH
         else facts
     )
 
@@ -89,7 +92,7 @@ def _insert_name(advice: str, obj: Object) -> str:
     """Replace the NAME placeholder in a command with the object's name and namespace, if the result fits."""
     kind = fields.text(obj, "kind").lower()
     filled = advice.replace(f" {kind} NAME", f" {kind} {fields.name(obj)} -n {fields.namespace(obj)}")
-    return filled if len(filled) <= LONGEST else advice
+    return filled if len(filled) <= MAX_FACT_LENGTH else advice
 
 
 def _match_first_rule(entries: Iterable[Mapping[str, Any]], obj: Object, message: str) -> dict[str, str]:
@@ -101,14 +104,14 @@ def _match_first_rule(entries: Iterable[Mapping[str, Any]], obj: Object, message
     return {}
 
 
-def resumption(obj: Object) -> str:
+def get_resume_command(obj: Object) -> str:
     """Return the tool's command for resuming the paused resource, or "" if it has none."""
     return _fill_placeholders(_find_entry(obj).get("resume", ""), obj)
 
 
 def _find_entry(obj: Object) -> dict[str, Any]:
     kind, group = fields.text(obj, "kind"), fields.text(obj, "apiVersion").partition("/")[0]
-    entry = known().get(f"{kind}.{group}") or known().get(kind, {})
+    entry = load_tool_entries().get(f"{kind}.{group}") or load_tool_entries().get(kind, {})
     return entry if group.endswith(entry.get("group", "")) else {}
 
 

@@ -11,22 +11,22 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.revisions import RESTARTED, Revision
+from incident_commander.evidence.revisions import RESTART_ANNOTATIONS, Revision
 from incident_commander.ports import Object
 
 _MIN_REVISIONS = 4
 """The minimum number of revisions within an hour. Fewer may come from manual experiments."""
 _CONFIDENCE = 78
-_RESTART_KEYS = frozenset(f"annotation {key}" for key in RESTARTED)
+_RESTART_KEYS = frozenset(f"annotation {key}" for key in RESTART_ANNOTATIONS)
 _MAX_JITTER_SECONDS = 10
 _SOURCE = re.compile(r'"kind":"(?P<kind>\w+)"[^}]*?"name":"(?P<name>[^"]+)"|"name":"(?P<only>[^"]+)"')
 
 
-def restless(case: Case) -> Iterator[Finding]:
+def find_rollout_churn(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload whose recent revisions all change the same annotation or variable.
 
     A tool writes a new value each time. A repeated value indicates a manual change that was reverted.
@@ -81,7 +81,7 @@ def _build_finding(workload: Workload, key: str, rollouts: int) -> Finding:
         if trigger
         else f"Find and stop whatever changes the {key} in the pod template every few minutes."
     )
-    return of_workload(
+    return build_workload_finding(
         Cause.REMOVED_BY_CONTROLLER,
         workload,
         confidence=_CONFIDENCE,

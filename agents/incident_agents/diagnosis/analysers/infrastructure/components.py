@@ -11,27 +11,27 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.analysers.infrastructure.controllers import awaited_in_vain
-from incident_agents.diagnosis.analysers.infrastructure.systemd_units import stopped
-from incident_agents.diagnosis.case import Case, grouped, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.analysers.infrastructure.controllers import find_failing_controllers
+from incident_agents.diagnosis.analysers.infrastructure.systemd_units import find_stopped_units
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.nodes import known, on_node, touched
+from incident_agents.diagnosis.topology.nodes import find_affected_refs, list_nodes, on_node
 from incident_agents.diagnosis.topology.sandbox_failures import sandbox_failure
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Complaint
+from incident_commander.evidence.addresses import LoggedConnectionError
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import level_in
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -102,9 +102,9 @@ def analyse(case: Case) -> Iterator[Finding]:
         *_check_leases(case),
         *_check_connectivity(case),
     )
-    for group in grouped(signals, lambda signal: (fields.name(signal.node), signal.cause)).values():
+    for group in group_by(signals, lambda signal: (fields.name(signal.node), signal.cause)).values():
         yield _build_finding(case, sorted(group, key=lambda signal: -signal.confidence))
-    yield from awaited_in_vain(case)
+    yield from find_failing_controllers(case)
 
 
 def _build_finding(case: Case, signals: list[_Signal]) -> Finding:
@@ -128,14 +128,14 @@ def _build_finding(case: Case, signals: list[_Signal]) -> Finding:
         facts["remedy"] = strongest.remedy
     if strongest.cause is Cause.CONTROL_PLANE_DOWN:
         facts["component"] = strongest.component
-    finding = of_object(
+    finding = build_object_finding(
         strongest.cause,
         node,
         confidence=min(97, strongest.confidence + (2 if len(signals) > 1 else 0)),
         summary=f"{_DISPLAY_NAMES[strongest.cause]} on node {name} is failing: {strongest.detail}{kernel_note}",
         evidence=dict.fromkeys(c for s in signals for c in s.evidence),
         facts=facts,
-        about=touched(case, node) if strongest.cause is not Cause.SCHEDULER_DOWN else (),
+        about=find_affected_refs(case, node) if strongest.cause is not Cause.SCHEDULER_DOWN else (),
     )
     return replace(finding, depends_on=_find_dependencies(case, strongest.cause))
 
@@ -146,7 +146,7 @@ https://github.com/containerd/go-cni/blob/main/errors.go
 """
 
 
-@once
+@cached_per_case
 def _find_dependencies(case: Case, cause: Cause) -> frozenset[str]:
     """Return references to the workloads that the component calls, such as Typha for calico-node."""
     workloads = (
@@ -178,7 +178,7 @@ def _parse_major_version(kernel: str) -> int:
 
 
 def _check_systemd_units(case: Case) -> Iterator[_Signal]:
-    for unit in stopped(case):
+    for unit in find_stopped_units(case):
         cause = _CAUSE_BY_UNIT.get(unit.name)
         if cause is not None:
             service = f"{unit.name}.service"
@@ -189,7 +189,7 @@ def _check_component_pods(case: Case) -> Iterator[_Signal]:
     """Yield a signal for each unhealthy component pod. A bundle may contain little beyond its name and node."""
     for pod in case.evidence.of(kinds.POD):
         cause = _CAUSE_BY_POD.get(_get_component_name(pod))
-        if cause is None or pods.terminating(pod) or not (problems := pods.troubles(pod)):
+        if cause is None or pods.terminating(pod) or not (problems := pods.find_container_problems(pod)):
             continue
         node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
         if node is not None and not _is_status_unknown(node, problems):
@@ -202,7 +202,7 @@ def _check_component_pods(case: Case) -> Iterator[_Signal]:
             )
 
 
-def _is_status_unknown(node: Object, problems: Sequence[pods.Trouble]) -> bool:
+def _is_status_unknown(node: Object, problems: Sequence[pods.ContainerProblem]) -> bool:
     """Return True if a pod is NotReady only because its node stopped reporting, so its real state is unknown."""
     unreachable = fields.text(fields.condition(node, "Ready"), "status") == "Unknown"
     return unreachable and all(problem.reason == "NotReady" for problem in problems)
@@ -294,7 +294,7 @@ def _is_established(case: Case, node: Object) -> bool:
 
 def _check_kubelet_messages(case: Case) -> Iterator[_Signal]:
     """Yield signals for runtime, network plugin and clock errors in node conditions and kubelet events."""
-    for node in known(case):
+    for node in list_nodes(case):
         conditions = fields.items(node, "status", "conditions")
         for n, condition in enumerate(conditions):
             if condition.get("type") in _CLOCK_CONDITIONS and condition.get("status") == "True":
@@ -339,12 +339,12 @@ def _check_connectivity(case: Case) -> Iterator[_Signal]:
     node_by_ip = {
         fields.text(pod, "status", "podIP"): node_by_pod[fields.name(pod)] for pod in case.evidence.of(kinds.POD)
     }
-    failed: dict[tuple[str, str], tuple[set[str], Complaint]] = {}
+    failed: dict[tuple[str, str], tuple[set[str], LoggedConnectionError]] = {}
     for workload in case.workloads:
         for error in case.complaints[workload.ref]:
             host = error.address.host
             is_internal = host in node_by_ip or case.service_at(error.address, workload.namespace) is not None
-            if error.at >= LATELY and is_internal:
+            if error.at >= RECENCY_RECENT and is_internal:
                 ends = {node_by_pod.get(error.log.pod, ""), node_by_ip.get(host, "")} - {""}
                 failed.setdefault((error.log.pod, host), (ends, error))
     shared = set.intersection(*(ends for ends, _ in failed.values())) if len(failed) >= _MIN_FAILING_PODS else set()
@@ -378,7 +378,7 @@ def _has_no_plugin(case: Case) -> bool:
     """
     system = [w for w in case.workloads if w.namespace == "kube-system"]
     has_plugin = any(_PLUGINS.search(f"{w.namespace} {w.name} {w.image}") for w in case.workloads)
-    return all_read(case.evidence, kinds.POD) and bool(system) and not has_plugin
+    return is_fully_listed(case.evidence, kinds.POD) and bool(system) and not has_plugin
 
 
 def _find_plugin_error(case: Case, node: Object) -> tuple[Citation | None, str]:

@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 
 from incident_agents.diagnosis.analysers.infrastructure.heavy_readers import heavy_readers
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -52,7 +52,7 @@ def _check_etcd_quota(case: Case, control_nodes: Sequence[Object]) -> Iterator[F
     https://etcd.io/docs/latest/op-guide/maintenance/#space-quota
     """
     errors = [(log, line) for log in case.evidence.logs for line in log.lines[-_TAIL_LINES:] if _ETCD_FULL.search(line)]
-    by_store = grouped(
+    by_store = group_by(
         errors, lambda pair: store.ref if (store := _find_application_etcd(case, pair[0])) is not None else ""
     )
     for ref, lines in by_store.items():
@@ -111,7 +111,7 @@ def _find_application_etcd(case: Case, log: Log) -> Workload | None:
 
 
 def _build_application_etcd_finding(etcd: Workload, citations: Sequence[Citation]) -> Finding:
-    return of_workload(
+    return build_workload_finding(
         Cause.DATABASE_READ_ONLY,
         etcd,
         confidence=90,
@@ -164,7 +164,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     errors: dict[str, dict[str, list[tuple[Log, str]]]] = {}
     for component, patterns in _COMPONENTS.items():
         for workload in case.workloads:
-            lines = said(case, workload, patterns)
+            lines = find_recent_matches(case, workload, patterns)
             if component == "etcd":
                 lines = [(log, line) for log, line in lines if _find_application_etcd(case, log) is None]
             if lines:

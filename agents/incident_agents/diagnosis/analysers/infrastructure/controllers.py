@@ -8,17 +8,17 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import WORKLOAD_SECRET, Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advice_about, first_of, possible_in
+from incident_agents.diagnosis.symptoms.known_errors import advice_about, match_known_error, prefilter_known_errors
 from incident_agents.diagnosis.topology.controllers import (
     AUTOSCALER,
     BALANCER,
     CLOUD,
     METRICS,
-    awaited,
-    responsible,
+    find_controllers,
+    find_startup_taint,
 )
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -28,15 +28,15 @@ from incident_commander.evidence.evidence import Log, reference, target_of
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import level_in
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.mounts import of_environment, of_volume
 from incident_commander.evidence.owners import claims_of
 from incident_commander.ports import Object
 
-_IMPACT_CONFIDENCE, _NEW, _NO_IMPACT_CONFIDENCE = 93, 86, 70
+_IMPACT_CONFIDENCE, _NEW_OBJECT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 93, 86, 70
 """Confidence levels: pods are blocked; the waiting object is new; there is no visible impact."""
 _GRACE_PERIOD, _MAX_NEW_OBJECT_AGE = timedelta(minutes=3), timedelta(days=3)
-_OFTEN = 3
+_MIN_REPEATS = 3
 """How often an error must be logged if no workload is blocked."""
 _MAX_MESSAGE_LENGTH = 2000
 _PROVISIONERS = ("volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner")
@@ -57,14 +57,14 @@ class _Wait:
     new: bool = False
 
 
-def awaited_in_vain(case: Case) -> Iterator[Finding]:
+def find_failing_controllers(case: Case) -> Iterator[Finding]:
     """Yield a finding for each controller that objects wait for and that is scaled to zero or logs a known error."""
-    for key, waits in grouped(_find_waits(case), lambda wait: wait.key).items():
-        controllers = responsible(case, key)
+    for key, waits in group_by(_find_waits(case), lambda wait: wait.key).items():
+        controllers = find_controllers(case, key)
         if controllers and all(fields.integer(w.object, "spec", "replicas") == 0 for w in controllers):
             yield _build_scaled_to_zero_finding(controllers[0], waits)
             continue
-        min_count = 1 if any(wait.blocked for wait in waits) else _OFTEN
+        min_count = 1 if any(wait.blocked for wait in waits) else _MIN_REPEATS
         failures = (
             (w, error) for w in controllers if (error := _find_controller_error(case, w, min_count)) is not None
         )
@@ -76,7 +76,7 @@ def _find_waits(case: Case) -> Iterator[_Wait]:
     pending = [(w, pod) for w, pod in case.sick if pods.phase(pod) == "Pending"]
     unscheduled = tuple({w.ref: w for w, pod in pending if not fields.text(pod, "spec", "nodeName")}.values())
     for node in case.evidence.of(kinds.NODE):
-        if (key := awaited(node)) and _is_overdue(case, node):
+        if (key := find_startup_taint(node)) and _is_overdue(case, node):
             yield _Wait(
                 CLOUD if "cloudprovider" in key else key, f"node {fields.name(node)}", (reference(node),), unscheduled
             )
@@ -123,7 +123,7 @@ def _is_overdue(case: Case, obj: Object, grace_period: timedelta = _GRACE_PERIOD
 def _score_confidence(waits: Sequence[_Wait]) -> int:
     if any(wait.blocked for wait in waits):
         return _IMPACT_CONFIDENCE
-    return _NEW if any(wait.new for wait in waits) else _NO_IMPACT_CONFIDENCE
+    return _NEW_OBJECT_CONFIDENCE if any(wait.new for wait in waits) else _NO_IMPACT_CONFIDENCE
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,16 +137,20 @@ def _find_controller_error(case: Case, workload: Workload, min_count: int) -> _C
     """Return the controller's latest error that has a known remedy and was logged at least ``min_count`` times."""
     for transcript in case.listen_to(workload):
         for entry in reversed(transcript.remarks):
-            if entry.count < min_count or transcript.recency(entry.last) < LATELY or _IGNORED_ERRORS.search(entry.line):
+            if (
+                entry.count < min_count
+                or transcript.recency(entry.last) < RECENCY_RECENT
+                or _IGNORED_ERRORS.search(entry.line)
+            ):
                 continue
             message = gist(entry.line, _MAX_MESSAGE_LENGTH)
-            match = first_of(possible_in(message.lower()), message)
+            match = match_known_error(prefilter_known_errors(message.lower()), message)
             if match is not None and match.error.asked:
                 continue
             advice = advice_about(message)
             if not advice and level_in(entry.line) < Level.WARN:
                 continue
-            advice = advice or tools.refused_by_cloud(workload.object, message)
+            advice = advice or tools.advise_on_cloud_error(workload.object, message)
             if advice := advice or tools.advice("Controller", workload.object, message):
                 return _ControllerError(transcript.log, entry.line, advice)
     return None
@@ -161,7 +165,7 @@ def _build_finding(case: Case, workload: Workload, error: _ControllerError, wait
             f"{remedy} The controller uses Secret {secrets[0]}."
         )
     rejected = _find_rejected_object(case, waits, error.line)
-    finding = of_workload(
+    finding = build_workload_finding(
         Cause.APPLICATION_ERROR,
         workload,
         [pod],
@@ -186,7 +190,7 @@ def _find_rejected_object(case: Case, waits: Sequence[_Wait], line: str) -> Obje
 
 
 def _build_scaled_to_zero_finding(workload: Workload, waits: Sequence[_Wait]) -> Finding:
-    return of_workload(
+    return build_workload_finding(
         Cause.SCALED_TO_ZERO,
         workload,
         confidence=_score_confidence(waits),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.symptoms.explained_alerts import ended_at
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
@@ -24,7 +24,7 @@ _SCALE_DOWN_REASON = "ScaleDown"
 https://github.com/kubernetes/autoscaler/blob/master/cluster-autoscaler/core/scaledown/actuation/drain.go"""
 
 
-def departed(case: Case) -> Iterator[Finding]:
+def find_pods_lost_with_node(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload that lost its pods with a node.
 
     Jobs and failing replacement pods are left to other analysers.
@@ -50,7 +50,9 @@ def departed(case: Case) -> Iterator[Finding]:
 def _is_starting_normally(case: Case, pod: Object) -> bool:
     """Return True if the pod is scheduled and has no warnings or failures."""
     warned = any(fields.text(event, "type") == "Warning" for event in case.events(pod))
-    return not (warned or pods.troubles(pod) or fields.condition(pod, "PodScheduled").get("status") != "True")
+    return not (
+        warned or pods.find_container_problems(pod) or fields.condition(pod, "PodScheduled").get("status") != "True"
+    )
 
 
 def _explain_pod_removal(case: Case, workload: Workload, pod: Object) -> Finding | None:
@@ -74,7 +76,7 @@ def _explain_pod_removal(case: Case, workload: Workload, pod: Object) -> Finding
         remedy = f"{replaced} If the node is a spot instance, keep some replicas on on-demand nodes."
     else:
         return None
-    return of_workload(
+    return build_workload_finding(
         Cause.REMOVED_BY_CONTROLLER,
         workload,
         [pod],

@@ -11,7 +11,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -41,7 +41,7 @@ def heavy_readers(case: Case) -> Iterator[Finding]:
     stop = (
         f"kubectl rollout undo {kubectl_target}" if len(workload.revisions) > 1 else f"kubectl delete {kubectl_target}"
     )
-    finding = of_workload(
+    finding = build_workload_finding(
         Cause.APPLICATION_ERROR,
         workload,
         confidence=90,

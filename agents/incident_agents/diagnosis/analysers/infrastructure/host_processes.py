@@ -16,7 +16,7 @@ from incident_agents.diagnosis.topology.nodes import on_node
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.matcher import holding
+from incident_commander.evidence.logs.matcher import filter_lines_containing
 from incident_commander.ports import Object, Series
 
 _ROW = re.compile(
@@ -33,7 +33,7 @@ _AVAILABLE, _WORKING_SET = "node_memory_MemAvailable_bytes", "container_memory_w
 
 
 @dataclass(frozen=True, slots=True)
-class Outsider:
+class HostMemoryUse:
     """Memory use outside Kubernetes. ``words`` completes "most of its memory is used by"."""
 
     words: str
@@ -41,14 +41,14 @@ class Outsider:
     cited: Citation
 
 
-def outsider(case: Case, node: Object) -> Outsider | None:
+def find_host_memory_use(case: Case, node: Object) -> HostMemoryUse | None:
     """Return the largest host process if it uses much of the node's memory, or else the total from metrics."""
     capacity = float(fields.quantity(node, "status", "capacity", "memory") or 0)
     if not capacity:
         return None
     used, name, cited = max(_parse_oom_reports(case, node), default=(0.0, "", None), key=lambda row: row[0])
     if cited is not None and used >= _MIN_MEMORY_RATIO * capacity:
-        return Outsider(
+        return HostMemoryUse(
             f"{name}, a process outside of Kubernetes ({_format_gib(used)})",
             f"Restart {name} on node {fields.name(node)} and limit its memory (systemctl set-property NAME.service "
             "MemoryMax=2G), or reserve memory for it in the kubelet (systemReserved).",
@@ -60,7 +60,7 @@ def outsider(case: Case, node: Object) -> Outsider | None:
 def _parse_oom_reports(case: Case, node: Object) -> Iterator[tuple[float, str, Citation]]:
     """Yield the resident bytes, name and citation of each host process in the node's OOM reports."""
     for note in case.evidence.notes:
-        lines = holding(note.lines, ("oom_score_adj",))
+        lines = filter_lines_containing(note.lines, ("oom_score_adj",))
         if not any(lines) or not (fields.name(node) in note.name or fields.name(node) in "\n".join(note.lines[:50])):
             continue
         for line in note.lines:
@@ -69,7 +69,7 @@ def _parse_oom_reports(case: Case, node: Object) -> Iterator[tuple[float, str, C
                 yield int(row["pages"]) * _PAGE_BYTES, row["name"], citing.of_note(note, line)
 
 
-def _estimate_from_metrics(case: Case, node: Object, capacity: float) -> Outsider | None:
+def _estimate_from_metrics(case: Case, node: Object, capacity: float) -> HostMemoryUse | None:
     """Estimate host memory use as capacity minus available memory and container working sets.
 
     Return None if metrics are incomplete or the result is below half of the capacity.
@@ -89,7 +89,7 @@ def _estimate_from_metrics(case: Case, node: Object, capacity: float) -> Outside
     host_bytes = capacity - _get_latest_value(free[0]) - sum(map(_get_latest_value, working_sets))
     if host_bytes < 2 * _MIN_MEMORY_RATIO * capacity:
         return None
-    return Outsider(
+    return HostMemoryUse(
         f"processes outside of Kubernetes ({_format_gib(host_bytes)})",
         f"Find the process on node {fields.name(node)} (ps aux --sort=-rss | head), and restart or limit it: host "
         "services have no memory limit by default.",

@@ -9,14 +9,14 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.infrastructure import node_words
-from incident_agents.diagnosis.analysers.infrastructure.node_errors import reported
-from incident_agents.diagnosis.analysers.infrastructure.packet_sizes import too_large
+from incident_agents.diagnosis.analysers.infrastructure import node_signatures
+from incident_agents.diagnosis.analysers.infrastructure.node_errors import find_node_errors
+from incident_agents.diagnosis.analysers.infrastructure.packet_sizes import find_mtu_mismatches
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Question, build_object_finding
 from incident_agents.diagnosis.metrics.subjects import subjects_of
-from incident_agents.diagnosis.symptoms.alerts import fires
-from incident_agents.diagnosis.topology.nodes import touched
+from incident_agents.diagnosis.symptoms.alerts import is_firing
+from incident_agents.diagnosis.topology.nodes import find_affected_refs
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert
@@ -26,7 +26,7 @@ from incident_commander.ports import Object
 QUESTION = Question(
     topic="nodes and their components",
     causes={Cause.APPLICATION_ERROR, Cause.NODE_CLOCK_SKEWED, Cause.PACKET_LOSS, Cause.RESOURCE_LIMIT_REACHED}
-    | {error.cause for error in node_words.known() if error.cause is not None},
+    | {error.cause for error in node_signatures.load_node_errors() if error.cause is not None},
 )
 
 _CONFIDENCE, _EARLY_WARNING_CONFIDENCE = 78, 46
@@ -79,12 +79,12 @@ _FAULTS = (
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each node fault reported by an alert or by the node itself."""
-    yield from reported(case)
-    yield from too_large(case)
+    yield from find_node_errors(case)
+    yield from find_mtu_mismatches(case)
     seen: set[tuple[str, str]] = set()
     subjects = subjects_of(case)
     for alert in case.alerts:
-        fault = _match_fault(alert) if fires(case, alert) else None
+        fault = _match_fault(alert) if is_firing(case, alert) else None
         kind, _, name = subjects.of(alert.labels).partition("/")
         node = case.find(kinds.NODE, "", name) if fault is not None and kind == "Node" else None
         if fault is not None and node is not None and (name, fault.detail) not in seen:
@@ -108,12 +108,12 @@ def _build_finding(case: Case, node: Object, fault: _Fault, alert: Alert) -> Fin
         "reason": alert.name,
     }
     allowed_facts = fault.cause.record.facts.split()
-    return of_object(
+    return build_object_finding(
         fault.cause,
         node,
         confidence=_EARLY_WARNING_CONFIDENCE if is_early_warning else _CONFIDENCE,
         summary=f"node {name} {'is close to the point where it ' if is_early_warning else ''}{fault.detail}",
         evidence=(citing.of_alert(alert),),
         facts={fact: value for fact, value in facts.items() if value and fact in allowed_facts},
-        about=touched(case, node),
+        about=find_affected_refs(case, node),
     )

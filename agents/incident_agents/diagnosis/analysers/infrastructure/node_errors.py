@@ -11,17 +11,22 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 
-from incident_agents.diagnosis.analysers.infrastructure.host_processes import outsider
-from incident_agents.diagnosis.analysers.infrastructure.node_figures import striking
+from incident_agents.diagnosis.analysers.infrastructure.host_processes import find_host_memory_use
+from incident_agents.diagnosis.analysers.infrastructure.node_metrics import find_metric_faults
 from incident_agents.diagnosis.analysers.infrastructure.node_notes import HEAD, with_nodes
-from incident_agents.diagnosis.analysers.infrastructure.node_words import known, remedy_on, spoken, told
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_object, of_workload
+from incident_agents.diagnosis.analysers.infrastructure.node_signatures import (
+    get_node_error_patterns,
+    load_node_errors,
+    match_node_error,
+    remedy_on,
+)
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.symptoms.exit_reason import exit_reason
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.symptoms.known_errors import KnownError
-from incident_agents.diagnosis.symptoms.suffering import felt
-from incident_agents.diagnosis.topology.nodes import known as running
-from incident_agents.diagnosis.topology.nodes import placed, touched
+from incident_agents.diagnosis.topology.nodes import find_affected_refs, workloads_by_node
+from incident_agents.diagnosis.topology.nodes import list_nodes as running
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -31,8 +36,8 @@ from incident_commander.evidence import citing, fields, placement, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.matcher import Phrases, holding
-from incident_commander.evidence.logs.transcript import LATELY, Listened
+from incident_commander.evidence.logs.matcher import Phrases, filter_lines_containing
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT, IndexedLog
 from incident_commander.ports import Object
 
 _IMPACT_CONFIDENCE, _REPEATED_CONFIDENCE, _SINGLE_CONFIDENCE = 86, 56, 46
@@ -60,11 +65,11 @@ class _Occurrence:
     daemon: Workload | None = None
 
 
-def reported(case: Case) -> Iterator[Finding]:
+def find_node_errors(case: Case) -> Iterator[Finding]:
     """Yield a finding for each node and cause with a known node error."""
     nodes = {fields.name(node): node for node in running(case)}
-    by_name = {error.name: error for error in known()}
-    from_metrics = (_Occurrence(node, by_name[name], cited) for node, name, cited in striking(case))
+    by_name = {error.name: error for error in load_node_errors()}
+    from_metrics = (_Occurrence(node, by_name[name], cited) for node, name, cited in find_metric_faults(case))
     occurrences = (
         *_scan_node_events(case, nodes),
         *_scan_daemon_logs(case, nodes),
@@ -72,10 +77,10 @@ def reported(case: Case) -> Iterator[Finding]:
         *_scan_pod_events(case, nodes),
         *from_metrics,
     )
-    errors = grouped(occurrences, lambda item: (fields.name(item.node), item.error.name)).values()
+    errors = group_by(occurrences, lambda item: (fields.name(item.node), item.error.name)).values()
     findings = (_build_finding(case, group[0].node, group[0].error, [item.cited for item in group]) for group in errors)
     yield from _attribute_to_daemon_sets(
-        occurrences, [*map(_merge_findings, grouped(findings, lambda finding: finding.key).values())], case
+        occurrences, [*map(_merge_findings, group_by(findings, lambda finding: finding.key).values())], case
     )
     for node in nodes.values():
         yield from _check_conditions(case, node)
@@ -94,7 +99,7 @@ def _attribute_to_daemon_sets(
 ) -> Iterator[Finding]:
     """Yield the node findings, plus a root-cause finding for each DaemonSet that logs the same error on all nodes."""
     daemon_errors = (item for item in occurrences if item.daemon is not None and item.error.cause in _DAEMON_CAUSES)
-    for group in grouped(daemon_errors, lambda item: (item.daemon and item.daemon.ref, item.error.name)).values():
+    for group in group_by(daemon_errors, lambda item: (item.daemon and item.daemon.ref, item.error.name)).values():
         daemon, error, nodes = group[0].daemon, group[0].error, {reference(item.node) for item in group}
         effects = [finding for finding in findings if finding.cause is error.cause and str(finding.object) in nodes]
         if daemon is None or len(nodes) < max(2, sum(any(case.logs(pod)) for pod in daemon.living)):
@@ -103,7 +108,7 @@ def _attribute_to_daemon_sets(
             replace(finding, depends_on=finding.depends_on | {daemon.ref}) if finding in effects else finding
             for finding in findings
         ]
-        yield of_workload(
+        yield build_workload_finding(
             Cause.APPLICATION_ERROR,
             daemon,
             confidence=max(finding.confidence for finding in effects),
@@ -153,8 +158,8 @@ def _quote_first(citations: Mapping[tuple[str, str], Citation]) -> str:
 
 def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Citation]) -> Finding:
     name, cause = fields.name(node), error.cause or Cause.NODE_FAULTY
-    workloads = [case.by_ref[ref] for ref in sorted(placed(case).get(reference(node), ()))]
-    affected = {w.ref for workload in workloads for w in felt(case, workload)}
+    workloads = [case.by_ref[ref] for ref in sorted(workloads_by_node(case).get(reference(node), ()))]
+    affected = {w.ref for workload in workloads for w in find_affected_workloads(case, workload)}
     if cause is Cause.NODE_CLOCK_SKEWED and placement.is_control_plane(node):
         affected |= {
             w.ref for w, _ in case.sick if any(_has_unauthorized_error(transcript) for transcript in case.listen_to(w))
@@ -163,20 +168,20 @@ def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Cita
     has_impact = affected or down or not case.evidence.of(kinds.POD)
     facts = _build_facts(error, name)
     detail = error.words
-    if error.name == _OUT_OF_MEMORY and (host_use := outsider(case, node)) is not None:
+    if error.name == _OUT_OF_MEMORY and (host_use := find_host_memory_use(case, node)) is not None:
         detail, cited = f"{detail}: most of its memory is used by {host_use.words}", [*cited, host_use.cited]
         facts |= {
             "remedy": host_use.remedy,
             "avoid": "changing pod requests or limits: the pods use little of the node's memory",
         }
-    return of_object(
+    return build_object_finding(
         cause,
         node,
         confidence=_IMPACT_CONFIDENCE if has_impact else _REPEATED_CONFIDENCE if len(cited) > 1 else _SINGLE_CONFIDENCE,
         summary=_SUMMARY_PREFIX.format(node=name) + detail,
         evidence=list(dict.fromkeys(cited[-4:])),
         facts={fact: value for fact, value in facts.items() if value and fact in KNOWN[cause]},
-        about=touched(case, node) | affected,
+        about=find_affected_refs(case, node) | affected,
     )
 
 
@@ -186,7 +191,7 @@ def _build_facts(error: KnownError, node: str) -> dict[str, str]:
     return facts | {"resource": error.resource, "avoid": error.avoid, "condition": error.condition}
 
 
-def _has_unauthorized_error(transcript: Listened) -> bool:
+def _has_unauthorized_error(transcript: IndexedLog) -> bool:
     """Return True if the log contains "unauthorized". Clock skew on the control plane invalidates its tokens."""
     return any(transcript.holding(("unauthorized",)))
 
@@ -194,7 +199,7 @@ def _has_unauthorized_error(transcript: Listened) -> bool:
 def _scan_node_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
     for node in nodes.values():
         for event in case.events(node):
-            if (error := told(fields.text(event, "message"))) is not None:
+            if (error := match_node_error(fields.text(event, "message"))) is not None:
                 yield _Occurrence(node, error, citing.of_event(event))
 
 
@@ -203,7 +208,7 @@ def _scan_pod_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occur
     for _, pod in case.sick:
         node = nodes.get(fields.text(pod, "spec", "nodeName"))
         for event in case.events(pod, "FailedCreatePodSandBox", "FailedKillPod", "Failed") if node is not None else ():
-            if node is not None and (error := told(fields.text(event, "message"))) is not None:
+            if node is not None and (error := match_node_error(fields.text(event, "message"))) is not None:
                 yield _Occurrence(node, error, citing.of_event(event))
 
 
@@ -246,7 +251,9 @@ def _check_conditions(case: Case, node: Object) -> Iterator[Finding]:
         if condition.get("status") != "True" or not _PROBLEM_CONDITIONS.fullmatch(type_):
             continue
         detail = f"reports {type_}: {message}"
-        error = told(message) or KnownError(type_, _REBOOT_REMEDY, Phrases(()), example="", unlike="", words=detail)
+        error = match_node_error(message) or KnownError(
+            type_, _REBOOT_REMEDY, Phrases(()), example="", unlike="", words=detail
+        )
         yield _build_finding(case, node, error, [citing.of_object(node, f"status.conditions[{n}].message")] * 2)
 
 
@@ -259,9 +266,9 @@ def _scan_daemon_logs(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occu
             node = nodes.get(fields.text(pod, "spec", "nodeName"))
             if node is None or not fields.flag(pod, "spec", "hostNetwork"):
                 continue
-            for entry in transcript.holding(spoken().texts):
-                error = told(entry.line)
-                if error is not None and (error.for_good or transcript.recency(entry.last) >= LATELY):
+            for entry in transcript.holding(get_node_error_patterns().texts):
+                error = match_node_error(entry.line)
+                if error is not None and (error.for_good or transcript.recency(entry.last) >= RECENCY_RECENT):
                     yield from [_Occurrence(node, error, citing.of_log(transcript.log, entry.line), workload)] * min(
                         entry.count, 2
                     )
@@ -269,10 +276,12 @@ def _scan_daemon_logs(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occu
 
 def _scan_notes(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
     for note in case.evidence.notes:
-        if not any(told(line) for line in holding(note.lines, spoken().texts)):
+        if not any(
+            match_node_error(line) for line in filter_lines_containing(note.lines, get_node_error_patterns().texts)
+        ):
             continue
         for node, line in with_nodes(note, nodes):
-            error = told(line)
+            error = match_node_error(line)
             if error is not None and _is_recent(line, case.now):
                 yield _Occurrence(node, error, citing.of_note(note, line))
 
@@ -280,7 +289,11 @@ def _scan_notes(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence
 def _check_notes_without_nodes(case: Case) -> Iterator[Finding]:
     """Yield findings from saved node output when the evidence contains no nodes."""
     for note in case.evidence.notes:
-        matches = [(error, line) for line in holding(note.lines, spoken().texts) if (error := told(line)) is not None]
+        matches = [
+            (error, line)
+            for line in filter_lines_containing(note.lines, get_node_error_patterns().texts)
+            if (error := match_node_error(line)) is not None
+        ]
         for error, line in matches[-1:]:
             cause = error.cause or Cause.NODE_FAULTY
             yield Finding(

@@ -5,17 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.analysers.infrastructure.host_processes import outsider
+from incident_agents.diagnosis.analysers.infrastructure.host_processes import find_host_memory_use
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.metrics.working_sets import working_set
 from incident_agents.diagnosis.topology.nodes import (
-    kept_waiting,
-    killed_for_node,
-    known,
-    memory_ran_out,
+    find_affected_refs,
+    find_pods_blocked_on_volumes,
+    find_system_oom_events,
+    list_nodes,
     on_node,
-    touched,
+    was_killed_by_node_oom,
 )
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -47,7 +47,7 @@ _DISK_FULL = phrases("DiskFull")
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for each unhealthy node. Ranking decides whether they are relevant to the target."""
-    for node in known(case):
+    for node in list_nodes(case):
         ready = fields.condition(node, "Ready")
         if ready and fields.text(ready, "status") != "True":
             yield _build_finding(case, node, Cause.NODE_NOT_READY, "Ready", "is not ready", 88)
@@ -75,7 +75,7 @@ def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: st
     evidence += [citing.of_event(e) for e in case.events(node)[:2]]
     evicted = [p for p in node_pods if fields.text(p, "status", "reason") == "Evicted"]
     evidence += [citing.of_object(p, "status.message") for p in evicted[:2]]
-    waiting = kept_waiting(case, node)
+    waiting = find_pods_blocked_on_volumes(case, node)
     evidence += [citing.of_event(event) for _, event in waiting[:2]]
     suffix = f", and it holds a volume needed by {fields.name(waiting[0][0])}" if waiting else ""
     unreachable = cause is Cause.NODE_NOT_READY and (not reason or conditions[index].get("status") == "Unknown")
@@ -91,7 +91,7 @@ def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: st
     facts = {"node": name, "reason": reason}
     if cause is Cause.NODE_PRESSURE:
         facts["condition"] = type_
-        if type_ == "MemoryPressure" and (host_use := outsider(case, node)) is not None:
+        if type_ == "MemoryPressure" and (host_use := find_host_memory_use(case, node)) is not None:
             suffix, evidence = f"; most of its memory is used by {host_use.words}{suffix}", [host_use.cited, *evidence]
             facts["remedy"] = host_use.remedy
     elif waiting:
@@ -105,27 +105,27 @@ def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: st
             "Restart the kubelet or start the machine. Only if it is permanently off, release its pods: kubectl "
             f"taint nodes {name} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
         )
-    return of_object(
+    return build_object_finding(
         cause,
         node,
         confidence=confidence,
         summary=f"node {name} {state} ({reason or 'no reason given'}){unready}{suffix}",
         evidence=evidence,
         facts=facts,
-        about=touched(case, node),
+        about=find_affected_refs(case, node),
     )
 
 
 def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
     """Yield a finding if a system OOM killed containers below their limits before the kubelet reported pressure."""
-    events = memory_ran_out(case, fields.name(node))
+    events = find_system_oom_events(case, fields.name(node))
     killed = [
         (pod, container, termination[0])
         for pod in (on_node(case, node) if events else ())
         for container in pods.containers(pod)
         if (termination := container.termination()) is not None
         and fields.integer(termination[1], "exitCode") == _SIGKILL_EXIT_CODE
-        and (fields.text(termination[1], "reason") == "Error" or killed_for_node(case, pod, container.name))
+        and (fields.text(termination[1], "reason") == "Error" or was_killed_by_node_oom(case, pod, container.name))
         and case.fresh(fields.moment(termination[1], "finishedAt"))
     ]
     if not killed:
@@ -134,7 +134,7 @@ def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
     evidence = [citing.of_event(events[0]), citing.of_object(pod, f"{path}.exitCode")]
     if fields.text(container.spec, "resources", "requests", "memory"):
         evidence.append(citing.of_object(pod, f"{container.spec_path}.resources.requests.memory"))
-    name, host_use = fields.name(node), outsider(case, node)
+    name, host_use = fields.name(node), find_host_memory_use(case, node)
     if host_use is None and (consumer := _find_top_unlimited_container(case, node)) is not None:
         yield _build_unlimited_container_finding(
             case, node, *consumer, killed=[pod for pod, _, _ in killed], evidence=evidence
@@ -145,7 +145,7 @@ def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
         if host_use is not None
         else "its pods use more than they request"
     )
-    yield of_object(
+    yield build_object_finding(
         Cause.NODE_PRESSURE,
         node,
         confidence=_OVERCOMMITTED_CONFIDENCE,
@@ -163,7 +163,7 @@ def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
             else "Raise memory requests to match actual usage, or add nodes.",
             "avoid": "raising limits: the node would fill up even sooner",
         },
-        about=touched(case, node) | {reference(p) for p, _, _ in killed},
+        about=find_affected_refs(case, node) | {reference(p) for p, _, _ in killed},
     )
 
 
@@ -207,7 +207,7 @@ def _build_unlimited_container_finding(
 ) -> Finding:
     """Build the finding for a container without a memory limit that caused others on its node to be OOM-killed."""
     size = format_memory(int(used) // _MIB * _MIB)
-    return of_workload(
+    return build_workload_finding(
         Cause.MEMORY_LEAK,
         workload,
         [pod],
@@ -244,7 +244,7 @@ def _check_image_disk_space(case: Case, node: Object) -> Iterator[Finding]:
     ]
     if waiting:
         name, (pod, event) = fields.name(node), waiting[0]
-        yield of_object(
+        yield build_object_finding(
             Cause.NODE_PRESSURE,
             node,
             confidence=_OVERCOMMITTED_CONFIDENCE,
@@ -262,7 +262,7 @@ def _check_image_disk_space(case: Case, node: Object) -> Iterator[Finding]:
 
 def _build_cordoned_finding(node: Object) -> Finding:
     name = fields.name(node)
-    return of_object(
+    return build_object_finding(
         Cause.NODE_CORDONED,
         node,
         confidence=62,

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.analysers.infrastructure.node_notes import with_nodes
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
-from incident_agents.diagnosis.symptoms.suffering import felt
-from incident_agents.diagnosis.topology.nodes import placed
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
+from incident_agents.diagnosis.topology.nodes import workloads_by_node
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -23,7 +23,7 @@ _HEADER_BYTES, _VXLAN_BYTES = 28, 50
 """The size of the IP and ICMP headers, and the overhead of VXLAN."""
 
 
-def too_large(case: Case) -> Iterator[Finding]:
+def find_mtu_mismatches(case: Case) -> Iterator[Finding]:
     """Yield a finding for each node whose small pings succeed while its large ones are lost."""
     nodes = {fields.name(node): node for node in case.evidence.of(kinds.NODE)}
     for note in case.evidence.notes:
@@ -46,9 +46,9 @@ def too_large(case: Case) -> Iterator[Finding]:
 
 def _build_finding(case: Case, node: Object, max_payload: int, evidence: list[Citation]) -> Finding:
     name, path_mtu = fields.name(node), max_payload + _HEADER_BYTES
-    workloads = [case.by_ref[ref] for ref in sorted(placed(case).get(reference(node), ()))]
-    affected = {w.ref for workload in workloads for w in felt(case, workload)}
-    return of_object(
+    workloads = [case.by_ref[ref] for ref in sorted(workloads_by_node(case).get(reference(node), ()))]
+    affected = {w.ref for workload in workloads for w in find_affected_workloads(case, workload)}
+    return build_object_finding(
         Cause.PACKET_LOSS,
         node,
         confidence=92 if affected else 66,

@@ -7,20 +7,20 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.nodes import touched
-from incident_agents.diagnosis.topology.stores import behind_service, kind_of_service
+from incident_agents.diagnosis.topology.nodes import find_affected_refs
+from incident_agents.diagnosis.topology.stores import find_service_backend, kind_of_service
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.addresses import Address, Complaint, is_ip
+from incident_commander.evidence.addresses import Address, LoggedConnectionError, is_ip
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -41,8 +41,8 @@ class _NodeFailures:
     """The failing clients on one node, and their DNS and connection errors by Service."""
 
     callers: dict[str, Workload] = field(default_factory=dict)
-    unresolved: dict[str, list[Complaint]] = field(default_factory=dict)
-    unreachable: dict[str, list[Complaint]] = field(default_factory=dict)
+    unresolved: dict[str, list[LoggedConnectionError]] = field(default_factory=dict)
+    unreachable: dict[str, list[LoggedConnectionError]] = field(default_factory=dict)
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -51,7 +51,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     for workload in case.workloads:
         addressed = ((case.service_at(c.address, workload.namespace), c) for c in case.complaints[workload.ref])
         for service, error in (*addressed, *_find_database_timeouts(case, workload)):
-            if service is not None and error.at >= NOW and endpoints.ready(case, service):
+            if service is not None and error.at >= RECENCY_CURRENT and endpoints.ready(case, service):
                 for node_name in _get_node_names(workload):
                     _record_error(case, by_node.setdefault(node_name, _NodeFailures()), workload, service, error)
     if len(by_node) != 1:
@@ -63,7 +63,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         yield _build_finding(case, node, failures, confidence)
 
 
-def _find_database_timeouts(case: Case, workload: Workload) -> Iterator[tuple[Object, Complaint]]:
+def _find_database_timeouts(case: Case, workload: Workload) -> Iterator[tuple[Object, LoggedConnectionError]]:
     """Yield driver timeouts that omit the address, attributed to the workload's only database Service."""
     databases = [s for s in known_services(case, workload).values() if kind_of_service(case, s)]
     if len(databases) != 1:
@@ -73,14 +73,16 @@ def _find_database_timeouts(case: Case, workload: Workload) -> Iterator[tuple[Ob
         log = transcript.log
         for entry in transcript.heard(_CONNECT_TIMEOUT) if not log.previous else ():
             for index in entry.places[-_MIN_ERRORS:]:
-                yield databases[0], Complaint(address, log, log.lines[index], transcript.recency(index))
+                yield databases[0], LoggedConnectionError(address, log, log.lines[index], transcript.recency(index))
 
 
 def _get_node_names(workload: Workload) -> set[str]:
     return {fields.text(p, "spec", "nodeName") for p in workload.living} - {""}
 
 
-def _record_error(case: Case, failures: _NodeFailures, workload: Workload, service: Object, error: Complaint) -> None:
+def _record_error(
+    case: Case, failures: _NodeFailures, workload: Workload, service: Object, error: LoggedConnectionError
+) -> None:
     if error.of_name or _LOOKUP.search(error.line):
         by_service = failures.unresolved
     elif _CONNECTION_FAILED.search(error.line) and (
@@ -95,8 +97,8 @@ def _record_error(case: Case, failures: _NodeFailures, workload: Workload, servi
 
 def _is_reachable_elsewhere(case: Case, service: Object, node_names: set[str]) -> bool:
     """Return True if a client on another node calls the Service without errors, which rules out the Service."""
-    backend = behind_service(case, service)
-    failing = {w.ref for w, c in case.complaints_about.get(reference(service), ()) if c.at >= NOW}
+    backend = find_service_backend(case, service)
+    failing = {w.ref for w, c in case.complaints_about.get(reference(service), ()) if c.at >= RECENCY_CURRENT}
     call_graph = calls(case) if backend is not None else {}
     callers = [ref for ref, callees in call_graph.items() if backend is not None and backend.ref in callees]
     return any(ref not in failing and _get_node_names(case.by_ref[ref]) - node_names for ref in callers)
@@ -119,7 +121,7 @@ def _score_confidence(case: Case, failures: _NodeFailures) -> int:
     cascading = {
         reference(service)
         for service in case.evidence.of(kinds.SERVICE)
-        if (backend := behind_service(case, service)) is not None and backend.ref in failures.callers
+        if (backend := find_service_backend(case, service)) is not None and backend.ref in failures.callers
     }
     return 64 if len(failures.callers) > 1 and len(services - cascading) > 1 else 0
 
@@ -132,12 +134,12 @@ def _build_finding(case: Case, node: Object, failures: _NodeFailures, confidence
         for group in list(by_service.values())[:2]
     ]
     name, callers = fields.name(node), ", ".join(sorted(failures.callers))
-    return of_object(
+    return build_object_finding(
         Cause.KUBE_PROXY_DOWN,
         node,
         confidence=confidence,
         summary=f"healthy Services {', '.join(services[:4])} are unreachable for {callers}, only on node {name}",
         evidence=(*(citing.of_log(c.log, c.line) for c in errors), citing.of_object(node, "metadata.name")),
         facts={"node": name, "reason": "Services are unreachable from this node only"},
-        about=touched(case, node) | failures.callers.keys(),
+        about=find_affected_refs(case, node) | failures.callers.keys(),
     )

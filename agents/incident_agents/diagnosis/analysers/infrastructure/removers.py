@@ -10,12 +10,12 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.infrastructure.churn import restless
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.analysers.infrastructure.churn import find_rollout_churn
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.endpoints import ready
-from incident_agents.diagnosis.topology.ingresses import leading_to
+from incident_agents.diagnosis.topology.ingresses import find_ingresses_for
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -83,16 +83,16 @@ _DEFAULT_REMEDY = Remedy(
 )
 
 
-def removed(case: Case) -> Iterator[Finding]:
+def find_removed_workloads(case: Case) -> Iterator[Finding]:
     """Yield findings for deleted workloads that a Service still selects, repeated evictions and rollout churn."""
     yield from _find_deleted_workloads(case)
     yield from _find_repeated_evictions(case)
-    yield from restless(case)
+    yield from find_rollout_churn(case)
 
 
 def _find_repeated_evictions(case: Case) -> Iterator[Finding]:
     evictions = [(w, e) for e in case.evidence.of(kinds.EVENT) if (w := _find_evicted_workload(case, e)) is not None]
-    for group in grouped(evictions, lambda pair: pair[0].ref).values():
+    for group in group_by(evictions, lambda pair: pair[0].ref).values():
         workload, pod_events = group[0][0], [event for _, event in group]
         count = sum(fields.integer(event, "count") or 1 for event in pod_events)
         if count < _MIN_EVICTIONS or count <= (workload.health.desired or len(workload.living)):
@@ -100,7 +100,7 @@ def _find_repeated_evictions(case: Case) -> Iterator[Finding]:
         remover, message = source_of(pod_events[-1]), clean_line(fields.text(pod_events[-1], "message"))
         reason = fields.text(pod_events[-1], "reason")
         controller = _find_source_workload(case, remover)
-        yield of_workload(
+        yield build_workload_finding(
             Cause.REMOVED_BY_CONTROLLER,
             workload,
             confidence=_EVICTED_CONFIDENCE,
@@ -279,7 +279,7 @@ def _build_deletion_finding(case: Case, service: Object, deletion: _Deletion) ->
         str(ref),
         reference(service),
         *([controller.ref] if controller is not None else []),
-        *map(reference, leading_to(case, service)),
+        *map(reference, find_ingresses_for(case, service)),
     }
     return Finding(
         Cause.REMOVED_BY_CONTROLLER,

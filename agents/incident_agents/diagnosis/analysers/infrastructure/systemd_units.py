@@ -31,7 +31,7 @@ class Unit:
     cited: tuple[Citation, ...]
 
 
-def stopped(case: Case) -> Iterator[Unit]:
+def find_stopped_units(case: Case) -> Iterator[Unit]:
     """Yield each enabled unit that is not running on a known node."""
     nodes = {fields.name(n): n for n in case.evidence.of(kinds.NODE)}
     for note in case.evidence.notes:

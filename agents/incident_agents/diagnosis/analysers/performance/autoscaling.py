@@ -9,12 +9,12 @@ from math import ceil
 from typing import Any
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import movements
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.presumed_callers import naming_callers
-from incident_agents.diagnosis.topology.calls import above, calls
+from incident_agents.diagnosis.symptoms.presumed_callers import find_callers_by_log
+from incident_agents.diagnosis.topology.calls import calls, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -80,13 +80,13 @@ def _check_lowered_bounds(case: Case, hpa: Object, max_replicas: int, current: i
     ref, lowered_at = reference(scaled), fields.parse_moment(event_time(event))
     callees = (case.by_ref[callee] for callee in calls(case).get(ref, ()) if callee in case.by_ref)
     related = {
-        *above(calls(case), ref),
+        *transitive_callers(calls(case), ref),
         *(w.ref for w in callees if lowered_at is not None and _was_healthy_until(case, w, lowered_at)),
     }
-    related |= {w.ref for w in naming_callers(case, case.by_ref[ref], lowered_at)} if ref in case.by_ref else set()
+    related |= {w.ref for w in find_callers_by_log(case, case.by_ref[ref], lowered_at)} if ref in case.by_ref else set()
     waiting = [w for w in case.workloads if w.ref in related and case.sick_of(w) and not w.recent_release]
     if waiting:
-        yield of_object(
+        yield build_object_finding(
             Cause.HPA_AT_MAXIMUM,
             hpa,
             confidence=76,
@@ -128,7 +128,7 @@ def _build_finding(case: Case, hpa: Object, max_replicas: int, current: int) -> 
     suggested = max(ceil(current * (usage_ratio or _TOLERANCE_RATIO)), max_replicas) + 1
     cited_paths = ["spec.maxReplicas", "status.currentReplicas", f"status.conditions[{condition_index}].reason"]
     cited_paths += ["status.currentMetrics"] if above_target is not None else []
-    return of_object(
+    return build_object_finding(
         Cause.HPA_AT_MAXIMUM,
         hpa,
         confidence=confidence,

@@ -9,15 +9,15 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import movements
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.symptoms.failure_rate import failing, fails_since, first_failing
-from incident_agents.diagnosis.symptoms.last_change import SOON
-from incident_agents.diagnosis.symptoms.scalings import growth
-from incident_agents.diagnosis.topology.calls import above, calls
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.symptoms.failure_rate import fails_since, find_failure_origin, measure_failures
+from incident_agents.diagnosis.symptoms.last_change import MAX_ALERT_LAG
+from incident_agents.diagnosis.symptoms.scalings import list_scale_ups
+from incident_agents.diagnosis.topology.calls import calls, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -66,7 +66,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 case, workload, _RateIncrease(movement.before, movement.after, movement.rose, (movement.citation,))
             )
     for workload in case.workloads:
-        if all(rate.subject != workload.ref for rate in request_rates) and failing(case, workload) is not None:
+        if all(rate.subject != workload.ref for rate in request_rates) and measure_failures(case, workload) is not None:
             yield from _check_flood(case, workload, None)
     yield from _check_scaled_up_clients(case)
 
@@ -76,11 +76,11 @@ def _check_scaled_up_clients(case: Case) -> Iterator[Finding]:
 
     Only timing links them.
     """
-    if (first := first_failing(case)) is None:
+    if (first := find_failure_origin(case)) is None:
         return
     workload, failures = first
-    for client in (case.by_ref[ref] for ref in sorted(above(calls(case), workload.ref))):
-        scale_ups = growth(case, client)
+    for client in (case.by_ref[ref] for ref in sorted(transitive_callers(calls(case), workload.ref))):
+        scale_ups = list_scale_ups(case, client)
         scaled_at = fields.parse_moment(event_time(scale_ups[-1].event)) if scale_ups else None
         if (
             scaled_at is None
@@ -88,11 +88,11 @@ def _check_scaled_up_clients(case: Case) -> Iterator[Finding]:
             or _is_behind_service(case, client)
         ):
             continue
-        if failures.began_after(scaled_at, SOON):
-            finding = of_workload(
+        if failures.began_after(scaled_at, MAX_ALERT_LAG):
+            finding = build_workload_finding(
                 Cause.TRAFFIC_SURGE,
                 workload,
-                confidence=BAR,
+                confidence=CONFIDENCE_THRESHOLD,
                 summary=f"{workload.ref} has been failing since {client.ref} was scaled from "
                 f"{scale_ups[-1].before} to {scale_ups[0].after} "
                 f"pods: {gist(failures.said[0].value, 200)}",
@@ -126,7 +126,7 @@ def _check_flood(case: Case, workload: Workload, rise: _RateIncrease | None) -> 
         if _workloads_by_pod_ip(case).get(address) is client
         for cited in citations
     ]
-    yield of_workload(
+    yield build_workload_finding(
         Cause.TRAFFIC_SURGE,
         workload,
         list(workload.ready[:1]),
@@ -150,7 +150,7 @@ def _check_flood(case: Case, workload: Workload, rise: _RateIncrease | None) -> 
 def _estimate_rate_from_log(case: Case, workload: Workload, client: Workload) -> _RateIncrease | None:
     """Compare the longest log's line rate before and after the client started, if failures began at that time."""
     client_started = min((at for pod in client.living if (at := fields.created(pod)) is not None), default=None)
-    if client_started is None or not fails_since(case, workload, client_started, SOON):
+    if client_started is None or not fails_since(case, workload, client_started, MAX_ALERT_LAG):
         return None
     parsed_log = max(case.listen_to(workload), key=lambda candidate: len(candidate.log.lines))
     times = [at for index in range(len(parsed_log.log.lines)) if (at := parsed_log.told_at(index)) is not None]
@@ -185,7 +185,7 @@ def _normalise_ip(text: str) -> str:
         return ""
 
 
-@once
+@cached_per_case
 def _workloads_by_pod_ip(case: Case) -> dict[str, Workload | None]:
     """Map pod IPs to workloads, skipping hostNetwork pods because they share the node's IP."""
     networked_pods = (p for p in case.evidence.of(kinds.POD) if not fields.flag(p, "spec", "hostNetwork"))

@@ -6,17 +6,17 @@ from collections.abc import Iterator
 from decimal import Decimal
 from math import ceil
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.analysers.performance.go_threads import too_many
-from incident_agents.diagnosis.analysers.performance.suspects import slow_and_throttled, slow_ones
-from incident_agents.diagnosis.analysers.running.limit_origins import at_setter, origin
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.analysers.performance.go_threads import find_excess_threads
+from incident_agents.diagnosis.analysers.performance.suspects import find_slow_workloads, slow_and_throttled
+from incident_agents.diagnosis.analysers.running.limit_origins import attribute_to_autoscaler, find_limit_origin
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.metrics.containers import of_containers
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.metrics.containers import read_container_metric
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import movements
-from incident_agents.diagnosis.symptoms.failure_rate import called_in_vain
-from incident_agents.diagnosis.topology.calls import above, calls
+from incident_agents.diagnosis.symptoms.failure_rate import find_failure_path
+from incident_agents.diagnosis.topology.calls import calls, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -47,17 +47,21 @@ def analyse(case: Case) -> Iterator[Finding]:
     Other workloads are considered only if there is no target or calls to them fail. They must be slow, have had their
     limit lowered by a rollout, or be using all of it, because occasional throttling is normal for small sidecars.
     """
-    throttling = of_containers(case, "container_cpu_throttled_ratio")
+    throttling = read_container_metric(case, "container_cpu_throttled_ratio")
     if throttling is None:
         return
     untargeted = case.evidence.target is None
     # Batch jobs are not latency-sensitive and are expected to use their whole limit.
     serving = (w for w in case.workloads if w.kind not in ("Job", "CronJob"))
-    other_pods = {fields.name(p): p for w in serving if untargeted or w.ref in called_in_vain(case) for p in w.living}
+    other_pods = {
+        fields.name(p): p for w in serving if untargeted or w.ref in find_failure_path(case) for p in w.living
+    }
     target_pods = {fields.name(p): p for p in case.target_pods}
     slow_refs = slow_and_throttled(movements(case))
     slow_dependencies = {
-        ref for ref in slow_refs if untargeted or above(calls(case), ref) & (case.target_refs | case.near_refs)
+        ref
+        for ref in slow_refs
+        if untargeted or transitive_callers(calls(case), ref) & (case.target_refs | case.near_refs)
     }
     slow_pods = {
         fields.name(p): p for ref in sorted(slow_dependencies & case.by_ref.keys()) for p in case.by_ref[ref].living
@@ -82,7 +86,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     limit = fields.quantity(container.spec, *_CPU_LIMIT_PATH) if container is not None else None
     if workload is None or container is None or not limit:
         return
-    usage = _usage(case, fields.name(pod), name)
+    usage = _recent_cpu_usage(case, fields.name(pod), name)
     near = _is_near_limit(case, pod, name)
     hinted = workload.ref in slow_refs or any(
         word in a.name.lower() for a in case.alerts for word in ("throttl", "cpu", "latency")
@@ -94,23 +98,23 @@ def analyse(case: Case) -> Iterator[Finding]:
         f"was {format_cpu(previous_limit)}" if previous_limit and previous_limit.is_finite() else "was not set"
     )
     limit_note = f", which {previous_text} before the last rollout" if previous_limit and previous_limit > limit else ""
-    set_by = origin(case, workload, pod, container, "cpu") if not limit_note else None
+    set_by = find_limit_origin(case, workload, pod, container, "cpu") if not limit_note else None
     limit_note = f", {set_by.words}" if set_by is not None else limit_note
     autoscaled = set_by is not None and set_by.autoscaler is not None
     change = changes(points)
     since = f", {change.words()}" if change is not None and change.up else ""
     sparkline = inline(points, at=change.at if change is not None else None)
     evidence = [citing.of_metric(throttling.query, f"{ratio:.2f} of periods throttled ({name}){since} {sparkline}")]
-    usage_metric = of_containers(case, "container_cpu_usage")
+    usage_metric = read_container_metric(case, "container_cpu_usage")
     if usage_metric is not None and usage is not None:
         evidence.append(citing.of_metric(usage_metric.query, f"{usage:.3f} cores ({name})"))
     evidence.append(citing.of_object(pod, f"{container.spec_path}.resources.limits.cpu"))
     evidence += set_by.cited if set_by is not None else ()
-    remedy, threads = set_by.remedy if set_by is not None else "", too_many(case, pod, container, limit)
+    remedy, threads = set_by.remedy if set_by is not None else "", find_excess_threads(case, pod, container, limit)
     if threads is not None:
         evidence.append(threads.cited)
         remedy = remedy or ("" if limit_note else threads.remedy)
-    finding = of_workload(
+    finding = build_workload_finding(
         Cause.CPU_THROTTLED,
         workload,
         [pod],
@@ -126,16 +130,18 @@ def analyse(case: Case) -> Iterator[Finding]:
             "remedy": remedy,
             **_suggest_replicas(case, workload, name, _increase_factor(ratio)),
         },
-        about=above(calls(case), workload.ref) & slow_ones(movements(case)).keys() if workload.ref in slow_refs else (),
+        about=transitive_callers(calls(case), workload.ref) & find_slow_workloads(movements(case)).keys()
+        if workload.ref in slow_refs
+        else (),
     )
-    yield at_setter(finding, set_by)
+    yield attribute_to_autoscaler(finding, set_by)
 
 
 def _is_near_limit(case: Case, pod: Object, name: str) -> bool:
     """Return True if the container's CPU usage is close to its limit."""
     container = pods.container(pod, name)
     limit = fields.quantity(container.spec, *_CPU_LIMIT_PATH) if container is not None else None
-    usage = _usage(case, fields.name(pod), name) if limit else None
+    usage = _recent_cpu_usage(case, fields.name(pod), name) if limit else None
     return limit is not None and usage is not None and usage >= _NEAR_LIMIT_RATIO * float(limit)
 
 
@@ -168,14 +174,16 @@ def _suggest_replicas(case: Case, workload: Workload, container: str, factor: De
     balanced and a new replica would not help. It does not apply if a release lowered the limit, or with the
     ``Recreate`` strategy, which implies that instances must not run concurrently.
     """
-    throttling = of_containers(case, "container_cpu_throttled_ratio")
+    throttling = read_container_metric(case, "container_cpu_throttled_ratio")
     desired = fields.integer(workload.object, "spec", "replicas")
     if throttling is None or workload.kind != "Deployment" or not desired or len(workload.pods) != desired:
         return {}
     limit_changed = workload.recent_release and "resources" in workload.changed(container)
     if limit_changed or fields.text(workload.object, "spec", "strategy", "type") == "Recreate":
         return {}
-    if not all_read(case.evidence, kinds.HORIZONTAL_POD_AUTOSCALER) or case.topology.autoscalers(workload.object):
+    if not is_fully_listed(case.evidence, kinds.HORIZONTAL_POD_AUTOSCALER) or case.topology.autoscalers(
+        workload.object
+    ):
         return {}
     ratios = {
         series.labels.get("pod"): latest(series.points, case.now.timestamp(), _RECENT_POINTS)
@@ -194,8 +202,8 @@ def _increase_factor(ratio: float) -> Decimal:
     return Decimal(2) if ratio > 0.5 else Decimal("1.5")
 
 
-def _usage(case: Case, pod: str, container: str) -> float | None:
-    measured = of_containers(case, "container_cpu_usage")
+def _recent_cpu_usage(case: Case, pod: str, container: str) -> float | None:
+    measured = read_container_metric(case, "container_cpu_usage")
     for series in measured.series if measured is not None else ():
         if (series.labels.get("pod"), series.labels.get("container")) == (pod, container):
             return latest(series.points, case.now.timestamp(), _RECENT_POINTS)

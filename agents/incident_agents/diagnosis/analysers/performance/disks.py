@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import movements
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.logs.lexicon import phrases
@@ -27,13 +27,13 @@ _MIN_RISE_FACTOR = 1.5
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload that is still logging slow disk I/O."""
     for workload in case.workloads:
-        if not (matches := said(case, workload, _SLOW_DISK)):
+        if not (matches := find_recent_matches(case, workload, _SLOW_DISK)):
             continue
         subjects = {workload.ref, *(f"Node/{fields.text(p, 'spec', 'nodeName')}" for p in workload.living)}
         disk_metrics = (m for m in movements(case) if m.measure in (Measure.DISK, Measure.DISK_TRAFFIC))
         busy = [m for m in disk_metrics if m.subject in subjects and (m.rose >= _MIN_RISE_FACTOR or m.alerted)]
         nodes = sorted(subjects - {workload.ref})
-        yield of_workload(
+        yield build_workload_finding(
             Cause.DISK_SATURATED,
             workload,
             confidence=62 + (18 if busy else 0),

@@ -35,7 +35,7 @@ class Threads:
     cited: Citation
 
 
-def too_many(case: Case, pod: Object, container: pods.Container, limit: Decimal) -> Threads | None:
+def find_excess_threads(case: Case, pod: Object, container: pods.Container, limit: Decimal) -> Threads | None:
     """Return advice if the container runs Go with far more threads than its CPU limit allows, otherwise None."""
     gomaxprocs = _find_gomaxprocs(case, pod, container)
     if gomaxprocs is None or gomaxprocs[0] < _MIN_THREADS_PER_CORE * ceil(limit):

@@ -12,26 +12,26 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from incident_agents.diagnosis.analysers.performance.node_comparison import slower_node
-from incident_agents.diagnosis.analysers.performance.packet_loss import is_loss, lossy, measured_place
-from incident_agents.diagnosis.analysers.performance.saturation import has_room
-from incident_agents.diagnosis.analysers.performance.slowness import explains, weighed
+from incident_agents.diagnosis.analysers.performance.packet_loss import find_packet_loss, is_loss, locate_network_fault
+from incident_agents.diagnosis.analysers.performance.saturation import describe_cpu_headroom
+from incident_agents.diagnosis.analysers.performance.slowness import explains, rank_locations
 from incident_agents.diagnosis.analysers.performance.suspects import (
-    Place,
+    FaultLocation,
     at_node,
     at_workload,
+    find_slow_workloads,
     slow_and_throttled,
-    slow_ones,
 )
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, movements
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.topology.configuration import settings
-from incident_agents.diagnosis.topology.external_hosts import TELEMETRY, called, is_outside
-from incident_agents.diagnosis.topology.nodes import known, placed
+from incident_agents.diagnosis.topology.external_hosts import TELEMETRY, extract_called_hosts, is_external_host
+from incident_agents.diagnosis.topology.nodes import list_nodes, workloads_by_node
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import target_of
@@ -70,19 +70,19 @@ _SLOW_CALL = phrases("SlowCall")
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield the most likely locations of a network fault, unless CPU starvation explains the latency."""
     metrics = movements(case)
-    losses = lossy(metrics)
-    slow = slow_ones(metrics)
+    losses = find_packet_loss(metrics)
+    slow = find_slow_workloads(metrics)
     if slow and _has_high_latency(slow) and (node := slower_node(case)) and not _is_node_overloaded(metrics, node):
         finding = _build_finding(
-            case, at_node(node, calls(case), placed(case)[node]), slow, _MEASURED_CONFIDENCE, losses
+            case, at_node(node, calls(case), workloads_by_node(case)[node]), slow, _MEASURED_CONFIDENCE, losses
         )
         yield replace(
             finding, summary=f"{finding.summary[:900]}; pods of the same workloads on other nodes are not slow"
         )
         return
-    if (measured_fault := measured_place(case, metrics)) is not None:
+    if (measured_fault := locate_network_fault(case, metrics)) is not None:
         ref, measurement = measured_fault
-        node_workloads = placed(case).get(ref, set()) if ref.startswith("Node/") else None
+        node_workloads = workloads_by_node(case).get(ref, set()) if ref.startswith("Node/") else None
         location = (
             at_workload(ref, calls(case)) if node_workloads is None else at_node(ref, calls(case), node_workloads)
         )
@@ -103,7 +103,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         return
     if not _has_high_latency(slow):
         return
-    ranked = weighed(case)
+    ranked = rank_locations(case)
     if not ranked or any(
         explains(case, ref) for ref in (*_find_cpu_starved(case, metrics), *slow_and_throttled(metrics))
     ):
@@ -113,7 +113,9 @@ def analyse(case: Case) -> Iterator[Finding]:
     no_cpu_penalty = _NO_CPU_METRICS_PENALTY if not losses and not _has_cpu_data(metrics, slow.keys()) else 0
     saturation_penalty = (
         _SATURATED_NODE_PENALTY
-        if _has_saturated_node(metrics, {node for node, hosted in placed(case).items() if hosted & slow.keys()})
+        if _has_saturated_node(
+            metrics, {node for node, hosted in workloads_by_node(case).items() if hosted & slow.keys()}
+        )
         else 0
     )
     for rank, (fit, candidate) in enumerate(ranked[:_MAX_CANDIDATES]):
@@ -138,17 +140,21 @@ def analyse(case: Case) -> Iterator[Finding]:
         yield external
 
 
-def _check_external_dependency(case: Case, location: Place, slow: dict[str, list[Movement]]) -> Finding | None:
+def _check_external_dependency(case: Case, location: FaultLocation, slow: dict[str, list[Movement]]) -> Finding | None:
     """Return a finding about the external hosts that the slow workload calls, if any."""
     workload = case.by_ref.get(location.ref)
     addresses = settings(case, workload) if workload is not None and _has_latency_baseline(slow) else ()
     external = [
-        s for s in addresses if s.sure and is_outside(case, s.address.host) and not _is_off_request_path(s.name)
+        s for s in addresses if s.sure and is_external_host(case, s.address.host) and not _is_off_request_path(s.name)
     ]
-    if workload is None or any(said(case, workload, error.phrases) for error in ERRORS):
+    if workload is None or any(find_recent_matches(case, workload, error.phrases) for error in ERRORS):
         return None  # its log already identifies the failing dependency
-    slow_calls = [(log, line, host) for log, line in said(case, workload, _SLOW_CALL) for host in called(line)]
-    slow_calls = [call for call in slow_calls if is_outside(case, call[2])] if _has_latency_baseline(slow) else []
+    slow_calls = [
+        (log, line, host)
+        for log, line in find_recent_matches(case, workload, _SLOW_CALL)
+        for host in extract_called_hosts(line)
+    ]
+    slow_calls = [call for call in slow_calls if is_external_host(case, call[2])] if _has_latency_baseline(slow) else []
     hosts = list(dict.fromkeys([*(host for _, _, host in slow_calls), *(s.address.host for s in external)]))
     if not hosts:
         return None
@@ -240,7 +246,7 @@ def _find_cpu_starved(case: Case, metrics: list[Movement]) -> Iterator[str]:
         if (
             throttled
             or workload is None
-            or not has_room(workload, [m for m in cpu_metrics if m.measure is Measure.CPU])
+            or not describe_cpu_headroom(workload, [m for m in cpu_metrics if m.measure is Measure.CPU])
         ):
             yield ref
 
@@ -251,7 +257,7 @@ _MIN_THROTTLED_RATIO = 0.05
 
 def _build_finding(
     case: Case,
-    candidate: Place,
+    candidate: FaultLocation,
     slow: dict[str, list[Movement]],
     confidence: int,
     losses: dict[str, Movement],
@@ -274,7 +280,7 @@ def _build_finding(
     about = frozenset({candidate.ref, *(slow.keys() & candidate.reached)})
     if candidate.ref.startswith("Node/"):
         name = candidate.ref.removeprefix("Node/")
-        object_ = next((target_of(n) for n in known(case) if fields.name(n) == name), None)
+        object_ = next((target_of(n) for n in list_nodes(case) if fields.name(n) == name), None)
         return Finding(cause, object_, confidence, summary, tuple(evidence), {"node": name}, about)
     workload = case.by_ref.get(candidate.ref)
     if workload is None:
@@ -284,6 +290,6 @@ def _build_finding(
     if slowest is not None and slowest.before is not None:
         key = "loss" if losses else "latency"
         facts = {key: f"{slowest.after:.4g}", "baseline": f"{slowest.before:.4g}"}
-    return of_workload(
+    return build_workload_finding(
         cause, workload, confidence=confidence, summary=summary, evidence=evidence, facts=facts, about=about
     )

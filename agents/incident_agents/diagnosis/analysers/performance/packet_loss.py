@@ -7,7 +7,7 @@ from statistics import median
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement
-from incident_agents.diagnosis.topology.nodes import known
+from incident_agents.diagnosis.topology.nodes import list_nodes
 from incident_commander.evidence import fields
 
 _MIN_RISE_FACTOR = 3.0
@@ -23,9 +23,9 @@ _MIN_RETRANSMIT_RATIO = 0.006
 """Fraction of segments retransmitted. Delay alone stays below this."""
 
 
-def measured_place(case: Case, moved: list[Movement]) -> tuple[str, Movement] | None:
+def locate_network_fault(case: Case, moved: list[Movement]) -> tuple[str, Movement] | None:
     """Return the node or workload whose network metric is an outlier, with that metric, or None."""
-    retransmitting = [m for m in moved if sent_again(m)]
+    retransmitting = [m for m in moved if has_high_retransmissions(m)]
     # An absolute rate depends on traffic volume, so it needs other nodes to compare with, or an alert.
     comparable = len({m.subject for m in moved if m.measure is Measure.RETRANSMISSIONS}) > 1
     by_rate = {m.subject: m for m in retransmitting if comparable or m.alerted}
@@ -43,13 +43,13 @@ def measured_place(case: Case, moved: list[Movement]) -> tuple[str, Movement] | 
         worst = sorted(candidates.items(), key=lambda pair: -pair[1].after)[:2]
         if worst and (len(worst) == 1 or worst[0][1].after >= _MIN_OUTLIER_FACTOR * worst[1][1].after):
             ref, measurement = worst[0]
-            is_node = any(fields.name(n) == ref.removeprefix("Node/") for n in known(case))
+            is_node = any(fields.name(n) == ref.removeprefix("Node/") for n in list_nodes(case))
             if is_node or case.by_ref.get(ref) is not None:
                 return ref, measurement
     return None
 
 
-def sent_again(m: Movement) -> bool:
+def has_high_retransmissions(m: Movement) -> bool:
     """Return True if the metric shows a high, ongoing level of TCP retransmissions."""
     threshold = _MIN_RETRANSMIT_RATIO if m.unit == "ratio" else _MIN_RETRANSMIT_RATE
     latest = [value for _, value in m.points[-max(3, len(m.points) // 8) :]]
@@ -62,10 +62,12 @@ def is_loss(m: Movement) -> bool:
 
     Nodes have a higher threshold because their rate includes all their pods.
     """
-    return sent_again(m) and (m.unit == "ratio" or not m.subject.startswith("Node/") or m.after >= _MIN_NODE_LOSS_RATE)
+    return has_high_retransmissions(m) and (
+        m.unit == "ratio" or not m.subject.startswith("Node/") or m.after >= _MIN_NODE_LOSS_RATE
+    )
 
 
-def lossy(moved: list[Movement]) -> dict[str, Movement]:
+def find_packet_loss(moved: list[Movement]) -> dict[str, Movement]:
     """Return the worst metric of each node or workload with high retransmissions or dropped packets."""
     losses: dict[str, Movement] = {}
     for m in moved:

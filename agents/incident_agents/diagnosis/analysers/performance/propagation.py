@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 import numpy.typing as npt
 
-from incident_agents.diagnosis.analysers.performance.suspects import Place
+from incident_agents.diagnosis.analysers.performance.suspects import FaultLocation
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, movements
@@ -30,8 +30,8 @@ wait time beyond what the location can account for.
 """
 
 
-def likeness(
-    case: Case, graph: Mapping[str, frozenset[str]], late: Mapping[str, float], places: Sequence[Place]
+def score_latency_similarity(
+    case: Case, graph: Mapping[str, frozenset[str]], late: Mapping[str, float], places: Sequence[FaultLocation]
 ) -> list[float | None]:
     """Return the similarity (0 to 1) of predicted to observed latency for each location.
 

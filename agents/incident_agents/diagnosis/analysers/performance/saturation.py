@@ -8,11 +8,11 @@ from math import inf
 
 from incident_agents.diagnosis.analysers.performance.slowness import explains
 from incident_agents.diagnosis.analysers.performance.traffic_surges import Surge, surges
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, is_new, movements
-from incident_agents.diagnosis.symptoms.slow_statements import only_statement, slow_statements
+from incident_agents.diagnosis.symptoms.slow_statements import make_statement_ref, slow_statements
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.topology.nodes import on_node
 from incident_agents.diagnosis.workload import Workload
@@ -45,7 +45,7 @@ _MAX_STARTUP_CORES = 0.5
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload and node whose CPU usage or load increased."""
-    by_subject = grouped(movements(case), lambda movement: movement.subject)
+    by_subject = group_by(movements(case), lambda movement: movement.subject)
     for subject, metrics in by_subject.items():
         if subject.startswith("Node/"):
             yield from _check_node(case, subject, metrics)
@@ -68,7 +68,7 @@ def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterat
         return
     slow = [m for m in metrics if m.measure is Measure.LATENCY and _has_latency_risen(m)]
     measured = any(not m.alerted for m in cpu + throttled)
-    benign_reason = has_room(workload, cpu) if not throttled else ""
+    benign_reason = describe_cpu_headroom(workload, cpu) if not throttled else ""
     if not (benign_reason or throttled or slow) and all(
         is_new(workload, m) and m.peak < _MAX_STARTUP_CORES for m in cpu
     ):
@@ -96,11 +96,11 @@ def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterat
     cited = [m.citation for m in sorted(cpu + throttled + slow, key=lambda m: m.alerted)]
     facts = {"usage": f"{top.after:.3g}", "baseline": f"{top.before:.3g}"} if top.before is not None else {}
     # A single slow query can be the reason for a database's CPU usage.
-    statement = {only_statement(workload)} if slow_statements(case, workload).one else set()
+    statement = {make_statement_ref(workload)} if slow_statements(case, workload).one else set()
     problem = (
         "uses more CPU than before" if benign_reason else f"is short of CPU{' and throttled' if throttled else ''}"
     )
-    yield of_workload(
+    yield build_workload_finding(
         Cause.CPU_SATURATED,
         workload,
         list(workload.ready[:1]),
@@ -145,7 +145,7 @@ def _check_surges(
     }
     if surge.asking and surge.asking <= slow_refs:
         confidence = min(confidence, _RETRY_CONFIDENCE)
-    yield of_workload(
+    yield build_workload_finding(
         Cause.TRAFFIC_SURGE,
         workload,
         list(workload.ready[:1]),
@@ -211,7 +211,7 @@ def _are_callers_unaffected(case: Case, workload: Workload) -> bool:
     return any(not m.alerted for m in latencies) and not any(_has_latency_risen(m) for m in latencies)
 
 
-def has_room(workload: Workload, cpu: list[Movement]) -> str:
+def describe_cpu_headroom(workload: Workload, cpu: list[Movement]) -> str:
     """Return a summary clause if peak CPU usage is well below the limit, otherwise an empty string."""
     limits = [
         sum(float(fields.quantity(c, *_CPU_LIMIT_PATH) or inf) for c in fields.items(pod, "spec", "containers"))
@@ -241,7 +241,7 @@ def _check_node(case: Case, subject: str, metrics: list[Movement]) -> Iterator[F
         busy = m.after >= _NODE_BUSY_PERCENT or (m.measure is Measure.DISK and 0.9 <= m.after <= 1.0)
         if node is None or m.measure not in causes or m.before is None or not busy or m.rose < 1.3:
             continue
-        yield of_object(
+        yield build_object_finding(
             causes[m.measure],
             node,
             confidence=76,

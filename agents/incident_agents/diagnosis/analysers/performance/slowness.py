@@ -4,10 +4,16 @@ from __future__ import annotations
 
 import math
 
-from incident_agents.diagnosis.analysers.performance.packet_loss import lossy
-from incident_agents.diagnosis.analysers.performance.propagation import likeness
-from incident_agents.diagnosis.analysers.performance.suspects import Place, places, requests, slow_ones, touched
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.analysers.performance.packet_loss import find_packet_loss
+from incident_agents.diagnosis.analysers.performance.propagation import score_latency_similarity
+from incident_agents.diagnosis.analysers.performance.suspects import (
+    FaultLocation,
+    build_blocking_call_graph,
+    find_slightly_slow,
+    find_slow_workloads,
+    score_locations,
+)
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, movements
 
@@ -25,17 +31,23 @@ _MAX_FIT_GAP = 15.0
 """How far an overloaded workload may trail the best fit. CPU usage is measured; network delay is only inferred."""
 
 
-@once
-def weighed(case: Case) -> list[tuple[float, Place]]:
+@cached_per_case
+def rank_locations(case: Case) -> list[tuple[float, FaultLocation]]:
     """Return the candidate locations with their fit, best first. Empty if no workload is slow."""
     metrics = movements(case)
-    slow, losses, slowdowns = slow_ones(metrics), lossy(metrics), _log_slowdowns(metrics)
+    slow, losses, slowdowns = find_slow_workloads(metrics), find_packet_loss(metrics), _log_slowdowns(metrics)
     if not slow:
         return []
-    graph = requests(case)
+    graph = build_blocking_call_graph(case)
     worst = max(losses, key=lambda ref: losses[ref].peak, default="")
-    fitted = list(places(case, graph, frozenset(slow), _observable_workloads(metrics) & graph.keys(), touched(metrics)))
-    similarities = likeness(case, graph, _latency_increases(metrics), [location for _, location in fitted])
+    fitted = list(
+        score_locations(
+            case, graph, frozenset(slow), _observable_workloads(metrics) & graph.keys(), find_slightly_slow(metrics)
+        )
+    )
+    similarities = score_latency_similarity(
+        case, graph, _latency_increases(metrics), [location for _, location in fitted]
+    )
     ranked = []
     for (fit, location), similarity in zip(fitted, similarities, strict=True):
         # A workload's occasional callees are not always slowed, but a node delays all traffic in and out.
@@ -54,12 +66,12 @@ def weighed(case: Case) -> list[tuple[float, Place]]:
 
 def explains(case: Case, ref: str) -> bool:
     """Return True if a fault in the workload could explain the slow workloads, or if none is slow."""
-    ranked = weighed(case)
+    ranked = rank_locations(case)
     workload_fit = next((fit for fit, location in ranked if location.ref == ref), None)
     if workload_fit is not None or not ranked:
         return workload_fit is None or ranked[0][0] - workload_fit <= _MAX_FIT_GAP
-    metrics, graph = movements(case), requests(case)
-    slow_callers = [caller for caller in slow_ones(metrics) if ref in graph.get(caller, ())]
+    metrics, graph = movements(case), build_blocking_call_graph(case)
+    slow_callers = [caller for caller in find_slow_workloads(metrics) if ref in graph.get(caller, ())]
     if ref not in _observable_workloads(metrics):
         return bool(slow_callers)  # no latency metric, for example a database
     increases = {m.subject: m.by for m in sorted(metrics, key=lambda m: m.by) if m.measure is Measure.LATENCY}
@@ -96,7 +108,7 @@ def _lowest_quantiles(metrics: list[Movement]) -> dict[str, Movement]:
     return lowest
 
 
-def _slowdown_at(slowdowns: dict[str, float], location: Place, graph: dict[str, frozenset[str]]) -> float:
+def _slowdown_at(slowdowns: dict[str, float], location: FaultLocation, graph: dict[str, frozenset[str]]) -> float:
     """Return the location's slowdown.
 
     An unmeasured workload takes that of its slowest caller. A node takes that of its second slowest workload, because

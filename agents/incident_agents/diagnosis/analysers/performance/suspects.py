@@ -16,8 +16,8 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.calls import above, below, calls
-from incident_agents.diagnosis.topology.nodes import known, placed
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
+from incident_agents.diagnosis.topology.nodes import list_nodes, workloads_by_node
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
@@ -40,7 +40,7 @@ _UNMEASURED_PENALTY = 0.7
 """Subtracted from the fit of a location without latency metrics, such as a cache or database."""
 
 
-class Late(enum.Enum):
+class DelayLevel(enum.Enum):
     """The degree to which a workload is delayed."""
 
     MUCH = 0
@@ -49,7 +49,7 @@ class Late(enum.Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class FaultLocation:
     """A workload or node, and the workloads that a delay there would affect.
 
     ``hit`` are delayed directly and ``above`` are their upstream callers. ``likely`` and ``maybe`` are their callees.
@@ -68,7 +68,7 @@ class Place:
         """All workloads that may be affected."""
         return self.hit | self.above | self.likely | self.maybe
 
-    def fit(self, late: Mapping[str, Late]) -> float:
+    def fit(self, late: Mapping[str, DelayLevel]) -> float:
         """Return the log-likelihood of the observed delays given a fault at this location.
 
         Callees appear slow if latency metrics include delivery of the response, but not if they cover processing only.
@@ -92,7 +92,7 @@ class Place:
         return _P_SHARED_CALLEE if called and ref in self.maybe else _P_UNRELATED
 
 
-def slow_ones(moved: list[Movement]) -> dict[str, list[Movement]]:
+def find_slow_workloads(moved: list[Movement]) -> dict[str, list[Movement]]:
     """Return the metrics of workloads with much higher latency or error rates. Measurements override alerts."""
     slow: dict[str, list[Movement]] = {}
     with_latency = {m.subject for m in moved if m.measure is Measure.LATENCY and not m.alerted}
@@ -113,7 +113,7 @@ def slow_ones(moved: list[Movement]) -> dict[str, list[Movement]]:
     return slow
 
 
-def touched(moved: list[Movement]) -> frozenset[str]:
+def find_slightly_slow(moved: list[Movement]) -> frozenset[str]:
     """Return the workloads whose latency increased at least slightly."""
     return frozenset(
         m.subject
@@ -125,7 +125,7 @@ def touched(moved: list[Movement]) -> frozenset[str]:
     )
 
 
-def requests(case: Case) -> dict[str, frozenset[str]]:
+def build_blocking_call_graph(case: Case) -> dict[str, frozenset[str]]:
     """Return the call graph restricted to calls that requests wait for.
 
     Database replication, service discovery and telemetry run in the background and are excluded.
@@ -149,16 +149,19 @@ _BACKGROUND_SERVICE = re.compile(
 )
 
 
-def places(
+def score_locations(
     case: Case, graph: dict[str, frozenset[str]], slow: frozenset[str], measured: frozenset[str], little: frozenset[str]
-) -> Iterator[tuple[float, Place]]:
+) -> Iterator[tuple[float, FaultLocation]]:
     """Yield the fit of each candidate location, with the location.
 
     ``graph`` holds the blocking calls, ``measured`` the workloads whose latency is observable, and ``little`` those
     that are only slightly slower.
     """
     observed = measured | slow
-    delays = {ref: Late.MUCH if ref in slow else Late.LITTLE if ref in little else Late.NOT for ref in observed}
+    delays = {
+        ref: DelayLevel.MUCH if ref in slow else DelayLevel.LITTLE if ref in little else DelayLevel.NOT
+        for ref in observed
+    }
     # If alerts are the only data, a workload without an alert is assumed healthy.
     callees = frozenset[str]().union(*(graph.get(ref, frozenset()) for ref in slow)) if measured - slow else frozenset()
     running = {workload.ref for workload in case.workloads if workload.living}
@@ -169,9 +172,9 @@ def places(
         if ref in running and (ref in slow or ref in callees - observed):
             location = at_workload(ref, graph, opaque)
             yield location.fit(delays) - (0.0 if ref in slow else _UNMEASURED_PENALTY), location
-    nodes = known(case)
+    nodes = list_nodes(case)
     for node in nodes if len(nodes) > 1 else ():  # in a single-node cluster there is nothing to compare
-        hosted = placed(case).get(f"Node/{fields.name(node)}", set())
+        hosted = workloads_by_node(case).get(f"Node/{fields.name(node)}", set())
         if hosted & slow:
             location = at_node(f"Node/{fields.name(node)}", graph, hosted)
             yield location.fit(delays), location
@@ -187,21 +190,23 @@ def _may_have_hidden_dependencies(case: Case, workload: Workload) -> bool:
     return secret or bool(calls(case).get(workload.ref, frozenset()) & registries)
 
 
-def at_workload(ref: str, graph: dict[str, frozenset[str]], untold: frozenset[str] = frozenset()) -> Place:
+def at_workload(ref: str, graph: dict[str, frozenset[str]], untold: frozenset[str] = frozenset()) -> FaultLocation:
     """Predict the impact of a delay at a workload.
 
     A callee is likely affected if this workload is its only caller or an entry point. ``untold`` lists slow workloads
     that could call anything because their addresses are in a registry, a Secret or code.
     """
     callers = {callee: {c for c, callees in graph.items() if callee in callees} for callee in graph[ref]}
-    is_entry_point = not above(graph, ref)
+    is_entry_point = not transitive_callers(graph, ref)
     likely = frozenset(callee for callee, its_callers in callers.items() if is_entry_point or its_callers == {ref})
-    upstream = above(graph, ref)
-    possible_callers = untold - below(graph, ref) - upstream - {ref}
-    return Place(ref, frozenset({ref}), upstream | possible_callers, likely, graph[ref] - likely, possible_callers)
+    upstream = transitive_callers(graph, ref)
+    possible_callers = untold - transitive_callees(graph, ref) - upstream - {ref}
+    return FaultLocation(
+        ref, frozenset({ref}), upstream | possible_callers, likely, graph[ref] - likely, possible_callers
+    )
 
 
-def at_node(ref: str, graph: dict[str, frozenset[str]], here: set[str]) -> Place:
+def at_node(ref: str, graph: dict[str, frozenset[str]], here: set[str]) -> FaultLocation:
     """Predict the impact of a delay at a node.
 
     Calls that enter or leave the node delay the caller and everything upstream. A callee on the node also appears slow
@@ -219,9 +224,9 @@ def at_node(ref: str, graph: dict[str, frozenset[str]], here: set[str]) -> Place
         | (here & maybe - inside)
         | here - called
     )
-    upstream = frozenset[str]().union(*(above(graph, workload) for workload in hit)) - hit
+    upstream = frozenset[str]().union(*(transitive_callers(graph, workload) for workload in hit)) - hit
     likely = here & maybe - hit - upstream
-    return Place(ref, frozenset(hit), upstream, frozenset(likely), maybe - hit - upstream - likely)
+    return FaultLocation(ref, frozenset(hit), upstream, frozenset(likely), maybe - hit - upstream - likely)
 
 
 _MIN_THROTTLED_RATIO, _THROTTLING_RISE_FACTOR = 0.25, 2.5
@@ -234,7 +239,7 @@ def slow_and_throttled(moved: list[Movement]) -> frozenset[str]:
 
     Workloads that were equally throttled while still fast are excluded.
     """
-    slow, refs = slow_ones(moved), set[str]()
+    slow, refs = find_slow_workloads(moved), set[str]()
     for throttling in moved:
         if (
             throttling.measure is Measure.THROTTLING

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, is_new, movements
-from incident_agents.diagnosis.topology.calls import above, below, calls
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 
 _MIN_SURGE_FACTOR = 1.6
@@ -46,7 +46,12 @@ def surges(case: Case) -> list[Surge]:
             risen[m.subject] = max(m, risen.get(m.subject, m), key=lambda rate: rate.by)
     graph = calls(case) if risen else {}
     return [
-        Surge(workload, m, below(graph, ref) | {ref}, frozenset(c for c in baselines if ref in graph.get(c, ())))
+        Surge(
+            workload,
+            m,
+            transitive_callees(graph, ref) | {ref},
+            frozenset(c for c in baselines if ref in graph.get(c, ())),
+        )
         for ref, m in risen.items()
         if (workload := case.by_ref.get(ref)) is not None and not _is_forwarded(graph, ref, risen)
     ]
@@ -59,4 +64,6 @@ def _is_unusual(rate: Movement) -> bool:
 
 
 def _is_forwarded(graph: dict[str, frozenset[str]], ref: str, risen: Mapping[str, Movement]) -> bool:
-    return any(risen[c].by >= _MIN_FORWARDED_RATIO * risen[ref].by for c in above(graph, ref) & risen.keys())
+    return any(
+        risen[c].by >= _MIN_FORWARDED_RATIO * risen[ref].by for c in transitive_callers(graph, ref) & risen.keys()
+    )

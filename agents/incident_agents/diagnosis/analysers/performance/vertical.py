@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from decimal import Decimal
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -59,7 +59,7 @@ def _check_conditions(vpa: Object, workload: Workload | None) -> Iterator[Findin
 def _build_vpa_finding(
     vpa: Object, workload: Workload | None, confidence: int, problem: str, cited: list[Citation], reason: str
 ) -> Finding:
-    return of_object(
+    return build_object_finding(
         Cause.HPA_CANNOT_SCALE,
         vpa,
         confidence=confidence,
@@ -103,7 +103,7 @@ def _check_memory_recommendation(vpa: Object, workload: Workload) -> Iterator[Fi
             f"needs {format_memory(int(recommended))} based on its usage, but its limit is {format_memory(int(limit))}"
         )
         problem += "; its VPA is capped below that" if capped else "" if applies else "; its VPA only recommends"
-        yield of_workload(
+        yield build_workload_finding(
             Cause.MEMORY_LIMIT_TOO_LOW,
             workload,
             [pod],

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.ingresses import upstreams
 from incident_agents.diagnosis.workload import Workload
@@ -26,7 +26,7 @@ _ACCESS_LINE = re.compile(
 )
 _DEFAULT_TIMEOUT_SECONDS, _TOLERANCE_SECONDS = 60.0, 0.2
 """The default proxy-read-timeout of nginx, and the tolerance for matching a request duration to it."""
-_OFTEN, _MIN_REDIRECTS = 3, 8
+_MIN_REQUESTS, _MIN_REDIRECTS = 3, 8
 _CONFIDENCE = 84
 _TLS_TERMINATION = re.compile(r"ssl-cert|tls-ports|ssl-ports|tls-protocol|app-protocols|certificate", re.IGNORECASE)
 """Annotations that make a cloud load balancer terminate TLS."""
@@ -35,7 +35,7 @@ _TLS_TERMINATION = re.compile(r"ssl-cert|tls-ports|ssl-ports|tls-protocol|app-pr
 _AccessEntries = list[tuple[re.Match[str], str]]
 
 
-def suffered(case: Case, gateway: Workload) -> Iterator[Finding]:
+def find_access_log_faults(case: Case, gateway: Workload) -> Iterator[Finding]:
     """Yield the findings of the first gateway access log that has any."""
     for indexed_log in case.listen_to(gateway):
         entries = [
@@ -59,7 +59,7 @@ def _find_http_on_tls_port(case: Case, gateway: Workload, log: Log, entries: _Ac
     In that case nginx returns 400 without contacting an upstream.
     """
     refused = [line for m, line in entries if m["status"] == "400" and not m["to"]]
-    if len(refused) < _OFTEN or 2 * len(refused) < len(entries):
+    if len(refused) < _MIN_REQUESTS or 2 * len(refused) < len(entries):
         return None
     for service in case.services(gateway.namespace):
         ports = fields.items(service, "spec", "ports")
@@ -71,7 +71,7 @@ def _find_http_on_tls_port(case: Case, gateway: Workload, log: Log, entries: _Ac
         ):
             continue
         name = fields.name(service)
-        return of_object(
+        return build_object_finding(
             Cause.GATEWAY_MISROUTED,
             service,
             confidence=_CONFIDENCE,
@@ -100,9 +100,9 @@ def _find_idle_timeout(case: Case, log: Log, entries: _AccessEntries) -> Finding
         (m, line) for m, line in upgraded if 0 <= float(m["took"]) - _DEFAULT_TIMEOUT_SECONDS < _TOLERANCE_SECONDS
     ]
     ingress = upstreams(case).get(timed_out[-1][0]["to"]) if timed_out else None
-    if ingress is None or len(timed_out) < _OFTEN or 2 * len(timed_out) < len(upgraded):
+    if ingress is None or len(timed_out) < _MIN_REQUESTS or 2 * len(timed_out) < len(upgraded):
         return None
-    return of_object(
+    return build_object_finding(
         Cause.RESOURCE_LIMIT_REACHED,
         ingress,
         confidence=_CONFIDENCE,
@@ -145,7 +145,7 @@ def _find_redirect_loop(case: Case, gateway: Workload, log: Log, entries: _Acces
         fields.name(next((c for c in config_maps if "controller" in fields.name(c)), None))
         or "ingress-nginx-controller"
     )
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         ingress,
         confidence=_CONFIDENCE if tls_services else _CONFIDENCE - 12,

@@ -10,11 +10,11 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_object, of_workload
-from incident_agents.diagnosis.symptoms.suffering import suffers
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_object_finding, build_workload_finding
+from incident_agents.diagnosis.symptoms.impact import is_affected
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -22,7 +22,7 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import hosts
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.owners import selects
 from incident_commander.ports import Object
 
@@ -50,10 +50,10 @@ class _Denial:
     citation: Citation
 
 
-def denied(case: Case) -> Iterator[Finding]:
+def find_mesh_denials(case: Case) -> Iterator[Finding]:
     """Yield a finding per policy that denies callers, or per workload if no policy was collected."""
     all_denials = [denial for w in case.workloads if (denial := _find_denial(case, w)) is not None]
-    for denials in grouped(
+    for denials in group_by(
         all_denials, lambda d: reference(d.policy) if d.policy is not None else d.workload.ref
     ).values():
         yield _build_finding(case, denials)
@@ -67,7 +67,7 @@ def _find_denial(case: Case, workload: Workload) -> _Denial | None:
         line_groups = indexed_log.heard(_DENIED)
         count += sum(line_group.count for line_group in line_groups)
         lines += len(indexed_log.log.lines) if line_groups else 0
-        if line_groups and (recency := indexed_log.recency(line_groups[-1].last)) >= LATELY:
+        if line_groups and (recency := indexed_log.recency(line_groups[-1].last)) >= RECENCY_RECENT:
             last = recency, citing.of_log(indexed_log.log, line_groups[-1].line), line_groups[-1].line
     if last is None or count < _MIN_DENIALS:
         return None
@@ -76,7 +76,7 @@ def _find_denial(case: Case, workload: Workload) -> _Denial | None:
     name = _DENY_POLICY_NAME.search(last[2])
     by_name = (p for p in policies if name and (fields.namespace(p), fields.name(p)) == (name["place"], name["name"]))
     policy = next(by_name, None)
-    has_impact = count >= _MIN_DENIAL_RATIO * lines or suffers(case, workload)
+    has_impact = count >= _MIN_DENIAL_RATIO * lines or is_affected(case, workload)
     return _Denial(workload, policy or next(iter(policies), None), policy is not None, has_impact, last[1])
 
 
@@ -85,7 +85,7 @@ def _find_callee(case: Case, caller: Workload, line: str) -> Workload | None:
     services = (
         (case.service_at(address, caller.namespace) for address in hosts(line)) if _SIDECAR_DENIAL not in line else ()
     )
-    backends = (behind_service(case, service) for service in services if service is not None)
+    backends = (find_service_backend(case, service) for service in services if service is not None)
     return next((workload for workload in backends if workload is not None), None)
 
 
@@ -119,7 +119,7 @@ def _build_finding(case: Case, denials: Sequence[_Denial]) -> Finding:
     confidence = _CONFIDENCE if any(denial.has_impact for denial in denials) else _NO_IMPACT_CONFIDENCE
     evidence = [denial.citation for denial in denials[:3]]
     if policy is None:
-        return of_workload(
+        return build_workload_finding(
             Cause.NETWORK_POLICY_BLOCKS,
             workloads[0],
             confidence=confidence,
@@ -140,7 +140,7 @@ def _build_finding(case: Case, denials: Sequence[_Denial]) -> Finding:
     )
     if not denials[0].named and not _is_empty(policy):
         effect = "and the other matching policies do not allow them"
-    return of_object(
+    return build_object_finding(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=confidence,

@@ -6,15 +6,15 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
+from incident_agents.diagnosis.analysers.custom.relations import resources
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.alerts import fires
+from incident_agents.diagnosis.symptoms.alerts import is_firing
 from incident_agents.diagnosis.topology.failed_upstreams import statuses
 from incident_agents.diagnosis.topology.ingresses import backends
-from incident_agents.diagnosis.topology.protocols import Protocol, Served, served
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.protocols import PortProtocol, Protocol, detect_protocol
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -72,7 +72,7 @@ class _UpstreamProtocol:
     guessed: bool = False
 
 
-def mismatched(case: Case) -> Iterator[Finding]:
+def find_backend_protocol_mismatches(case: Case) -> Iterator[Finding]:
     """Yield a finding per route and backend Service whose protocols differ and whose requests fail."""
     for ingress in case.evidence.of(kinds.INGRESS):
         controller = _find_controller(case, ingress)
@@ -192,10 +192,10 @@ def _resolve_protocol(
 def _check_backend(
     case: Case, route: Object, upstream: _UpstreamProtocol, service: Object, service_port: int | str
 ) -> Iterator[Finding]:
-    backend = behind_service(case, service)
+    backend = find_service_backend(case, service)
     if backend is None or not backend.ready:
         return
-    protocol, listener = upstream.protocol, served(case, service, service_port, backend.ready[0])
+    protocol, listener = upstream.protocol, detect_protocol(case, service, service_port, backend.ready[0])
     if (
         protocol is None
         or listener is None
@@ -209,7 +209,7 @@ def _check_backend(
     if failures is None:
         return
     guessed = upstream.guessed and not listener.complains
-    yield of_object(
+    yield build_object_finding(
         Cause.GATEWAY_MISROUTED,
         route,
         confidence=_OBSERVED_CONFIDENCE if listener.shown and not guessed else _INFERRED_CONFIDENCE,
@@ -229,7 +229,9 @@ def _check_backend(
     )
 
 
-def _cite_failures(case: Case, route: Object, ready: tuple[Object, ...], listener: Served) -> list[Citation] | None:
+def _cite_failures(
+    case: Case, route: Object, ready: tuple[Object, ...], listener: PortProtocol
+) -> list[Citation] | None:
     """Return evidence that requests to the backend fail, or None if there is none or some requests succeed."""
     responses = [response for pod in ready for response in statuses(case, pod, listener.port)]
     if responses:
@@ -239,6 +241,6 @@ def _cite_failures(case: Case, route: Object, ready: tuple[Object, ...], listene
             else None
         )
     labels = {"namespace": fields.namespace(route), fields.text(route, "kind").lower(): fields.name(route)}
-    alerts = [citing.of_alert(a) for a in case.alerts if a.labels.items() >= labels.items() and fires(case, a)]
+    alerts = [citing.of_alert(a) for a in case.alerts if a.labels.items() >= labels.items() and is_firing(case, a)]
     is_subject = case.is_target(route) or (case.evidence.pasted and not case.sick)
     return alerts if alerts or listener.complains or is_subject else None

@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from incident_agents.diagnosis.analysers.routing.response_flags import noted
+from incident_agents.diagnosis.analysers.routing.response_flags import find_response_flag_errors
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.topology import external_hosts
-from incident_agents.diagnosis.topology.external_hosts import Failing
-from incident_agents.diagnosis.topology.names import meant, words
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.external_hosts import CallFailure
+from incident_agents.diagnosis.topology.names import match_services, name_keywords
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -36,20 +36,20 @@ _BREAKER_NAME = re.compile(
 )
 _MIN_ERRORS = 3
 _SUMMARY_VERBS = {
-    Failing.BROKEN: "has tripped the circuit breaker of",
-    Failing.LIMITED: "is rate limiting",
+    CallFailure.BROKEN: "has tripped the circuit breaker of",
+    CallFailure.LIMITED: "is rate limiting",
 }
 
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload, failure mode and dependency (a Service, or else the breaker's name)."""
-    yield from noted(case)
+    yield from find_response_flag_errors(case)
     for workload in case.workloads:
         for failing in _SUMMARY_VERBS:
             reported: set[str] = set()
-            for log, line in said(case, workload, external_hosts.PHRASES[failing], often=_MIN_ERRORS):
-                hosts = external_hosts.called(line)
-                if any(external_hosts.is_outside(case, host) for host in hosts):
+            for log, line in find_recent_matches(case, workload, external_hosts.PHRASES[failing], often=_MIN_ERRORS):
+                hosts = external_hosts.extract_called_hosts(line)
+                if any(external_hosts.is_external_host(case, host) for host in hosts):
                     continue  # reported by the ``external`` analyser
                 service, name = _identify_dependency(case, workload, line, hosts or _find_failing_host(case, log))
                 if name and name not in reported:
@@ -60,7 +60,12 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _find_failing_host(case: Case, log: Log) -> list[str]:
     """Return the only host with failed calls in the log, or an empty list. Some breakers do not log their target."""
     line_groups = case.listen(log).holding(external_hosts.FAILED.texts)
-    hosts = {host for r in line_groups if external_hosts.failing(r.line) for host in external_hosts.called(r.line)}
+    hosts = {
+        host
+        for r in line_groups
+        if external_hosts.classify_call_failure(r.line)
+        for host in external_hosts.extract_called_hosts(r.line)
+    }
     return list(hosts) if len(hosts) == 1 else []
 
 
@@ -68,24 +73,24 @@ def _identify_dependency(case: Case, workload: Workload, line: str, hosts: list[
     """Return the Service that a log line refers to, and its name or the breaker's. The name is empty if unknown."""
     for host in hosts:
         service = case.service_at(Address(host, None), workload.namespace)
-        if service is not None and behind_service(case, service) is not workload:
+        if service is not None and find_service_backend(case, service) is not workload:
             return service, fields.name(service)
     match = _BREAKER_NAME.search(line)
     name = next((text for text in match.groups() if text), "") if match is not None else ""
     hyphenated = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "-", name)
-    for candidate in meant(case, workload.namespace, words(hyphenated)) if name else ():
+    for candidate in match_services(case, workload.namespace, name_keywords(hyphenated)) if name else ():
         service = case.find(kinds.SERVICE, workload.namespace, candidate)
-        if service is not None and behind_service(case, service) is not workload:
+        if service is not None and find_service_backend(case, service) is not workload:
             return service, candidate
     return None, name
 
 
 def _build_finding(
-    case: Case, workload: Workload, failing: Failing, service: Object | None, name: str, quote: tuple[Log, str]
+    case: Case, workload: Workload, failing: CallFailure, service: Object | None, name: str, quote: tuple[Log, str]
 ) -> Finding:
-    backend = behind_service(case, service)
+    backend = find_service_backend(case, service)
     unhealthy = case.sick_of(workload)
-    base = of_workload(
+    base = build_workload_finding(
         Cause.DEPENDENCY_SLOW if failing.slow else Cause.DEPENDENCY_DOWN,
         backend or workload,
         confidence=54 + (4 if unhealthy else 0),

@@ -6,18 +6,25 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from incident_agents.diagnosis.absence import lacks
-from incident_agents.diagnosis.analysers.custom.ties import resources
-from incident_agents.diagnosis.analysers.routing.unusable_keys import unusable_keys
+from incident_agents.diagnosis.absence import is_known_absent
+from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.routing.unusable_keys import find_unusable_tls_secrets
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.finding import (
+    MAX_FACT_LENGTH,
+    Finding,
+    Needs,
+    Question,
+    build_object_finding,
+    build_workload_finding,
+)
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import EVERYDAY, first_of, told_by_product
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.known_errors import ROUTINE_ERRORS, match_known_error, match_product_error
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.topology.configuration import secret_holders, settings
-from incident_agents.diagnosis.topology.external_hosts import is_outside
-from incident_agents.diagnosis.topology.makers import custom
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
+from incident_agents.diagnosis.topology.external_hosts import is_external_host
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -48,14 +55,14 @@ _NO_SECRETS_CONFIDENCE = 44
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload that still logs certificate errors, and per Ingress without a usable Secret."""
-    yield from unusable_keys(case)
+    yield from find_unusable_tls_secrets(case)
     for workload in case.workloads:
         if lines := _find_rejections(case, workload):
             yield _report_rejection(case, workload, lines)
     for ingress in case.evidence.of(kinds.INGRESS):
         for n, tls in enumerate(fields.items(ingress, "spec", "tls")):
             name = fields.text(tls, "secretName")
-            if name and lacks(case.evidence, kinds.SECRET, fields.namespace(ingress), name):
+            if name and is_known_absent(case.evidence, kinds.SECRET, fields.namespace(ingress), name):
                 source_namespace = next(iter(secret_holders(case, name)), "")
                 finding = _report_missing_secret(ingress, n, name, fields.words(tls, "hosts"), source_namespace)
                 finding = _attribute_to_certificate(case, finding, fields.namespace(ingress), name)
@@ -72,7 +79,7 @@ def _attribute_to_certificate(case: Case, finding: Finding, namespace: str, secr
     """
     certificates = (
         resource
-        for resource in custom(case)
+        for resource in iter_custom_resources(case)
         if (fields.text(resource, "kind"), fields.namespace(resource)) == ("Certificate", namespace)
     )
     certificate = next(
@@ -90,9 +97,9 @@ def _find_rejections(case: Case, workload: Workload) -> list[tuple[Log, str]]:
 
     A single line is enough if the workload is unhealthy and a DNS search domain explains the line.
     """
-    lines = said(case, workload, _REFUSED)
+    lines = find_recent_matches(case, workload, _REFUSED)
     if not lines and case.sick_of(workload):
-        once = said(case, workload, _REFUSED, often=1)
+        once = find_recent_matches(case, workload, _REFUSED, often=1)
         lines = [
             (log, line) for log, line in once if _explain_search_domain(case, workload, [line], _parse_host(line))[1]
         ]
@@ -119,7 +126,7 @@ def _report_missing_secret(ingress: Object, index: int, name: str, hosts: list[s
         target=f"Secret/{name}",
         creates_target=True,
     )
-    return of_object(
+    return build_object_finding(
         Cause.TLS_CERTIFICATE_INVALID,
         ingress,
         confidence=66,  # ranks below an application's own error message
@@ -149,11 +156,15 @@ def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str
         "Name": _explain_search_domain,
         "Authority": _explain_missing_roots,
     }[problem](case, faulty_server or workload, [text for _, text in lines], host)
-    if not remedy and problem == "Name" and (known_error := told_by_product(line)) is not None:
+    if not remedy and problem == "Name" and (known_error := match_product_error(line)) is not None:
         remedy = known_error.advice["remedy"]
-    if not remedy and (known_error := first_of(EVERYDAY, line)) is not None and known_error.error.cause is not None:
+    if (
+        not remedy
+        and (known_error := match_known_error(ROUTINE_ERRORS, line)) is not None
+        and known_error.error.cause is not None
+    ):
         remedy = known_error.advice["remedy"]
-    return of_workload(
+    return build_workload_finding(
         Cause.TLS_CERTIFICATE_INVALID,
         faulty_server or workload,
         unhealthy,
@@ -181,7 +192,7 @@ _MISSING_ROOTS_REMEDY = Remedy(
 def _explain_missing_roots(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
     """Return a summary suffix and a remedy for missing root certificates if several external hosts are rejected."""
     rejected_hosts = {address.host for text in lines for address in addresses(f"connect: network {text}")[:1]}
-    return "", _MISSING_ROOTS_REMEDY if sum(is_outside(case, name) for name in rejected_hosts) > 1 else ""
+    return "", _MISSING_ROOTS_REMEDY if sum(is_external_host(case, name) for name in rejected_hosts) > 1 else ""
 
 
 def _explain_stale_certificate(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
@@ -237,12 +248,12 @@ def _explain_search_domain(case: Case, workload: Workload, lines: Sequence[str],
         search_domain = next(
             (domain for domain in sorted(domains) if "." in domain and not _INTERNAL_DOMAIN.search(domain)), ""
         )
-    if not search_domain or is_ip(host) or not is_outside(case, host):
+    if not search_domain or is_ip(host) or not is_external_host(case, host):
         return "", ""
     return f"; {host} resolves to the wrong server through a search domain of the nodes", (
         f"{host} is first looked up as {host}.{search_domain}, which matches a wildcard record. Set ndots to 1 in "
         "the pods' dnsConfig.options, end the name with a dot, or delete that record."
-    )[:LONGEST]
+    )[:MAX_FACT_LENGTH]
 
 
 _NON_WILDCARD_NAME = re.compile(r"valid for (?!\S*\*)")
@@ -253,4 +264,4 @@ _WILDCARD = re.compile(r"\*\.(?P<domain>[a-zA-Z0-9-]+(?:\.[a-zA-Z0-9-]+)+)")
 def _find_workload_at(case: Case, address: Address, namespace: str) -> Workload | None:
     """Return the workload behind an address, using Service ``x`` if ``x-headless`` was not collected."""
     fallback = replace(address, host=address.host.replace("-headless.", "."))
-    return behind_service(case, case.service_at(address, namespace) or case.service_at(fallback, namespace))
+    return find_service_backend(case, case.service_at(address, namespace) or case.service_at(fallback, namespace))

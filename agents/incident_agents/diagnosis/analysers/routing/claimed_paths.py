@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from datetime import timedelta
 from itertools import combinations
 
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_object
-from incident_agents.diagnosis.symptoms.alerts import alerted
-from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
+from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -53,11 +53,11 @@ class _Claim:
         return f"{fields.text(self.route, 'kind')} {fields.name(self.route)} in {fields.namespace(self.route)}"
 
 
-def contested(case: Case) -> Iterator[Finding]:
+def find_route_conflicts(case: Case) -> Iterator[Finding]:
     """Yield a finding per route that captures another route's requests."""
     claims = [*_list_ingress_claims(case), *_list_route_claims(case)]
     findings: dict[tuple[str, str], Finding] = {}
-    for host_claims in grouped(claims, lambda claim: (claim.gateway, claim.host)).values():
+    for host_claims in group_by(claims, lambda claim: (claim.gateway, claim.host)).values():
         if len({reference(claim.route) for claim in host_claims}) > 1:
             for claim, other in combinations(host_claims[:_MAX_CLAIMS_PER_HOST], 2):
                 newer, older = sorted(
@@ -83,8 +83,8 @@ def _has_conflict(case: Case, newer: _Claim, older: _Claim) -> bool:
 
 def _build_finding(case: Case, newer: _Claim, older: _Claim) -> Finding:
     services = [case.find(kinds.SERVICE, fields.namespace(c.route), c.service) for c in (newer, older)]
-    backends = [behind_service(case, service) for service in services if service is not None]
-    alerting = {workload.ref for _, workload in alerted(case)}
+    backends = [find_service_backend(case, service) for service in services if service is not None]
+    alerting = {workload.ref for _, workload in find_workload_alerts(case)}
     has_alert = any(workload is not None and workload.ref in alerting for workload in backends)
     url = f"{newer.host}{newer.path}"
     summary = (
@@ -92,10 +92,14 @@ def _build_finding(case: Case, newer: _Claim, older: _Claim) -> Finding:
         if newer.path == older.path
         else f"{newer.name} claims {url} and receives requests that {older.name} used to route to {older.service}"
     )
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         newer.route,
-        confidence=_CONFIDENCE if has_alert else _LIKELY_CONFIDENCE if unexplained(case) else _NO_IMPACT_CONFIDENCE,
+        confidence=_CONFIDENCE
+        if has_alert
+        else _LIKELY_CONFIDENCE
+        if find_unexplained_alerts(case)
+        else _NO_IMPACT_CONFIDENCE,
         summary=summary,
         evidence=[
             citing.of_object(newer.route, newer.at),

@@ -9,11 +9,11 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.suffering import suffers
+from incident_agents.diagnosis.symptoms.impact import is_affected
 from incident_agents.diagnosis.topology.names import nearest
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -49,7 +49,7 @@ def table() -> tuple[Reference, ...]:
     return tuple(Reference(kind, **entry) for kind, entries in document.items() for entry in entries)
 
 
-def dangling(case: Case) -> Iterator[Finding]:
+def find_dangling_references(case: Case) -> Iterator[Finding]:
     """Yield a finding per object and unresolved reference."""
     for entry in table():
         existing = _index_by_kind(case).get(entry.to)
@@ -72,7 +72,7 @@ def _list_referrers(case: Case, entry: Reference) -> Iterator[Object]:
             yield obj
 
 
-@once
+@cached_per_case
 def _index_by_kind(case: Case) -> dict[str, list[Object]]:
     """Group the collected objects by kind. References to a kind with no collected objects cannot be checked."""
     by_kind: dict[str, list[Object]] = {"Service": list(case.evidence.of(kinds.SERVICE))}
@@ -116,7 +116,7 @@ def _walk_path(value: Any, path: list[str], prefix: str, namespace: str) -> Iter
 
 def _rate_confidence(case: Case, namespace: str, name: str) -> int:
     """Return a higher confidence if a workload in the namespace is affected or a log warns about the name."""
-    has_impact = any(w.namespace == namespace and suffers(case, w) for w in case.workloads)
+    has_impact = any(w.namespace == namespace and is_affected(case, w) for w in case.workloads)
     return _CONFIDENCE if has_impact or _has_logged_warning(case, namespace, name) else _NO_IMPACT_CONFIDENCE
 
 
@@ -131,7 +131,7 @@ def _has_logged_warning(case: Case, namespace: str, name: str) -> bool:
 def _report_cross_namespace(case: Case, obj: Object, entry: Reference, path: str, description: str) -> Finding:
     """Report a reference to another namespace that the controller does not allow."""
     kind, name, referenced_name = entry.kind, fields.name(obj), description.split()[1]
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         obj,
         confidence=_rate_confidence(case, fields.namespace(obj), referenced_name),
@@ -157,7 +157,7 @@ def _report_missing(case: Case, obj: Object, entry: Reference, path: str, name: 
         name, [fields.name(candidate) for candidate in existing if fields.namespace(candidate) == namespace]
     )
     hint = f"; {closest} exists" if closest else ""
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         obj,
         confidence=_rate_confidence(case, namespace, name),

@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.config_edits import edited
-from incident_agents.diagnosis.symptoms.failure_rate import failing
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -24,13 +24,13 @@ _NO_PROXY = re.compile("no_proxy", re.IGNORECASE)
 _CHANGED_CONFIDENCE, _DENIAL_CONFIDENCE = 84, 76
 
 
-def denying_proxies(case: Case) -> Iterator[Finding]:
+def find_proxy_denials(case: Case) -> Iterator[Finding]:
     """Yield a finding per proxy whose latest denial is for a failing workload. Most other denials are intended."""
     for proxy in case.workloads:
-        for log, line in said(case, proxy, _DENIED, often=3)[-1:]:
+        for log, line in find_recent_matches(case, proxy, _DENIED, often=3)[-1:]:
             match = _DENIED.search(line)
             caller = _find_workload_by_ip(case, match["client"]) if match is not None else None
-            if match is not None and caller is not None and (failure := failing(case, caller)) is not None:
+            if match is not None and caller is not None and (failure := measure_failures(case, caller)) is not None:
                 yield _build_finding(proxy, caller, match["host"], [citing.of_log(log, line), failure.said[0]])
 
 
@@ -53,7 +53,7 @@ def _build_finding(proxy: Workload, caller: Workload, host: str, citations: list
             "remedy": Remedy(f"Add {host} back to {variable} of {caller.short}.", target=caller.short),
         }
         cause, suspect, confidence = Cause.DEPENDENCY_ADDRESS_WRONG, caller, _CHANGED_CONFIDENCE
-    elif (edit := edited(proxy)) is not None:
+    elif (edit := find_config_edit(proxy)) is not None:
         summary = f"{denial} since {tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}"
         cause, suspect, confidence, facts = Cause.CONFIGURATION_CHANGED, proxy, _CHANGED_CONFIDENCE, edit.facts
     else:
@@ -62,6 +62,6 @@ def _build_finding(proxy: Workload, caller: Workload, host: str, citations: list
         )
         summary, facts = denial, {"dependency": proxy.name, "dependent": caller.short, "remedy": remedy}
         cause, suspect, confidence = Cause.DEPENDENCY_DOWN, proxy, _DENIAL_CONFIDENCE
-    return of_workload(
+    return build_workload_finding(
         cause, suspect, confidence=confidence, summary=summary, evidence=citations, facts=facts, about=[caller]
     )

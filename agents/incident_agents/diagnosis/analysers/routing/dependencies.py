@@ -6,30 +6,30 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from incident_agents.diagnosis.absence import all_read
+from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.analysers.infrastructure.control_plane import is_api_server
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
-from incident_agents.diagnosis.symptoms.config_edits import outdated
-from incident_agents.diagnosis.symptoms.log_highlights import fatal
+from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
+from incident_agents.diagnosis.symptoms.log_highlights import is_fatal_line
 from incident_agents.diagnosis.topology import endpoints
-from incident_agents.diagnosis.topology.callers import configured
-from incident_agents.diagnosis.topology.external_hosts import is_outside
-from incident_agents.diagnosis.topology.names import written
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.callers import find_configured_services
+from incident_agents.diagnosis.topology.external_hosts import is_external_host
+from incident_agents.diagnosis.topology.names import format_address
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Complaint
+from incident_commander.evidence.addresses import LoggedConnectionError
 from incident_commander.evidence.evidence import Log, reference, target_of
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import level_in
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -55,7 +55,7 @@ class _Dependency:
 
     name: str
     service: Object | None
-    errors: list[Complaint] = field(default_factory=list)
+    errors: list[LoggedConnectionError] = field(default_factory=list)
     configured: bool = False
 
 
@@ -73,11 +73,16 @@ def _find_ready_but_failing(case: Case, workload: Workload) -> Iterator[Finding]
 
     The dependency needs the fix; restarting the client does not help.
     """
-    if workload.ready or workload.recent_rollout or outdated(workload) or not (unhealthy := case.sick_of(workload)):
+    if (
+        workload.ready
+        or workload.recent_rollout
+        or find_stale_config(workload)
+        or not (unhealthy := case.sick_of(workload))
+    ):
         return
-    configured_services = configured(case, workload)
+    configured_services = find_configured_services(case, workload)
     for service in case.services(workload.namespace):
-        name, backend = fields.name(service), behind_service(case, service)
+        name, backend = fields.name(service), find_service_backend(case, service)
         if (
             backend is None
             or backend is workload
@@ -104,7 +109,7 @@ def _find_errors_mentioning(case: Case, workload: Workload, name: str) -> Iterat
     name_pattern = re.compile(rf"(?<![\w-]){re.escape(name)}(?![\w-])")
     for indexed_log in case.listen_to(workload):
         for line_group in indexed_log.holding((name,)):
-            is_ongoing = line_group.count >= _MIN_ERRORS and indexed_log.recency(line_group.last) >= NOW
+            is_ongoing = line_group.count >= _MIN_ERRORS and indexed_log.recency(line_group.last) >= RECENCY_CURRENT
             excluded = _NETWORK_ERRORS.search(line_group.line) or _CLIENT_SIDE_ERRORS.search(line_group.low)
             if (
                 is_ongoing
@@ -121,12 +126,12 @@ def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependen
         service = case.service_at(error.address, workload.namespace)
         if service is not None and case.is_behind(workload, service):
             continue
-        if service is None and (is_outside(case, error.address.host) or is_api_server(error.address)):
+        if service is None and (is_external_host(case, error.address.host) or is_api_server(error.address)):
             continue  # reported by the ``external`` and ``control_plane`` analysers
-        name = fields.name(service) if service is not None else written(error.address.host, error.address.port)
+        name = fields.name(service) if service is not None else format_address(error.address.host, error.address.port)
         dependencies.setdefault(name, _Dependency(name, service)).errors.append(error)
     if any(case.unwell(p) for p in workload.living):
-        for service in configured(case, workload).values():
+        for service in find_configured_services(case, workload).values():
             if not case.is_behind(workload, service):
                 name = fields.name(service)
                 dependencies.setdefault(name, _Dependency(name, service)).configured = True
@@ -138,7 +143,7 @@ def _build_finding(case: Case, workload: Workload, dependency: _Dependency) -> F
     confidence, reason = _assess_dependency(case, workload, dependency, unhealthy)
     if confidence == 0:
         return None
-    backend = behind_service(case, dependency.service) or _find_workload_by_host(case, workload, dependency)
+    backend = find_service_backend(case, dependency.service) or _find_workload_by_host(case, workload, dependency)
     object_, points_to = _resolve_target(case, dependency, backend)
     return Finding(
         cause=Cause.DEPENDENCY_DOWN,
@@ -178,9 +183,9 @@ def _assess_dependency(
             return 0, ""
         if backend is not None and not backend.ready:
             return 80 - penalty, f"{backend.ref} has no ready pod"
-        is_fatal = any(fatal(c.line) for c in dependency.errors)
+        is_fatal = any(is_fatal_line(c.line) for c in dependency.errors)
         confidence = 54 if error_count >= _MIN_ERRORS or is_fatal else 40
-        listed = all_read(case.evidence, kinds.SERVICE, workload.namespace)
+        listed = is_fully_listed(case.evidence, kinds.SERVICE, workload.namespace)
         return (
             confidence - penalty,
             f"it logs connection errors{', and the host is not a Service in this namespace' if listed else ''}",
@@ -220,7 +225,7 @@ def _resolve_target(
 def _cite_state(case: Case, service: Object | None, backend: Workload | None) -> list[Citation]:
     if service is None:
         return []
-    citations = endpoints.cited(case, service)[:1]
+    citations = endpoints.cite_endpoints(case, service)[:1]
     if backend is not None:
         unready = [p for p in backend.living if not pods.ready(p)]
         citations += [citing.of_object(p, "status.phase") for p in unready[:1]]
@@ -229,9 +234,9 @@ def _cite_state(case: Case, service: Object | None, backend: Workload | None) ->
     return citations
 
 
-def _deduplicate_errors(errors: list[Complaint]) -> list[Complaint]:
+def _deduplicate_errors(errors: list[LoggedConnectionError]) -> list[LoggedConnectionError]:
     """Return the last occurrence of each distinct error line, newest first."""
-    by_line: dict[str, Complaint] = {}
+    by_line: dict[str, LoggedConnectionError] = {}
     for error in reversed(errors):
         by_line.setdefault(error.line, error)
     return list(by_line.values())

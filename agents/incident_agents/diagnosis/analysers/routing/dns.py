@@ -10,29 +10,29 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.analysers.routing.missing_services import deleted, restoring
-from incident_agents.diagnosis.analysers.routing.resolvers import unequal
-from incident_agents.diagnosis.analysers.routing.service_names import unnamed
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.analysers.routing.missing_services import advise_creating_service, find_service_deletion
+from incident_agents.diagnosis.analysers.routing.resolvers import find_mixed_upstreams
+from incident_agents.diagnosis.analysers.routing.service_names import explain_missing_record
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms import known_errors
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.topology.cluster_dns import NAMES, cluster_dns
-from incident_agents.diagnosis.topology.external_hosts import is_outside
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.external_hosts import is_external_host
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Address, Complaint, is_ip
+from incident_commander.evidence.addresses import Address, LoggedConnectionError, is_ip
 from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.transcript import LATELY, NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT
 from incident_commander.evidence.structured import message_of
 from incident_commander.ports import Object
 
@@ -50,7 +50,7 @@ class _LookupFailures:
     """A workload and the names that it still cannot resolve."""
 
     workload: Workload
-    errors: dict[str, list[Complaint]] = field(default_factory=dict)
+    errors: dict[str, list[LoggedConnectionError]] = field(default_factory=dict)
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -80,7 +80,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from _find_missing_services(case)
     yield from _find_search_domain_failures(case)
     yield from _find_upstream_failures(case)
-    yield from unequal(case)
+    yield from find_mixed_upstreams(case)
 
 
 def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
@@ -108,18 +108,18 @@ def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
 
 def _is_empty_headless_service(case: Case, client: Workload, service: Object) -> bool:
     """Return True if a headless Service has no DNS records because none of its pods is ready."""
-    backend = behind_service(case, service)
+    backend = find_service_backend(case, service)
     headless = fields.text(service, "spec", "clusterIP") == "None"
     return headless and backend is not None and backend is not client and not backend.ready
 
 
-def _is_ongoing(workload: Workload, errors: list[Complaint], *, custom_resolver: bool) -> bool:
+def _is_ongoing(workload: Workload, errors: list[LoggedConnectionError], *, custom_resolver: bool) -> bool:
     """Return True if lookups still fail. With a custom resolver, older errors qualify because they will recur."""
     last = max(c.at for c in errors)
     has_unready_pod = any(not pods.ready(p) for p in workload.living)
     if custom_resolver and (has_unready_pod or len(errors) >= _MIN_ERRORS):
         return True
-    return (last >= NOW and len(errors) >= _MIN_ERRORS) or (has_unready_pod and last >= NOW)
+    return (last >= RECENCY_CURRENT and len(errors) >= _MIN_ERRORS) or (has_unready_pod and last >= RECENCY_CURRENT)
 
 
 def _report_workload_failure(case: Case, failures: _LookupFailures, *, alone: bool) -> Finding:
@@ -133,7 +133,7 @@ def _report_workload_failure(case: Case, failures: _LookupFailures, *, alone: bo
         re.search(rf"{re.escape(c.address.host)}(?:\\{{1,2}}[nr](?=[\"\\\\])|%0[ad])", c.line) for c in errors
     )
     newline_note = "; the hostname ends with a line break that comes from the configured value" if has_newline else ""
-    return of_workload(
+    return build_workload_finding(
         Cause.DNS_RESOLUTION_FAILURE,
         workload,
         unhealthy,
@@ -165,7 +165,7 @@ _TRAILING_NEWLINE_REMEDY = (
 def _report_missing_record(case: Case, failures: _LookupFailures) -> Finding | None:
     """Return a finding if the Kubernetes objects, rather than a DNS fault, explain the missing record."""
     errors = [error for group in failures.errors.values() for error in group]
-    explanation = unnamed(case, failures.workload, errors)
+    explanation = explain_missing_record(case, failures.workload, errors)
     if explanation is None:
         return None
     return Finding(
@@ -216,7 +216,7 @@ def _advise_cluster_dns(workload: Workload, pod: Object) -> str:
     return Remedy(f"Set dnsPolicy: {policy} in the pod template of {workload.short}{reason}.", target=workload.short)
 
 
-@once
+@cached_per_case
 def _list_cluster_resolvers(case: Case) -> frozenset[str]:
     """Return the cluster DNS address and the conventional NodeLocal DNSCache address."""
     cluster_ips = (fields.text(s, "spec", "clusterIP") for s in case.services("kube-system") if fields.name(s) in NAMES)
@@ -240,8 +240,10 @@ def _check_pod_specs(case: Case, workloads: list[Workload]) -> Iterator[Finding]
         network_changed = workload.recent_rollout and "network" in workload.changed(
             fields.text(pod, "spec", "containers", 0, "name")
         )
-        if host or (custom_resolver and (unhealthy or (network_changed and failing(case, workload) is not None))):
-            yield of_workload(
+        if host or (
+            custom_resolver and (unhealthy or (network_changed and measure_failures(case, workload) is not None))
+        ):
+            yield build_workload_finding(
                 Cause.DNS_RESOLUTION_FAILURE,
                 workload,
                 unhealthy,
@@ -315,7 +317,7 @@ def _report_cluster_failure(case: Case, affected: list[_LookupFailures]) -> Find
     unhealthy = [p for p in dns.pods if not pods.ready(p)]
     last = [citations for pod in unhealthy[:1] for citations in quote(case, pod, most=1, at_least=COMPLAINT)]
     detail = f"; its last error is: {message_of(last[0].value, 300)}" if last else ""
-    known_error = known_errors.first_of(known_errors.TELLING, last[0].value) if last else None
+    known_error = known_errors.match_known_error(known_errors.DISTINCTIVE_ERRORS, last[0].value) if last else None
     if known_error is None and (dns_error := next(iter(_find_coredns_errors(case)), None)) is not None:
         known_error, last = dns_error[0], [dns_error[1]]
         detail = f"; it logs: {gist(dns_error[1].value, 300, about=known_error.said.re)}"
@@ -342,14 +344,14 @@ def _find_upstream_failures(case: Case) -> Iterator[Finding]:
         w.ref: c
         for w in case.workloads
         for c in case.complaints[w.ref]
-        if c.of_name and is_outside(case, c.address.host)
+        if c.of_name and is_external_host(case, c.address.host)
     }
     for workload in case.workloads if affected else ():
         error_lines = [(log, r.line) for log in case.listen_to(workload) for r in log.holding(("plugin/errors",))]
         matches = [
             (log, known_error)
             for log, line in error_lines
-            if (known_error := known_errors.first_of(_UPSTREAM_ERRORS, line)) is not None
+            if (known_error := known_errors.match_known_error(_UPSTREAM_ERRORS, line)) is not None
         ]
         if len(matches) >= _MIN_ERRORS:
             log, known_error = matches[-1]
@@ -373,19 +375,19 @@ _UPSTREAM_ERRORS = [error for error in known_errors.ALL if error.name == "Upstre
 _COREDNS_ERRORS = [error for error in known_errors.ALL if error.system == "coredns" and error not in _UPSTREAM_ERRORS]
 
 
-@once
-def _find_coredns_errors(case: Case) -> Iterator[tuple[known_errors.Told, Citation]]:
+@cached_per_case
+def _find_coredns_errors(case: Case) -> Iterator[tuple[known_errors.KnownErrorMatch, Citation]]:
     """Yield recent known errors in the cluster DNS log that explain why it cannot resolve Services."""
     dns = cluster_dns(case)
     for indexed_log in case.listen_to(dns) if dns is not None else ():
         for line_group in reversed(
             list(indexed_log.holding([text for error in _COREDNS_ERRORS for text in error.phrases.texts]))
         ):
-            known_error = known_errors.first_of(_COREDNS_ERRORS, line_group.line)
+            known_error = known_errors.match_known_error(_COREDNS_ERRORS, line_group.line)
             if (
                 known_error is not None
                 and not indexed_log.log.previous
-                and indexed_log.recency(line_group.last) >= LATELY
+                and indexed_log.recency(line_group.last) >= RECENCY_RECENT
             ):
                 yield known_error, citing.of_log(indexed_log.log, line_group.line)
 
@@ -396,15 +398,15 @@ def _find_search_domain_failures(case: Case) -> Iterator[Finding]:
     A name with fewer dots than ``ndots`` (5) is tried with every search domain first, at one query per domain.
     """
     for workload in case.workloads:
-        errors: list[Complaint] = []
+        errors: list[LoggedConnectionError] = []
         for error in case.complaints[workload.ref]:
             host, suffix, rest = error.address.host.partition(f".{workload.namespace}.svc.")
-            if suffix and rest and "." in host and error.of_name and is_outside(case, host):
+            if suffix and rest and "." in host and error.of_name and is_external_host(case, host):
                 errors.append(error)
-        if len(errors) < _MIN_ERRORS or max(c.at for c in errors) < NOW:
+        if len(errors) < _MIN_ERRORS or max(c.at for c in errors) < RECENCY_CURRENT:
             continue
         host = errors[-1].address.host
-        yield of_workload(
+        yield build_workload_finding(
             Cause.DNS_RESOLUTION_FAILURE,
             workload,
             case.sick_of(workload),
@@ -420,7 +422,9 @@ def _find_search_domain_failures(case: Case) -> Iterator[Finding]:
 
 def _find_missing_services(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload that clients look up by name but that has no Service of that name."""
-    by_name = {(w.namespace, w.name): w for w in case.workloads if all_read(case.evidence, kinds.SERVICE, w.namespace)}
+    by_name = {
+        (w.namespace, w.name): w for w in case.workloads if is_fully_listed(case.evidence, kinds.SERVICE, w.namespace)
+    }
     reported: set[str] = set()
     for caller in case.workloads:
         for error in case.complaints[caller.ref]:
@@ -431,17 +435,17 @@ def _find_missing_services(case: Case) -> Iterator[Finding]:
             if any(case.service_at(a, caller.namespace) for a in (error.address, Address(name, None))):
                 continue
             reported.add(callee.ref)
-            other_services = [s for s in case.services(callee.namespace) if behind_service(case, s) is callee]
-            deletion = deleted(case, callee.namespace, name)
+            other_services = [s for s in case.services(callee.namespace) if find_service_backend(case, s) is callee]
+            deletion = find_service_deletion(case, callee.namespace, name)
             service_note = f"; Service {fields.name(other_services[0])} selects that workload" if other_services else ""
             deletion_note = f": it was deleted at {deletion[0]:%H:%M} UTC" if deletion is not None else ""
-            remedy = restoring(case, callee, name, deletion[1] if deletion is not None else None)
+            remedy = advise_creating_service(case, callee, name, deletion[1] if deletion is not None else None)
             if other_services and deletion is None:
                 remedy = (
                     f"Create a Service {name} for {callee.short}, or point the clients at "
                     f"{fields.name(other_services[0])}."
                 )
-            finding = of_workload(
+            finding = build_workload_finding(
                 Cause.DNS_RESOLUTION_FAILURE,
                 callee,
                 confidence=84,

@@ -9,14 +9,14 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
+from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
 _SKIPPED = re.compile(
@@ -27,7 +27,7 @@ _SKIPPED = re.compile(
 _HOSTNAME = "external-dns.alpha.kubernetes.io/hostname"
 
 
-def owned_elsewhere(case: Case) -> Iterator[Finding]:
+def find_foreign_dns_records(case: Case) -> Iterator[Finding]:
     """Yield a finding per object whose DNS record has another owner. Hosts of other clusters are ignored."""
     hosts = _index_by_hostname(case)
     reported: set[str] = set()
@@ -39,13 +39,13 @@ def owned_elsewhere(case: Case) -> Iterator[Finding]:
             if (
                 skipped is None
                 or obj is None
-                or indexed_log.recency(line_group.last) < LATELY
+                or indexed_log.recency(line_group.last) < RECENCY_RECENT
                 or fields.name(obj) in reported
             ):
                 continue
             reported.add(fields.name(obj))
             host, record_owner, local_owner = skipped["host"], skipped["found"], skipped["required"]
-            yield of_object(
+            yield build_object_finding(
                 Cause.GATEWAY_MISROUTED,
                 obj,
                 confidence=84,
@@ -65,7 +65,7 @@ def owned_elsewhere(case: Case) -> Iterator[Finding]:
             )
 
 
-def rivals(case: Case) -> Iterator[Finding]:
+def find_dns_owner_conflicts(case: Case) -> Iterator[Finding]:
     """Yield findings for ExternalDNS instances that share an owner ID and zone, and so delete each other's records.
 
     https://kubernetes-sigs.github.io/external-dns/latest/docs/registry/txt/
@@ -84,10 +84,10 @@ def rivals(case: Case) -> Iterator[Finding]:
                 continue
             newer, older = sorted((instance, other), key=lambda w: str(fields.created(w.object)), reverse=True)
             owner = flags.get("txt-owner-id", "default")
-            yield of_object(
+            yield build_object_finding(
                 Cause.GATEWAY_MISROUTED,
                 newer.object,
-                confidence=90 if unexplained(case) else 56,
+                confidence=90 if find_unexplained_alerts(case) else 56,
                 summary=(
                     f"{newer.ref} and {older.ref} manage one zone with the same owner id ({owner}) and delete each "
                     "other's records"

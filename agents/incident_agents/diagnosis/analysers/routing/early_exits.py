@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.topology.ingresses import leading_to
+from incident_agents.diagnosis.topology.ingresses import find_ingresses_for
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -26,11 +26,11 @@ _GATEWAY_ERROR = re.compile(r"(?<![\w.:/-])50[234](?![\w.:/-])|Connection refuse
 _ERROR_KEYWORDS = ("502", "503", "504", "connecting to upstream")
 _DEREGISTRATION_DELAY = timedelta(seconds=30)
 """How long load balancers may keep sending requests to a terminating pod."""
-_OFTEN = 3
+_MIN_FAILURES = 3
 _CONFIDENCE = 78
 
 
-def ended_early(case: Case) -> Iterator[Finding]:
+def find_early_exits(case: Case) -> Iterator[Finding]:
     """Yield a finding per healthy workload whose requests failed while its pods were being replaced."""
     failures: Sequence[tuple[datetime, str, Citation]] | None = None
     for workload in case.workloads:
@@ -49,7 +49,7 @@ def ended_early(case: Case) -> Iterator[Finding]:
             if any(timedelta(0) <= at - end <= _DEREGISTRATION_DELAY for _, end in terminations)
             and any(name in line for name in names)
         ]
-        if len(dropped) >= _OFTEN:
+        if len(dropped) >= _MIN_FAILURES:
             yield _build_finding(workload, dropped)
 
 
@@ -75,7 +75,9 @@ def _has_pre_stop_hook(workload: Workload) -> bool:
 def _list_upstream_prefixes(case: Case, workload: Workload) -> set[str]:
     """Return the workload's upstream names as ingress-nginx logs them: ``[NAMESPACE-SERVICE-``."""
     services = (s for s in case.services(workload.namespace) if case.is_behind(workload, s))
-    return {f"[{workload.namespace}-{fields.name(s)}-" for s in services if any(True for _ in leading_to(case, s))}
+    return {
+        f"[{workload.namespace}-{fields.name(s)}-" for s in services if any(True for _ in find_ingresses_for(case, s))
+    }
 
 
 def _list_failed_requests(case: Case) -> Iterator[tuple[datetime, str, Citation]]:
@@ -92,7 +94,7 @@ def _list_failed_requests(case: Case) -> Iterator[tuple[datetime, str, Citation]
 
 
 def _build_finding(workload: Workload, dropped: Sequence[Citation]) -> Finding:
-    return of_workload(
+    return build_workload_finding(
         Cause.GATEWAY_MISROUTED,
         workload,
         confidence=_CONFIDENCE,

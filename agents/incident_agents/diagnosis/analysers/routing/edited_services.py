@@ -5,41 +5,43 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.symptoms.presumed_callers import presumed_callers
-from incident_agents.diagnosis.topology.callers import asked_port
+from incident_agents.diagnosis.topology.callers import requested_port
 from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.configuration import ports_given, scripted
-from incident_agents.diagnosis.topology.stores import behind_service, ports_of
+from incident_agents.diagnosis.topology.configuration import configured_ports, find_script_addresses
+from incident_agents.diagnosis.topology.stores import find_service_backend, ports_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import last_alteration
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.trim import applied
+from incident_commander.evidence.trim import read_last_applied
 from incident_commander.evidence.versions import versions_of
 from incident_commander.ports import Object
 
 
-def led_away(case: Case, service: Object, port: dict[str, Any], offered: Collection[int | str]) -> list[Workload]:
+def find_retargeted_callers(
+    case: Case, service: Object, port: dict[str, Any], offered: Collection[int | str]
+) -> list[Workload]:
     """Return the unhealthy callers of a Service port whose targetPort was valid before an edit."""
     old_ports = (p for before in _list_previous_versions(case, service) for p in fields.items(before, "spec", "ports"))
     old_targets = {p.get("targetPort", p.get("port")) for p in old_ports if p.get("port") == port.get("port")}
-    backend = behind_service(case, service)
+    backend = find_service_backend(case, service)
     if backend is None or not old_targets & {*offered}:
         return []
     callers = [caller for caller in case.workloads if backend.ref in calls(case)[caller.ref] and case.sick_of(caller)]
-    return callers or cut_off(case, service)
+    return callers or infer_callers_from_edit(case, service)
 
 
-def cut_off(case: Case, service: Object) -> list[Workload]:
+def infer_callers_from_edit(case: Case, service: Object) -> list[Workload]:
     """Return the Service's presumed callers, inferred from the time of its last edit."""
     edit = last_alteration(service)
     return presumed_callers(case, fields.namespace(service), edit.at if edit is not None else None)
 
 
-@once
-def left_at_port(case: Case, service: Object) -> list[tuple[Workload, int]]:
+@cached_per_case
+def find_callers_of_removed_port(case: Case, service: Object) -> list[tuple[Workload, int]]:
     """Return the unhealthy callers of a port that an edit removed, unless any caller already uses a new port."""
     old_ports = {
         fields.integer(p, "port")
@@ -62,12 +64,12 @@ def _list_caller_ports(case: Case, service: Object) -> list[tuple[Workload, int]
     candidates = (
         (w, address)
         for w in case.workloads
-        for address in scripted(case, w)
+        for address in find_script_addresses(case, w)
         if address.host.startswith(fields.name(service))
     )
     from_scripts = [(w, address.port) for w, address in candidates if case.service_at(address, w.namespace) is service]
-    from_logs = [(w, asked_port(error)) for w, error in case.complaints_about.get(reference(service), ())]
-    return [(w, port) for w, port in (*ports_given(case, service), *from_scripts, *from_logs) if port is not None]
+    from_logs = [(w, requested_port(error)) for w, error in case.complaints_about.get(reference(service), ())]
+    return [(w, port) for w, port in (*configured_ports(case, service), *from_scripts, *from_logs) if port is not None]
 
 
 def _list_previous_versions(case: Case, service: Object) -> list[Object]:
@@ -76,4 +78,4 @@ def _list_previous_versions(case: Case, service: Object) -> list[Object]:
     The journal is needed because kubectl apply may have made the change.
     """
     versions = versions_of(case.evidence.versions, kinds.SERVICE, fields.namespace(service), fields.name(service))
-    return [applied(service), *(version.content or {} for version in versions[1:2])]
+    return [read_last_applied(service), *(version.content or {} for version in versions[1:2])]

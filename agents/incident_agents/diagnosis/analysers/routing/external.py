@@ -6,20 +6,20 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.metrics.client_timers import longer_waits
-from incident_agents.diagnosis.symptoms.log_highlights import fatal
-from incident_agents.diagnosis.symptoms.log_matches import is_everyday
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.metrics.client_timers import find_latency_increases
+from incident_agents.diagnosis.symptoms.log_highlights import is_fatal_line
+from incident_agents.diagnosis.symptoms.log_matches import is_background_noise
 from incident_agents.diagnosis.topology import external_hosts
 from incident_agents.diagnosis.topology.cluster_dns import cluster_dns
-from incident_agents.diagnosis.topology.external_hosts import Failing
+from incident_agents.diagnosis.topology.external_hosts import CallFailure
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
 QUESTION = Question(
     topic="APIs outside the cluster",
@@ -59,12 +59,12 @@ class _FailedCalls:
     """Errors per hour, earlier and recently (``Listened.pace``)."""
     is_fatal: bool = False
     errors: list[tuple[Log, str]] = field(default_factory=list)
-    kinds: dict[Failing, int] = field(default_factory=dict)
+    kinds: dict[CallFailure, int] = field(default_factory=dict)
     given_up: bool = False
     """Whether any failed call was not retried."""
 
     @property
-    def failing(self) -> Failing:
+    def failing(self) -> CallFailure:
         """The most frequent failure mode."""
         return max(self.kinds, key=lambda kind: self.kinds[kind])
 
@@ -73,7 +73,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per external host with ongoing call failures."""
     reported: set[str] = set()
     failing = (calls for workload in case.workloads for calls in _collect_failed_calls(case, workload))
-    for host, callers in grouped(failing, lambda calls: calls.host).items():
+    for host, callers in group_by(failing, lambda calls: calls.host).items():
         scored = [(confidence, calls) for calls in callers if (confidence := _rate_confidence(case, calls))]
         if scored:
             reported.add(host)
@@ -86,12 +86,12 @@ def _collect_failed_calls(case: Case, workload: Workload) -> list[_FailedCalls]:
     total = max(1, sum(len(log.lines) for pod in workload.living for log in case.logs(pod)))
     for indexed_log in case.listen_to(workload):
         for line_group in indexed_log.holding(external_hosts.FAILED.texts):
-            kind = external_hosts.failing(line_group.line)
+            kind = external_hosts.classify_call_failure(line_group.line)
             if kind is None:
                 continue
             lines = [indexed_log.log.lines[index] for index in line_group.places[-_MAX_SAMPLED_LINES:]]
-            hosts = {host for line in lines for host in external_hosts.called(line)}
-            for host in sorted(host for host in hosts if external_hosts.is_outside(case, host)):
+            hosts = {host for line in lines for host in external_hosts.extract_called_hosts(line)}
+            for host in sorted(host for host in hosts if external_hosts.is_external_host(case, host)):
                 calls = by_host.setdefault(host, _FailedCalls(workload, host))
                 calls.count += line_group.count
                 calls.share += line_group.count / total
@@ -99,7 +99,7 @@ def _collect_failed_calls(case: Case, workload: Workload) -> list[_FailedCalls]:
                 calls.before, calls.lately = calls.before + before, calls.lately + recent
                 calls.given_up = calls.given_up or _RETRY.search(line_group.line) is None
                 calls.recency = max(calls.recency, indexed_log.recency(line_group.last))
-                calls.is_fatal = calls.is_fatal or fatal(line_group.line)
+                calls.is_fatal = calls.is_fatal or is_fatal_line(line_group.line)
                 calls.kinds[kind] = calls.kinds.get(kind, 0) + line_group.count
                 calls.errors.append((indexed_log.log, line_group.line))
     # If many hosts fail, keep only a dominant one.
@@ -115,7 +115,7 @@ def _rate_confidence(case: Case, calls: _FailedCalls) -> int:
     is_repeated = calls.count >= _MIN_ERRORS
     if not is_repeated and not unhealthy:
         return 0
-    if calls.recency < LATELY:
+    if calls.recency < RECENCY_RECENT:
         return 40 if unhealthy else 0
     if not is_repeated and not calls.is_fatal:
         return 40
@@ -124,12 +124,14 @@ def _rate_confidence(case: Case, calls: _FailedCalls) -> int:
     # The cluster DNS logs only errors, and a few of its many upstream queries always time out.
     is_dns_noise = calls.workload is cluster_dns(case) and calls.count < _MIN_FLOOD_ERRORS
     is_noise = (
-        is_dns_noise or calls.share < _NOISE_RATIO or is_everyday(case, calls.workload, calls.before, calls.lately)
+        is_dns_noise
+        or calls.share < _NOISE_RATIO
+        or is_background_noise(case, calls.workload, calls.before, calls.lately)
     )
     if (is_noise or (calls.share < _SIGNIFICANT_RATIO and not calls.given_up)) and not unhealthy:
         confidence -= 12
     # If in-cluster calls fail too, the client's own network is the more likely cause.
-    recent_addresses = (c.address for c in case.complaints[calls.workload.ref] if c.at >= LATELY)
+    recent_addresses = (c.address for c in case.complaints[calls.workload.ref] if c.at >= RECENCY_RECENT)
     return confidence - (
         12 if any(case.service_at(address, calls.workload.namespace) for address in recent_addresses) else 0
     )
@@ -138,11 +140,11 @@ def _rate_confidence(case: Case, calls: _FailedCalls) -> int:
 def _find_client_dns_fault(case: Case, host: str, callers: list[tuple[int, _FailedCalls]]) -> Finding | None:
     """Return a DNS finding if a single workload cannot resolve a host that responds to other calls."""
     confidence, calls = callers[0]
-    if len(callers) > 1 or calls.failing is not Failing.UNRESOLVED:
+    if len(callers) > 1 or calls.failing is not CallFailure.UNRESOLVED:
         return None
-    if (success := external_hosts.answering(case, host)) is None:
+    if (success := external_hosts.find_successful_call(case, host)) is None:
         return None
-    return of_workload(
+    return build_workload_finding(
         Cause.DNS_RESOLUTION_FAILURE,
         calls.workload,
         case.sick_of(calls.workload),
@@ -180,11 +182,11 @@ def _find_slow_hosts(case: Case, reported: Collection[str]) -> Iterator[Finding]
     """Yield findings for external hosts whose latency rose in client metrics but that have no logged errors."""
     slower = (
         w
-        for w in longer_waits(case)
+        for w in find_latency_increases(case)
         if w.after >= max(_MIN_LATENCY_FACTOR * w.before, w.before + _MIN_LATENCY_INCREASE_MS)
     )
-    external = (w for w in slower if w.host not in reported and external_hosts.is_outside(case, w.host))
-    for host, waits in grouped(external, lambda wait: wait.host).items():
+    external = (w for w in slower if w.host not in reported and external_hosts.is_external_host(case, w.host))
+    for host, waits in group_by(external, lambda wait: wait.host).items():
         slowest = max(waits, key=lambda wait: wait.after)
         callers = sorted({wait.caller for wait in waits})
         yield Finding(
@@ -199,17 +201,17 @@ def _find_slow_hosts(case: Case, reported: Collection[str]) -> Iterator[Finding]
             facts={
                 "dependency": host,
                 "dependent": "/".join(slowest.caller.split("/")[::2]),
-                "reason": Failing.LATE.value,
+                "reason": CallFailure.LATE.value,
             },
             about=frozenset(callers),
         )
 
 
 _SUMMARY_VERBS = {
-    Failing.LATE: "times out for",
-    Failing.LIMITED: "is rate limiting",
-    Failing.BROKEN: "has tripped the circuit breaker of",
-    Failing.UNRESOLVED: "cannot be resolved by",
-    Failing.ERRORS: "returns errors to",
-    Failing.UNREACHED: "cannot be reached by",
+    CallFailure.LATE: "times out for",
+    CallFailure.LIMITED: "is rate limiting",
+    CallFailure.BROKEN: "has tripped the circuit breaker of",
+    CallFailure.UNRESOLVED: "cannot be resolved by",
+    CallFailure.ERRORS: "returns errors to",
+    CallFailure.UNREACHED: "cannot be reached by",
 }

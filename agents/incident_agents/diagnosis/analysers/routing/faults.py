@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.metrics.exporters import plausible
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.metrics.exporters import drop_corrupt_points
 from incident_agents.diagnosis.metrics.subjects import subjects_of
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -33,12 +33,12 @@ _POD = re.compile(r"\b(?P<ns>[a-z0-9][-a-z0-9]{0,62})/(?P<pod>[a-z0-9][-a-z0-9.]
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload. Confidence rises if two of logs, metrics and events agree."""
     all_signals = (*_detect_in_logs(case), *_detect_in_metrics(case), *_detect_in_events(case))
-    for signals in grouped(all_signals, lambda signal: signal[0].ref).values():
+    for signals in group_by(all_signals, lambda signal: signal[0].ref).values():
         workload, fault, *_ = signals[0]
         confidences = {confidence for _, _, confidence, _, _ in signals}
         rule = next((rule for *_, rule in signals if rule), "")
         source = f" by {rule}" if rule else " by a mesh rule"
-        yield of_workload(
+        yield build_workload_finding(
             Cause.FAULT_INJECTED,
             workload,
             case.sick_of(workload),
@@ -54,7 +54,7 @@ _Signal = tuple[Workload, str, int, Citation, str]
 
 def _detect_in_logs(case: Case) -> Iterator[_Signal]:
     for workload in case.workloads:
-        for log, line in said(case, workload, _ABORTED)[:3]:
+        for log, line in find_recent_matches(case, workload, _ABORTED)[:3]:
             yield workload, "Abort", 84, citing.of_log(log, line), ""
 
 
@@ -65,7 +65,7 @@ def _detect_in_metrics(case: Case) -> Iterator[_Signal]:
         for series in group:
             fault = next((_FLAGS[f] for f in series.labels.get("response_flags", "").split(",") if f in _FLAGS), "")
             workload = case.by_ref.get(subjects.of(series.labels)) if fault else None
-            recent_rates = rates(plausible(series).points)[-4:] if workload is not None else []
+            recent_rates = rates(drop_corrupt_points(series).points)[-4:] if workload is not None else []
             if workload is not None and any(rate > 0 for _, rate in recent_rates):
                 description = f"{max(rate for _, rate in recent_rates):.3g} requests per second"
                 yield workload, fault, 86, citing.of_series(name, series, description), ""

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.configuration import Setting, settings
 from incident_agents.diagnosis.workload import Workload
@@ -32,10 +32,10 @@ def analyse(case: Case) -> Iterator[Finding]:
     if not case.evidence.asked(kinds.SERVICE):
         return
     for workload in case.workloads:
-        rejection = next(iter(said(case, workload, _READ_ONLY)[-1:]), None)
+        rejection = next(iter(find_recent_matches(case, workload, _READ_ONLY)[-1:]), None)
         for setting in settings(case, workload) if rejection is not None else ():
             service = case.service_at(setting.address, workload.namespace)
-            database = stores.behind_service(case, service)
+            database = stores.find_service_backend(case, service)
             if rejection is not None and service is not None and database is not None and database is not workload:
                 client_counts = _count_other_clients(case, workload, _find_primary(case, database) or database)
                 if client_counts and fields.name(service) not in client_counts:
@@ -50,7 +50,7 @@ def _find_primary(case: Case, database: Workload) -> Workload | None:
     kind = stores.kind_of(database)
     for setting in settings(case, database) if kind else ():
         service = case.service_at(setting.address, database.namespace)
-        other = stores.behind_service(case, service)
+        other = stores.find_service_backend(case, service)
         if other is not None and other is not database and stores.kind_of(other) == kind:
             return other
     return None
@@ -64,7 +64,7 @@ def _count_other_clients(case: Case, workload: Workload, database: Workload) -> 
         if other is not workload and other is not database
         for setting in settings(case, other)
         if (service := case.service_at(setting.address, other.namespace)) is not None
-        and stores.behind_service(case, service) is database
+        and stores.find_service_backend(case, service) is database
     )
 
 
@@ -72,7 +72,7 @@ def _build_finding(
     case: Case, workload: Workload, setting: Setting, service: Object, expected: str, rejection: tuple[Log, str]
 ) -> Finding:
     name = fields.name(service)
-    return of_workload(
+    return build_workload_finding(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
         case.sick_of(workload),

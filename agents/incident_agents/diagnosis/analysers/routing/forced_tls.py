@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
+from incident_agents.diagnosis.analysers.custom.relations import resources
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.external_hosts import OUTBOUND
 from incident_agents.diagnosis.workload import Workload
@@ -17,14 +17,14 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
 _CONFIDENCE = 92
 _TLS_MODE = ("spec", "trafficPolicy", "tls", "mode")
 
 
-def unencrypted(case: Case) -> Iterator[Finding]:
+def find_forced_mtls(case: Case) -> Iterator[Finding]:
     """Yield a finding per DestinationRule that forces mutual TLS to a plaintext host."""
     rules = [obj for obj in resources(case).values() if fields.text(obj, *_TLS_MODE) == "ISTIO_MUTUAL"]
     reported: set[str] = set()
@@ -36,7 +36,7 @@ def unencrypted(case: Case) -> Iterator[Finding]:
                 continue
             reported.add(reference(rule))
             name = host.partition(".")[0]
-            yield of_object(
+            yield build_object_finding(
                 Cause.GATEWAY_MISROUTED,
                 rule,
                 confidence=_CONFIDENCE,
@@ -64,7 +64,7 @@ def _find_plaintext_hosts(case: Case, workload: Workload) -> Iterator[tuple[str,
         for line_group in indexed_log.holding(("wrong_version_number",)):
             if (match := OUTBOUND.search(line_group.line)) is not None and indexed_log.recency(
                 line_group.last
-            ) >= LATELY:
+            ) >= RECENCY_RECENT:
                 yield match["host"], citing.of_log(indexed_log.log, line_group.line)
 
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.analysers.routing.denying_proxies import denying_proxies
+from incident_agents.diagnosis.analysers.routing.denying_proxies import find_proxy_denials
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.topology.configuration import settings
-from incident_agents.diagnosis.topology.external_hosts import Failing
-from incident_agents.diagnosis.topology.names import written
+from incident_agents.diagnosis.topology.external_hosts import CallFailure
+from incident_agents.diagnosis.topology.names import format_address
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -36,10 +36,10 @@ _MIN_ERRORS = 3
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload with ongoing proxy errors."""
-    yield from denying_proxies(case)
+    yield from find_proxy_denials(case)
     for workload in case.workloads:
         unhealthy = any(case.unwell(pod) for pod in workload.living)
-        if lines := said(case, workload, _PROXY_ERRORS, often=1 if unhealthy else _MIN_ERRORS):
+        if lines := find_recent_matches(case, workload, _PROXY_ERRORS, often=1 if unhealthy else _MIN_ERRORS):
             yield _build_finding(case, workload, lines)
 
 
@@ -58,7 +58,7 @@ def _build_finding(case: Case, workload: Workload, lines: list[tuple[Log, str]])
         if internal_service is not None
         else ""
     )
-    proxy = written(setting.address.host, setting.port) if setting is not None else ""
+    proxy = format_address(setting.address.host, setting.port) if setting is not None else ""
     return Finding(
         cause=Cause.DEPENDENCY_DOWN,
         object=None,
@@ -71,7 +71,7 @@ def _build_finding(case: Case, workload: Workload, lines: list[tuple[Log, str]])
         facts={
             "dependency": proxy or "HTTP proxy",
             "dependent": workload.short,
-            "reason": (Failing.ERRORS if rejection else Failing.UNREACHED).value,
+            "reason": (CallFailure.ERRORS if rejection else CallFailure.UNREACHED).value,
         },
         about=frozenset({workload.ref}),
         depends_on=frozenset({reference(service)} if service is not None else ()),

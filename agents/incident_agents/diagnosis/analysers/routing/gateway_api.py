@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
+from incident_agents.diagnosis.analysers.custom.relations import resources
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -86,7 +86,7 @@ _FAILED_CONDITIONS = {"parents": _REJECTED, "listeners": _REJECTED | {("Programm
 _CONFIDENCE, _INFERRED_CONFIDENCE, _UNKNOWN_REASON_CONFIDENCE = 88, 78, 70
 
 
-def refused_routes(case: Case) -> Iterator[Finding]:
+def find_rejected_routes(case: Case) -> Iterator[Finding]:
     """Yield a finding per failing route and per Gateway with a failing listener."""
     objects = [*case.evidence.of(kinds.HTTP_ROUTE), *resources(case).values()]
     for obj in (o for o in objects if fields.text(o, "apiVersion").startswith(f"{_GROUP}/")):
@@ -144,7 +144,7 @@ def _build_finding(
 ) -> Finding:
     kind = fields.text(route, "kind")
     host = next(iter(fields.words(route, "spec", "hostnames")), fields.name(route))
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         route,
         confidence=confidence,
@@ -243,7 +243,7 @@ def _check_listeners(gateway: Object) -> Iterator[Finding]:
             "namespace": fields.namespace(gateway),
             "target_namespace": target_namespace or "the other namespace",
         }
-        yield of_object(
+        yield build_object_finding(
             Cause.GATEWAY_MISROUTED,
             gateway,
             confidence=_CONFIDENCE if reason in _LISTENER_REMEDIES else _UNKNOWN_REASON_CONFIDENCE,

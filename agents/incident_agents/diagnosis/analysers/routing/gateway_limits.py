@@ -6,16 +6,16 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.routing.access_logs import suffered
-from incident_agents.diagnosis.analysers.routing.early_exits import ended_early
-from incident_agents.diagnosis.analysers.routing.idle_connections import closed_early
+from incident_agents.diagnosis.analysers.routing.access_logs import find_access_log_faults
+from incident_agents.diagnosis.analysers.routing.early_exits import find_early_exits
+from incident_agents.diagnosis.analysers.routing.idle_connections import find_keep_alive_mismatches
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
-from incident_agents.diagnosis.symptoms.alerts import fires, of_objects
-from incident_agents.diagnosis.symptoms.failure_rate import failing
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
+from incident_agents.diagnosis.symptoms.alerts import is_firing, is_status_alert
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.topology.ingresses import backends
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -101,13 +101,13 @@ _LIMITS = (
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per gateway and limit, and per backend that closes connections before its gateway does."""
-    yield from closed_early(case)
-    yield from ended_early(case)
+    yield from find_keep_alive_mismatches(case)
+    yield from find_early_exits(case)
     for gateway in case.workloads:
         if "ingress-nginx" in gateway.name or "nginx" in gateway.image:
-            yield from suffered(case, gateway)
+            yield from find_access_log_faults(case, gateway)
         for limit in _LIMITS:
-            if errors := said(case, gateway, limit.phrases):
+            if errors := find_recent_matches(case, gateway, limit.phrases):
                 yield _build_finding(case, gateway, limit, errors)
 
 
@@ -118,13 +118,13 @@ def _build_finding(case: Case, gateway: Workload, limit: _Limit, errors: list[tu
     target = route if route is not None else gateway.object
     annotation = f"annotation nginx.ingress.kubernetes.io/{limit.annotation} of Ingress" if route is not None else ""
     namespace = fields.namespace(target)
-    has_impact = failing(case, gateway) is not None or any(
-        fires(case, alert) and not of_objects(alert) and alert.labels.get("namespace") == namespace
+    has_impact = measure_failures(case, gateway) is not None or any(
+        is_firing(case, alert) and not is_status_alert(alert) and alert.labels.get("namespace") == namespace
         for alert in case.alerts
     )
     default = limit.has_default and route is not None and not _is_configured(case, gateway, route, limit)
     hits_default = default and _count_errors(case, gateway, limit) >= _MIN_ERRORS
-    return of_object(
+    return build_object_finding(
         Cause.RESOURCE_LIMIT_REACHED,
         target,
         confidence=_rate_confidence(limit, has_impact=has_impact, hits_default=hits_default),
@@ -173,5 +173,5 @@ def _list_backend_refs(case: Case, ingress: Object | None) -> Iterator[str]:
     for _, service_ref in backends(ingress) if ingress is not None else ():
         service = case.find(kinds.SERVICE, fields.namespace(ingress or {}), fields.text(service_ref, "name"))
         if service is not None:
-            backend = behind_service(case, service)
+            backend = find_service_backend(case, service)
             yield from (reference(service), *([backend.ref] if backend is not None else []))

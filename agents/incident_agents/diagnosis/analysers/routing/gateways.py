@@ -6,20 +6,20 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.unknown_paths import UNKNOWN, refused
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.unknown_paths import UNKNOWN, extract_unknown_path
 from incident_agents.diagnosis.topology.aliases import alias
-from incident_agents.diagnosis.topology.configuration import ports_given
-from incident_agents.diagnosis.topology.external_hosts import is_outside
-from incident_agents.diagnosis.topology.names import fitting, services, words
-from incident_agents.diagnosis.topology.routes import Entry, configured
-from incident_agents.diagnosis.topology.stores import kind_of_service, not_of, ports_of
+from incident_agents.diagnosis.topology.configuration import configured_ports
+from incident_agents.diagnosis.topology.external_hosts import is_external_host
+from incident_agents.diagnosis.topology.names import match_keywords, name_keywords, services
+from incident_agents.diagnosis.topology.routes import Entry, read_route_entries
+from incident_agents.diagnosis.topology.stores import exclude_own_services, kind_of_service, ports_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence.addresses import Address, in_value, is_ip
+from incident_commander.evidence.addresses import Address, is_ip, parse_config_addresses
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -36,7 +36,9 @@ _SUBPATH_CONFIDENCE = 40
 """Confidence when the route is more specific than the Service name: /orders/export may belong to an exporter."""
 _UNCONFIRMED_CONFIDENCE = 44
 """Confidence when the other namespace was not collected and no lookup failure is logged."""
-_PLAIN = frozenset({"route", "router", "cluster", "path", "rule", "upstream", "backend", "proxy", "default", "public"})
+_GENERIC_WORDS = frozenset(
+    {"route", "router", "cluster", "path", "rule", "upstream", "backend", "proxy", "default", "public"}
+)
 _MIN_SHADOWED_ROUTES = 2
 """A single shadowed route may differ by method or host."""
 _MIN_CONVENTION_ROUTES, _MIN_CONVENTION_RATIO, _MIN_PREFIX_LENGTH = 4, 0.8, 4
@@ -58,7 +60,7 @@ class _Conventions:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per gateway and misdirected route."""
     for workload in case.workloads:
-        for entries in configured(case, workload):
+        for entries in read_route_entries(case, workload):
             if (shadowing := _find_shadowing_route(case, workload, entries)) is not None:
                 yield shadowing
             conventions = _infer_conventions(case, workload.namespace, entries)
@@ -78,7 +80,7 @@ def _find_shadowing_route(case: Case, workload: Workload, routes: list[Entry]) -
             shadowed = [r for r in routes[n + 1 :] if r.host != route.host and _is_below(path, r)]
             if len(shadowed) >= _MIN_SHADOWED_ROUTES:
                 not_found = _cite_not_found_below(case, path)
-                return of_workload(
+                return build_workload_finding(
                     Cause.GATEWAY_MISROUTED,
                     workload,
                     confidence=88 if not_found else 46,
@@ -100,18 +102,18 @@ def _cite_not_found_below(case: Case, path: str) -> list[Citation]:
     """Cite a not-found response for a request under the wildcard path."""
     for indexed_log in (log for workload in case.workloads for log in case.listen_to(workload)):
         for line_group in indexed_log.heard(UNKNOWN):
-            if f"/{refused(line_group.line).lstrip('/')}".startswith(path.removesuffix("**")):
+            if f"/{extract_unknown_path(line_group.line).lstrip('/')}".startswith(path.removesuffix("**")):
                 return [citing.of_log(indexed_log.log, line_group.line)]
     return []
 
 
 def _check_route(case: Case, workload: Workload, route: Entry, conventions: _Conventions) -> Finding | None:
-    address = next(iter(in_value(route.to)), None)
+    address = next(iter(parse_config_addresses(route.to)), None)
     mismatch = _find_mismatch(case, workload, route, address, conventions) if address is not None else None
     if mismatch is None:
         return None
     confidence, detail, expected = mismatch
-    return of_workload(
+    return build_workload_finding(
         Cause.GATEWAY_MISROUTED,
         workload,
         case.sick_of(workload),
@@ -124,7 +126,7 @@ def _check_route(case: Case, workload: Workload, route: Entry, conventions: _Con
 
 def _index_services(case: Case, namespace: str, routes: list[Entry]) -> dict[str, tuple[Object, frozenset[str]]]:
     """Index the Services in the gateway's namespace and in the namespaces that its routes target."""
-    hosts = (address.host.split(".") for route in routes for address in in_value(route.to))
+    hosts = (address.host.split(".") for route in routes for address in parse_config_addresses(route.to))
     by_name: dict[str, tuple[Object, frozenset[str]]] = {}
     for candidate in dict.fromkeys((namespace, *(labels[1] for labels in hosts if len(labels) > 1))):
         by_name = services(case, candidate) | by_name
@@ -135,12 +137,13 @@ def _infer_conventions(case: Case, namespace: str, routes: list[Entry]) -> _Conv
     candidates = _index_services(case, namespace, routes)
     hosts: dict[str, list[frozenset[str]]] = {}
     for route in routes:
-        hosts.setdefault(route.host, []).append(words(route.said))
+        hosts.setdefault(route.host, []).append(name_keywords(route.said))
     # Exclude Services whose routes are all named after a different Service.
     reached = frozenset(
         host
         for host, route_words in hosts.items()
-        if host not in candidates or any(candidates[host][1] & s or not fitting(candidates, s) for s in route_words)
+        if host not in candidates
+        or any(candidates[host][1] & s or not match_keywords(candidates, s) for s in route_words)
     )
     pairs = [
         (candidates[host][1], tokens)
@@ -170,17 +173,21 @@ def _find_mismatch(
 ) -> tuple[int, str, str] | None:
     """Return the confidence, summary suffix and expected backend of a misdirected route, or None if it looks right."""
     route_words, name_words, candidates, namespace = (
-        words(route.said),
-        words(route.named),
+        name_keywords(route.said),
+        name_keywords(route.named),
         conventions.known,
         workload.namespace,
     )
     host = address.host.split(".")[0]
-    if is_outside(case, address.host):
+    if is_external_host(case, address.host):
         return None  # a redirect, or a third-party service mounted under a local path
     resolved = case.service_at(address, namespace)
     elsewhere = resolved is None and (is_ip(address.host) or "." in address.host.removesuffix(".svc.cluster.local"))
-    expected = [name for name in not_of(case, workload, namespace, fitting(candidates, name_words)) if name != host]
+    expected = [
+        name
+        for name in exclude_own_services(case, workload, namespace, match_keywords(candidates, name_words))
+        if name != host
+    ]
     if host in candidates and elsewhere and not is_ip(address.host):
         unresolved = [c for c in case.complaints[workload.ref] if c.of_name and c.address.host == address.host]
         detail = f", but no such Service was found there; {namespace} has one"
@@ -199,7 +206,7 @@ def _find_mismatch(
         ]
         # databases are not route targets
         expected = [name for name in expected if not kind_of_service(case, candidates[name][0])]
-        expected = not_of(case, workload, namespace, expected)[:1] if len(expected) == 1 else []
+        expected = exclude_own_services(case, workload, namespace, expected)[:1] if len(expected) == 1 else []
     if host in candidates:
         service, service_words = candidates[host]
         aliased = alias(case, name_words, workload) if not expected and not service_words & route_words else host
@@ -216,7 +223,9 @@ def _find_mismatch(
             confidence = confidence if expected[0] not in conventions.reached else _ALREADY_ROUTED_CONFIDENCE
             return confidence, f"; its name and path suggest Service {expected[0]}", expected[0]
         # If other clients use the same port, the Service is at fault.
-        port_is_shared = any(p == address.port and caller is not workload for caller, p in ports_given(case, service))
+        port_is_shared = any(
+            p == address.port and caller is not workload for caller, p in configured_ports(case, service)
+        )
         if address.port is not None and exposed and address.port not in exposed and not port_is_shared:
             ports = ", ".join(str(n) for n in exposed[:4])
             return 82, f", but that Service exposes {ports}", ports
@@ -234,8 +243,8 @@ def _is_more_specific(route_name: str, service_words: frozenset[str]) -> bool:
     """Return True if the route names more than the Service: /orders/export or order-invoices, but not /orders/*."""
     path = next((part for part in route_name.split() if part.startswith("/")), "")
     # skip path parameters
-    parts = [words(part) for part in path.split("/") if not part.startswith(("{", ":", "("))]
+    parts = [name_keywords(part) for part in path.split("/") if not part.startswith(("{", ":", "("))]
     last = max((n for n, part in enumerate(parts) if part & service_words), default=None)
     if last is not None:
         return any(parts[last + 1 :])
-    return bool(words(route_name.removesuffix(path)) - service_words - _PLAIN)
+    return bool(name_keywords(route_name.removesuffix(path)) - service_words - _GENERIC_WORDS)

@@ -12,12 +12,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
+from incident_agents.diagnosis.analysers.custom.relations import resources
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.topology.ingresses import leading_to
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.ingresses import find_ingresses_for
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -45,10 +45,10 @@ class _HealthCheck:
     cited: Citation
 
 
-def unhealthy(case: Case) -> Iterator[Finding]:
+def find_failing_health_checks(case: Case) -> Iterator[Finding]:
     """Yield a finding per Service whose ready pods fail the load balancer's health check."""
     for service in case.evidence.of(kinds.SERVICE):
-        backend = behind_service(case, service)
+        backend = find_service_backend(case, service)
         check = (
             _find_configured_check(case, service) or _find_default_check(case, service)
             if backend is not None and backend.ready
@@ -78,7 +78,7 @@ def _build_finding(
             f"healthCheck.requestPath and reference it from Service {fields.name(service)} "
             "(cloud.google.com/backend-config)."
         )
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         check.where,
         confidence=92,
@@ -117,7 +117,7 @@ def _find_configured_check(case: Case, service: Object) -> _HealthCheck | None:
         if path := fields.text(config, "spec", "healthCheck", "requestPath"):
             field = "spec.healthCheck.requestPath"
             return _HealthCheck(path, config, field, citing.of_object(config, field))
-    for obj in (service, *leading_to(case, service)):
+    for obj in (service, *find_ingresses_for(case, service)):
         for key in _ANNOTATIONS:
             if path := fields.strings(obj, "metadata", "annotations").get(key, ""):
                 return _HealthCheck(path, obj, key, citing.of_object(obj, "metadata.annotations"))
@@ -126,7 +126,7 @@ def _find_configured_check(case: Case, service: Object) -> _HealthCheck | None:
 
 def _find_default_check(case: Case, service: Object) -> _HealthCheck | None:
     """Return GKE's default health check, which requests ``/`` if there is no HTTP readinessProbe."""
-    for ingress in leading_to(case, service):
+    for ingress in find_ingresses_for(case, service):
         if _BACKENDS_ANNOTATION in fields.strings(ingress, "metadata", "annotations"):
             return _HealthCheck("/", ingress, "", citing.of_object(ingress, "metadata.annotations"))
     return None
@@ -155,7 +155,7 @@ def _list_backend_configs(case: Case, service: Object, annotation_map: dict[str,
 def _cite_unhealthy_backends(case: Case, service: Object) -> Iterator[Citation]:
     """Cite GKE Ingress annotations that mark the Service unhealthy. Backend names contain its NodePort or name."""
     ports = {str(fields.integer(part, "nodePort")) for part in fields.items(service, "spec", "ports")}
-    for ingress in leading_to(case, service):
+    for ingress in find_ingresses_for(case, service):
         try:
             states = json.loads(fields.strings(ingress, "metadata", "annotations").get(_BACKENDS_ANNOTATION, ""))
         except ValueError:

@@ -11,12 +11,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.log_matches import ends_late_workers
-from incident_agents.diagnosis.topology.failed_upstreams import undelivered
+from incident_agents.diagnosis.symptoms.log_matches import has_worker_timeouts
+from incident_agents.diagnosis.topology.failed_upstreams import cite_failed_requests
 from incident_agents.diagnosis.topology.ingresses import backends
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -24,7 +24,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.logs.matcher import Phrases
 
-_OFTEN = 3
+_MIN_FAILURES = 3
 _CONFIDENCE, _ASSUMED_CONFIDENCE = 88, 72
 """Confidence when the server logs its timeout, and when its default is assumed."""
 
@@ -94,7 +94,7 @@ _UPSTREAM_CLOSED = re.compile(r" 503 UC .*(?:in|out)bound\|\d+\|[^|\s]*\|(?P<hos
 _IDLE_TIMEOUT = re.compile(r"idle_?timeout\S*\s+(?P<timeout>\d{1,5})\b")
 
 
-def closed_early(case: Case) -> Iterator[Finding]:
+def find_keep_alive_mismatches(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload that drops requests because its keep-alive timeout is too short."""
     for ingress in case.evidence.of(kinds.INGRESS):
         annotation_map = fields.strings(ingress, "metadata", "annotations")
@@ -103,7 +103,7 @@ def closed_early(case: Case) -> Iterator[Finding]:
         )
         for _, service_ref in backends(ingress) if idle_timeout is not None else ():
             service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(service_ref, "name"))
-            backend = behind_service(case, service) if service is not None else None
+            backend = find_service_backend(case, service) if service is not None else None
             if backend is not None and idle_timeout is not None:
                 yield from _compare_timeouts(
                     case, backend, idle_timeout, _cite_undelivered_requests(case, backend), "load balancer"
@@ -121,7 +121,7 @@ def _collect_upstream_resets(case: Case) -> dict[str, list[Citation]]:
                 match = _UPSTREAM_CLOSED.search(line_group.line)
                 host = match["host"].split(".") if match is not None else []
                 service = case.find(kinds.SERVICE, host[1], host[0]) if len(host) > 1 else None
-                backend = behind_service(case, service) if service is not None else None
+                backend = find_service_backend(case, service) if service is not None else None
                 if backend is not None:
                     lines = (indexed_log.log.lines[index] for index in line_group.places)
                     by_workload.setdefault(backend.ref, []).extend(
@@ -139,15 +139,15 @@ def _cite_undelivered_requests(case: Case, backend: Workload) -> list[Citation]:
         for port in fields.items(container, "ports")
         if (number := fields.integer(port, "containerPort")) is not None
     }
-    return [citation for pod in backend.ready for port in ports for citation in undelivered(case, pod, port)]
+    return [citation for pod in backend.ready for port in ports for citation in cite_failed_requests(case, pod, port)]
 
 
 def _compare_timeouts(
     case: Case, backend: Workload, idle_timeout: int, failures: list[Citation], frontend: str
 ) -> Iterator[Finding]:
-    if not backend.ready or case.sick_of(backend) or ends_late_workers(case, backend):
+    if not backend.ready or case.sick_of(backend) or has_worker_timeouts(case, backend):
         return
-    if len(failures) < _OFTEN or any("refused" in citation.value for citation in failures):
+    if len(failures) < _MIN_FAILURES or any("refused" in citation.value for citation in failures):
         return
     idle_timeout = _read_pasted_idle_timeout(case) or idle_timeout
     logged = _read_logged_timeout(case, backend)
@@ -161,7 +161,7 @@ def _compare_timeouts(
         if server is not None
         else "Set the keep-alive timeout of {workload} to 65 s, above the {frontend}'s {front} s idle timeout."
     )
-    yield of_workload(
+    yield build_workload_finding(
         Cause.RESOURCE_LIMIT_REACHED,
         backend,
         confidence=_CONFIDENCE if logged is not None else _ASSUMED_CONFIDENCE,

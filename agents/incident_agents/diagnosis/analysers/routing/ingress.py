@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.analysers.routing.backend_protocols import mismatched
-from incident_agents.diagnosis.analysers.routing.claimed_paths import contested
-from incident_agents.diagnosis.analysers.routing.dangling import dangling
-from incident_agents.diagnosis.analysers.routing.dns_records import owned_elsewhere, rivals
-from incident_agents.diagnosis.analysers.routing.entrances import unserved
-from incident_agents.diagnosis.analysers.routing.forced_tls import unencrypted
-from incident_agents.diagnosis.analysers.routing.gateway_api import refused_routes
-from incident_agents.diagnosis.analysers.routing.health_checks import unhealthy
-from incident_agents.diagnosis.analysers.routing.rewrites import contradictory
-from incident_agents.diagnosis.analysers.routing.subsets import misplaced
-from incident_agents.diagnosis.analysers.routing.unrouted import unrouted
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.analysers.routing.backend_protocols import find_backend_protocol_mismatches
+from incident_agents.diagnosis.analysers.routing.claimed_paths import find_route_conflicts
+from incident_agents.diagnosis.analysers.routing.dangling import find_dangling_references
+from incident_agents.diagnosis.analysers.routing.dns_records import find_dns_owner_conflicts, find_foreign_dns_records
+from incident_agents.diagnosis.analysers.routing.entry_points import find_unserved_entry_points
+from incident_agents.diagnosis.analysers.routing.forced_tls import find_forced_mtls
+from incident_agents.diagnosis.analysers.routing.gateway_api import find_rejected_routes
+from incident_agents.diagnosis.analysers.routing.health_checks import find_failing_health_checks
+from incident_agents.diagnosis.analysers.routing.rewrites import find_inconsistent_ingresses
+from incident_agents.diagnosis.analysers.routing.subsets import find_broken_subsets
+from incident_agents.diagnosis.analysers.routing.unrouted import find_unrouted_urls
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -43,18 +43,18 @@ class _Backend:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per route and unreachable backend."""
-    yield from refused_routes(case)
-    yield from unserved(case)
-    yield from unrouted(case)
-    yield from unhealthy(case)
-    yield from contradictory(case)
-    yield from owned_elsewhere(case)
-    yield from rivals(case)
-    yield from misplaced(case)
-    yield from unencrypted(case)
-    yield from dangling(case)
-    yield from contested(case)
-    yield from mismatched(case)
+    yield from find_rejected_routes(case)
+    yield from find_unserved_entry_points(case)
+    yield from find_unrouted_urls(case)
+    yield from find_failing_health_checks(case)
+    yield from find_inconsistent_ingresses(case)
+    yield from find_foreign_dns_records(case)
+    yield from find_dns_owner_conflicts(case)
+    yield from find_broken_subsets(case)
+    yield from find_forced_mtls(case)
+    yield from find_dangling_references(case)
+    yield from find_route_conflicts(case)
+    yield from find_backend_protocol_mismatches(case)
     if not case.evidence.asked(kinds.SERVICE):
         return
     for kind, backends in ((kinds.INGRESS, _list_ingress_backends), (kinds.HTTP_ROUTE, _list_route_backends)):
@@ -91,7 +91,7 @@ def _list_route_backends(route: Object) -> Iterator[_Backend]:
 def _check_backend(case: Case, backend: _Backend) -> Iterator[Finding]:
     service = case.find(kinds.SERVICE, fields.namespace(backend.route), backend.service)
     if service is None:
-        if all_read(case.evidence, kinds.SERVICE, fields.namespace(backend.route)):
+        if is_fully_listed(case.evidence, kinds.SERVICE, fields.namespace(backend.route)):
             yield _build_finding(backend, f"Service {backend.service} does not exist", "", [], 90)
         return
     service_ports = fields.items(service, "spec", "ports")
@@ -108,7 +108,7 @@ def _build_finding(
 ) -> Finding:
     kind = fields.text(backend.route, "kind")
     facts = {"route": backend.label, "backend": f"{backend.service}:{backend.port or ''}"}
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         backend.route,
         confidence=confidence,

@@ -8,20 +8,20 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.routing.shown_services import LOOPBACK, shown_services
-from incident_agents.diagnosis.analysers.routing.within_pods import refused_within
-from incident_agents.diagnosis.analysers.running.probe_details import handler, listening, number_of
+from incident_agents.diagnosis.analysers.routing.pasted_services import LOOPBACK, check_pasted_services
+from incident_agents.diagnosis.analysers.routing.within_pods import find_localhost_refusals
+from incident_agents.diagnosis.analysers.running.probe_details import handler, listening, resolve_port
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.topology import endpoints
-from incident_agents.diagnosis.topology.stores import complaining
+from incident_agents.diagnosis.topology.stores import group_errors_by_service
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Complaint, is_ip
+from incident_commander.evidence.addresses import LoggedConnectionError, is_ip
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -36,19 +36,25 @@ _MIN_ERRORS = 3
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for a Service port that persistently refuses connections."""
-    yield from refused_within(case)
-    yield from shown_services(case)
+    yield from find_localhost_refusals(case)
+    yield from check_pasted_services(case)
     refusing = []
-    for service, callers in complaining(case, _REFUSED).values():
+    for service, callers in group_errors_by_service(case, _REFUSED).values():
         errors = [error for _, caller_errors in callers.values() for error in caller_errors]
-        if len(errors) >= _MIN_ERRORS and max(c.at for c in errors) >= NOW and endpoints.ready(case, service):
+        if (
+            len(errors) >= _MIN_ERRORS
+            and max(c.at for c in errors) >= RECENCY_CURRENT
+            and endpoints.ready(case, service)
+        ):
             refusing.append((service, next(iter(callers.values()))[0], errors))
     # Refusals from several Services suggest a network fault instead.
     if len(refusing) == 1 and (finding := _check_service(case, *refusing[0])) is not None:
         yield finding
 
 
-def _check_service(case: Case, service: Object, caller: Workload, errors: list[Complaint]) -> Finding | None:
+def _check_service(
+    case: Case, service: Object, caller: Workload, errors: list[LoggedConnectionError]
+) -> Finding | None:
     backends = {w.ref: w for p in case.topology.pods_of(service) if (w := case.workload_of(p)) is not None}
     if any(case.unwell(p) for w in backends.values() for p in w.living):
         return None
@@ -76,13 +82,18 @@ def _list_unprobed_ports(service: Object, pod: Object, requested_port: int | Non
         if requested_port not in (None, fields.integer(port, "port")):
             continue
         for container in containers:
-            target = number_of(container.spec, port.get("targetPort") or port.get("port"))
+            target = resolve_port(container.spec, port.get("targetPort") or port.get("port"))
             if target is not None and not container.init and not any(_is_probed(other, target) for other in containers):
                 yield _UnprobedPort(pod, container.name, n, target)
 
 
 def _build_finding(
-    case: Case, service: Object, caller: Workload, errors: list[Complaint], unprobed: _UnprobedPort, selected: list[str]
+    case: Case,
+    service: Object,
+    caller: Workload,
+    errors: list[LoggedConnectionError],
+    unprobed: _UnprobedPort,
+    selected: list[str],
 ) -> Finding:
     """Report a refusing port. Any of the ``selected`` workloads behind the Service may be the one not listening."""
     name, target = fields.name(service), unprobed.target
@@ -102,7 +113,7 @@ def _build_finding(
         problem = f"no process listens on port {target}, the target port of Service {name}"
     hint = f"; {unprobed.container} logs that it listens on {other_ports[0]}" if other_ports else ""
     if loopback and (owner := case.workload_of(unprobed.pod)) is not None:
-        return of_workload(
+        return build_workload_finding(
             Cause.APPLICATION_ERROR,
             owner,
             [unprobed.pod],
@@ -115,7 +126,7 @@ def _build_finding(
             },
             about=[caller, service],
         )
-    return of_object(
+    return build_object_finding(
         Cause.SERVICE_WRONG_PORT,
         service,
         confidence=72 + (12 if other_ports or loopback else 0),
@@ -124,7 +135,7 @@ def _build_finding(
             *loopback,
             *(citing.of_log(c.log, c.line) for c in errors[-2:]),
             citing.of_object(service, f"spec.ports[{unprobed.n}]"),
-            *endpoints.cited(case, service),
+            *endpoints.cite_endpoints(case, service),
         ),
         facts={
             "service": name,
@@ -139,4 +150,4 @@ def _build_finding(
 def _is_probed(container: pods.Container, port: int) -> bool:
     """Return True if a probe checks the port. On a ready pod, that shows that a process listens on it."""
     probes = (fields.mapping(container.spec, f"{probe}Probe") for probe in ("readiness", "startup", "liveness"))
-    return any(number_of(container.spec, handler(probe).get("port")) == port for probe in probes if probe)
+    return any(resolve_port(container.spec, handler(probe).get("port")) == port for probe in probes if probe)

@@ -9,20 +9,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
-from incident_agents.diagnosis.symptoms.suffering import suffers
-from incident_agents.diagnosis.topology.sidecars import meshed
+from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
+from incident_agents.diagnosis.symptoms.impact import is_affected
+from incident_agents.diagnosis.topology.sidecars import has_istio_sidecar
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.owners import selects
 from incident_commander.ports import Object
 
@@ -35,17 +35,19 @@ _PEER = re.compile(r"(?P<ip>(?:\d{1,3}\.){3}\d{1,3}):\d{1,5}")
 _CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 44
 
 
-def kept_out(case: Case) -> Iterator[Finding]:
+def find_strict_mtls_rejections(case: Case) -> Iterator[Finding]:
     """Yield a finding per client without a sidecar and workload that rejects it.
 
     Confidence is low without visible impact, because a metrics scraper may be rejected for years unnoticed.
     """
-    for workload in (w for w in case.workloads if meshed(w)):
+    for workload in (w for w in case.workloads if has_istio_sidecar(w)):
         failing_clients = _find_clients_logging_resets(case, workload)
         for caller, citation in {**_find_clients_rejected_by_sidecar(case, workload), **failing_clients}.values():
             policy = _find_strict_policy(case, workload)
             if policy is not None:
-                has_impact = caller.ref in failing_clients or bool(unexplained(case)) or suffers(case, caller)
+                has_impact = (
+                    caller.ref in failing_clients or bool(find_unexplained_alerts(case)) or is_affected(case, caller)
+                )
                 yield _build_finding(
                     policy, caller, workload, citation, _CONFIDENCE if has_impact else _NO_IMPACT_CONFIDENCE
                 )
@@ -58,7 +60,7 @@ def _find_clients_logging_resets(case: Case, workload: Workload) -> dict[str, tu
         for service in case.services(workload.namespace)
         if case.is_behind(workload, service)
         for caller, error in case.complaints_about.get(reference(service), ())
-        if not meshed(caller) and _CLOSED.search(error.line)
+        if not has_istio_sidecar(caller) and _CLOSED.search(error.line)
     }
 
 
@@ -69,12 +71,16 @@ def _find_clients_rejected_by_sidecar(case: Case, workload: Workload) -> dict[st
         for line_group in indexed_log.holding((_PLAINTEXT_REJECTED,)):
             peers = (_index_by_pod_ip(case).get(m["ip"]) for m in _PEER.finditer(line_group.line))
             caller = next((w for w in peers if w is not None and w is not workload), None)
-            if caller is not None and not meshed(caller) and indexed_log.recency(line_group.last) >= LATELY:
+            if (
+                caller is not None
+                and not has_istio_sidecar(caller)
+                and indexed_log.recency(line_group.last) >= RECENCY_RECENT
+            ):
                 clients[caller.ref] = (caller, citing.of_log(indexed_log.log, line_group.line))
     return clients
 
 
-@once
+@cached_per_case
 def _index_by_pod_ip(case: Case) -> dict[str, Workload]:
     return {ip: w for w in case.workloads for pod in w.living if (ip := fields.text(pod, "status", "podIP"))}
 
@@ -98,7 +104,7 @@ def _build_finding(
     policy: Object, caller: Workload, workload: Workload, citation: Citation, confidence: int
 ) -> Finding:
     name, namespace = fields.name(policy), fields.namespace(policy)
-    return of_object(
+    return build_object_finding(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=confidence,

@@ -6,19 +6,19 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.log_matches import OFTEN
-from incident_agents.diagnosis.symptoms.unknown_paths import UNKNOWN, refused
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.log_matches import MIN_MATCHES
+from incident_agents.diagnosis.symptoms.unknown_paths import UNKNOWN, extract_unknown_path
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.names import services, words
-from incident_agents.diagnosis.topology.routes import Route, passes_on, routed
+from incident_agents.diagnosis.topology.names import name_keywords, services
+from incident_agents.diagnosis.topology.routes import Route, is_gateway, list_routes
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.transcript import LATELY, Remark
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT, LineGroup
 
 QUESTION = Question(
     topic="gateways and ingress",
@@ -57,13 +57,15 @@ class _UnknownPath:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per gateway and workload that receives requests for unknown paths from it."""
-    for gateway in (w for w in case.workloads if passes_on(case, w)):
+    for gateway in (w for w in case.workloads if is_gateway(case, w)):
         yield from _find_paths_served_elsewhere(case, gateway)
     unknown_paths = {
-        w.ref: paths for w in case.workloads if not passes_on(case, w) and (paths := list(_list_unknown_paths(case, w)))
+        w.ref: paths
+        for w in case.workloads
+        if not is_gateway(case, w) and (paths := list(_list_unknown_paths(case, w)))
     }
     for gateway in case.workloads if unknown_paths else ():
-        routes = [route for route in routed(case, gateway) if route.service is not None]
+        routes = [route for route in list_routes(case, gateway) if route.service is not None]
         if len({id(route.service) for route in routes}) < 2:
             continue  # a client of a single Service is not a router
         for workload in case.workloads:
@@ -75,20 +77,25 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _find_paths_served_elsewhere(case: Case, gateway: Workload) -> Iterator[Finding]:
     """Yield findings for routes whose path appears in the logs of exactly one workload, which is not their backend."""
-    routes = [route for route in routed(case, gateway) if route.service is not None and "/" in route.said]
+    routes = [route for route in list_routes(case, gateway) if route.service is not None and "/" in route.said]
     for route in routes:
-        backend = stores.behind_service(case, route.service)
+        backend = stores.find_service_backend(case, route.service)
         segment = next(
             iter(_list_significant_segments(next(word for word in route.said.split()[::-1] if "/" in word))), ""
         )
-        if backend is None or backend is gateway or not segment or words(segment) & _collect_name_words(case, backend):
+        if (
+            backend is None
+            or backend is gateway
+            or not segment
+            or name_keywords(segment) & _collect_name_words(case, backend)
+        ):
             continue
         serving = [
-            w for w in case.workloads if w is not gateway and not passes_on(case, w) and _serves_path(case, w, segment)
+            w for w in case.workloads if w is not gateway and not is_gateway(case, w) and _serves_path(case, w, segment)
         ]
         if len(serving) == 1 and serving[0] is not backend and _PATH.search(_join_served_lines(case, backend)):
-            owner = next((r.said for r in routes if stores.behind_service(case, r.service) is serving[0]), "")
-            yield of_workload(
+            owner = next((r.said for r in routes if stores.find_service_backend(case, r.service) is serving[0]), "")
+            yield build_workload_finding(
                 Cause.GATEWAY_MISROUTED,
                 gateway,
                 confidence=_SERVED_ELSEWHERE_CONFIDENCE if not owner else _SERVED_ELSEWHERE_CONFIDENCE - 8,
@@ -107,22 +114,26 @@ def _list_unknown_paths(case: Case, workload: Workload) -> Iterator[_UnknownPath
     """Yield the paths that the workload keeps rejecting, never serves and is not named after."""
     name_words, name = _collect_name_words(case, workload), _NON_LETTERS.sub("", workload.name)
     for indexed_log in case.listen_to(workload):
-        by_segment: dict[str, list[Remark]] = {}
+        by_segment: dict[str, list[LineGroup]] = {}
         for line_group in indexed_log.holding(UNKNOWN.texts):
             # Skip segments that it also serves. They are shared prefixes, such as /shop in /shop/orders/17.
             segment = next(
                 (
                     p
-                    for p in _list_significant_segments(refused(line_group.line))
+                    for p in _list_significant_segments(extract_unknown_path(line_group.line))
                     if not _serves_path(case, workload, p)
                 ),
                 "",
             )
-            if segment and not words(segment) & name_words and _NON_LETTERS.sub("", segment.lower()) not in name:
+            if (
+                segment
+                and not name_keywords(segment) & name_words
+                and _NON_LETTERS.sub("", segment.lower()) not in name
+            ):
                 by_segment.setdefault(segment, []).append(line_group)
         for segment, line_groups in by_segment.items():
             last = max(line_groups, key=lambda r: r.last)
-            if sum(r.count for r in line_groups) >= OFTEN and indexed_log.recency(last.last) >= LATELY:
+            if sum(r.count for r in line_groups) >= MIN_MATCHES and indexed_log.recency(last.last) >= RECENCY_RECENT:
                 yield _UnknownPath(segment, indexed_log.log, last.line)
 
 
@@ -130,22 +141,22 @@ _NON_LETTERS = re.compile(r"[^a-z]")
 """Stripped before comparing, so that /stationfood matches station-food."""
 
 
-@once
+@cached_per_case
 def _collect_name_words(case: Case, workload: Workload) -> frozenset[str]:
     """Return the words in the names of the workload and its Services.
 
     A 404 under such a path is normal: the orders service returns one for an unknown order.
     """
     candidates = services(case, workload.namespace).values()
-    service_words = (tokens for service, tokens in candidates if stores.behind_service(case, service) is workload)
-    return words(workload.name).union(*service_words)
+    service_words = (tokens for service, tokens in candidates if stores.find_service_backend(case, service) is workload)
+    return name_keywords(workload.name).union(*service_words)
 
 
 def _list_significant_segments(path: str) -> list[str]:
     """Return the segments that identify a path's subject, in order: ``orders`` for ``/api/v1/orders/17``."""
     segments: list[str] = []
     for part in path.split("?")[0].strip("/").split("/")[:4]:
-        tokens = words(part)
+        tokens = name_keywords(part)
         if tokens & _GENERIC_SEGMENTS or "." in part:
             return segments
         if tokens and not any(c.isdigit() for c in part):
@@ -159,34 +170,36 @@ def _serves_path(case: Case, workload: Workload, segment: str) -> bool:
     return path in log_text and re.search(rf"(?<![\w.]){re.escape(path)}(?![\w-])", log_text) is not None
 
 
-@once
+@cached_per_case
 def _join_served_lines(case: Case, workload: Workload) -> str:
     line_groups = (line_group for indexed_log in case.listen_to(workload) for line_group in indexed_log.holding(("/",)))
-    return "\n".join(line_group.line for line_group in line_groups if not refused(line_group.line))
+    return "\n".join(line_group.line for line_group in line_groups if not extract_unknown_path(line_group.line))
 
 
 def _check_unknown_path(
     case: Case, gateway: Workload, routes: list[Route], workload: Workload, unknown: _UnknownPath
 ) -> Finding | None:
-    backend_routes = [r for r in routes if r.service is not None and stores.behind_service(case, r.service) is workload]
+    backend_routes = [
+        r for r in routes if r.service is not None and stores.find_service_backend(case, r.service) is workload
+    ]
     if not backend_routes:
         return None
-    path_words = words(unknown.part)
+    path_words = name_keywords(unknown.part)
     owner = _find_path_owner(case, gateway, routes, workload, unknown.part)
-    named_route = next((r for r in backend_routes if path_words <= words(r.said)), None)
+    named_route = next((r for r in backend_routes if path_words <= name_keywords(r.said)), None)
     if named_route is None and not owner:
         return None
     route = named_route or backend_routes[-1]
     owner_note = f", which {owner} serves," if owner else ""
     cause, facts = Cause.GATEWAY_MISROUTED, {"route": f"/{unknown.part}", "backend": route.to, "expected": owner}
-    if named_route is not None and not passes_on(case, gateway):  # a dependency address, not a route
+    if named_route is not None and not is_gateway(case, gateway):  # a dependency address, not a route
         cause = Cause.DEPENDENCY_ADDRESS_WRONG
         facts = {"variable": route.said, "address": route.to, "expected": owner, "problem": "Service"}
-    return of_workload(
+    return build_workload_finding(
         cause,
         gateway,
         confidence=(90 if named_route is not None and owner else 82)
-        if passes_on(case, gateway) or named_route is not None
+        if is_gateway(case, gateway) or named_route is not None
         else 72,
         summary=(
             f"{gateway.ref} sends requests for /{unknown.part}{owner_note} to {workload.ref}, which does not serve "
@@ -199,17 +212,17 @@ def _check_unknown_path(
 
 def _find_path_owner(case: Case, gateway: Workload, routes: list[Route], excluded: Workload, segment: str) -> str:
     """Return the name of the path's intended backend, found by another route, a Service name or workload logs."""
-    path_words = words(segment)
+    path_words = name_keywords(segment)
     for route in routes:
-        if route.service is not None and path_words <= words(route.said):
-            backend = stores.behind_service(case, route.service)
+        if route.service is not None and path_words <= name_keywords(route.said):
+            backend = stores.find_service_backend(case, route.service)
             if backend is not None and backend is not excluded:
                 return fields.name(route.service)
     for name, (service, service_words) in services(case, gateway.namespace).items():
-        backend = stores.behind_service(case, service)
+        backend = stores.find_service_backend(case, service)
         if service_words and service_words <= path_words and backend is not None and backend not in (excluded, gateway):
             return name
     for other in case.workloads:
-        if other not in (excluded, gateway) and not passes_on(case, other) and _serves_path(case, other, segment):
+        if other not in (excluded, gateway) and not is_gateway(case, other) and _serves_path(case, other, segment):
             return other.name
     return ""

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.configuration import given
+from incident_agents.diagnosis.topology.configuration import settings_by_host
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
@@ -14,7 +14,7 @@ from incident_commander.evidence.versions import versions_of
 from incident_commander.ports import Object
 
 
-def deleted(case: Case, place: str, name: str) -> tuple[datetime, Object] | None:
+def find_service_deletion(case: Case, place: str, name: str) -> tuple[datetime, Object] | None:
     """Return the deletion time and last content of a Service, or None if the change journal has no record."""
     versions = versions_of(case.evidence.versions, kinds.SERVICE, place, name)
     if len(versions) < 2 or versions[0].digest or versions[1].content is None:
@@ -22,7 +22,7 @@ def deleted(case: Case, place: str, name: str) -> tuple[datetime, Object] | None
     return versions[0].at, versions[1].content
 
 
-def restoring(case: Case, workload: Workload, name: str, before: Object | None) -> str:
+def advise_creating_service(case: Case, workload: Workload, name: str, before: Object | None) -> str:
     """Return advice for creating the workload's Service, with a ``kubectl expose`` command where one suffices."""
     selector = ",".join(f"{key}={value}" for key, value in fields.strings(before, "spec", "selector").items())
     ports = _list_port_mappings(before) if before is not None else _infer_port_mappings(case, workload, name)
@@ -44,7 +44,7 @@ def _list_port_mappings(service: Object) -> Sequence[tuple[object, object]]:
 
 def _infer_port_mappings(case: Case, workload: Workload, name: str) -> Sequence[tuple[object, object]]:
     """Pair the ports that clients are configured with and the workload's container port, if it has only one."""
-    client_ports = {s.port for _, s in given(case, workload.namespace).get(name, ()) if s.port is not None}
+    client_ports = {s.port for _, s in settings_by_host(case, workload.namespace).get(name, ()) if s.port is not None}
     containers = fields.items(workload.object, "spec", "template", "spec", "containers")
     declared = {port.get("containerPort") for c in containers for port in fields.items(c, "ports")}
     return [(port, port if port in declared else next(iter(declared))) for port in client_ports if len(declared) == 1]

@@ -11,10 +11,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
+from incident_agents.diagnosis.analysers.custom.relations import resources
 from incident_agents.diagnosis.analysers.infrastructure.control_plane import is_api_server
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.workload import Workload
@@ -35,7 +35,7 @@ _EQUALITY = re.compile(r"(?P<key>[\w./-]+)\s*==\s*['\"](?P<value>[^'\"]*)['\"]")
 """An equality term in a Calico selector such as ``app == 'db' && tier == 'data'``. ``all()`` has none."""
 
 
-def dropped(case: Case) -> Iterator[Finding]:
+def find_cni_policy_drops(case: Case) -> Iterator[Finding]:
     """Yield a finding per new policy, client and healthy Service that the client cannot reach."""
     recent = [policy for policy in resources(case).values() if _is_new(case, policy)]
     for service in case.evidence.of(kinds.SERVICE) if recent else ():
@@ -146,7 +146,7 @@ def _build_finding(
             "that no other policy allows.",
             target=f"{kind}/{name}",
         )
-    return of_object(
+    return build_object_finding(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=_CONFIDENCE,

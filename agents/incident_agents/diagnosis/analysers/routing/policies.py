@@ -8,17 +8,17 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from incident_agents.diagnosis.analysers.infrastructure.control_plane import is_api_server
-from incident_agents.diagnosis.analysers.routing.authorization import denied
-from incident_agents.diagnosis.analysers.routing.meshes import kept_out
-from incident_agents.diagnosis.analysers.routing.plugin_policies import dropped
-from incident_agents.diagnosis.analysers.routing.sidecars import captured
-from incident_agents.diagnosis.analysers.running.probe_details import number_of
+from incident_agents.diagnosis.analysers.routing.authorization import find_mesh_denials
+from incident_agents.diagnosis.analysers.routing.meshes import find_strict_mtls_rejections
+from incident_agents.diagnosis.analysers.routing.plugin_policies import find_cni_policy_drops
+from incident_agents.diagnosis.analysers.routing.sidecars import find_captured_init_traffic
+from incident_agents.diagnosis.analysers.running.probe_details import resolve_port
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms import known_errors, log_matches
 from incident_agents.diagnosis.topology import endpoints
-from incident_agents.diagnosis.topology.external_hosts import is_outside
+from incident_agents.diagnosis.topology.external_hosts import is_external_host
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -28,7 +28,7 @@ from incident_commander.evidence.addresses import is_ip
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.logs.matcher import Phrases
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 
@@ -50,10 +50,10 @@ _MIN_ERRORS = 3
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per policy and blocked connection for which the client logs errors."""
-    yield from kept_out(case)
-    yield from denied(case)
-    yield from captured(case)
-    yield from dropped(case)
+    yield from find_strict_mtls_rejections(case)
+    yield from find_mesh_denials(case)
+    yield from find_captured_init_traffic(case)
+    yield from find_cni_policy_drops(case)
     if not case.evidence.of(kinds.NETWORK_POLICY):
         return
     yield from _find_blocked_dns(case)
@@ -150,7 +150,7 @@ def _find_blocked_egress(case: Case) -> Iterator[Finding]:
     """Yield findings for blocked egress to the API server or external hosts, which only an ``ipBlock`` can match."""
     for workload in case.workloads:
         timeouts = [c for c in case.complaints[workload.ref] if not c.of_name and _TIMED_OUT.search(c.line)]
-        is_ongoing = len(timeouts) >= _MIN_ERRORS and max(c.at for c in timeouts) >= NOW
+        is_ongoing = len(timeouts) >= _MIN_ERRORS and max(c.at for c in timeouts) >= RECENCY_CURRENT
         policies = _list_egress_policies(case, workload) if is_ongoing else []
         for error in timeouts if policies else ():
             host, port = error.address.host, error.address.port or 443
@@ -159,7 +159,7 @@ def _find_blocked_egress(case: Case) -> Iterator[Finding]:
                 if not _may_allow_api_server(policies, port):
                     yield _report_missing_ip_block(policies[0], workload, *_describe_api_server(case), citation)
                     break
-            elif is_outside(case, host) and not any(
+            elif is_external_host(case, host) and not any(
                 _allows_address(p, host if is_ip(host) else "", ports) for p in policies
             ):
                 yield _report_missing_ip_block(policies[0], workload, host, [], str(port), citation)
@@ -171,7 +171,7 @@ def _find_blocked_cache_sync(case: Case) -> Iterator[Finding]:
     for workload in case.workloads:
         policies = _list_egress_policies(case, workload) if case.sick_of(workload) else []
         is_blocked = policies and not _may_allow_api_server(policies, 443)
-        if is_blocked and (errors := log_matches.said(case, workload, _CACHE_SYNC_ERRORS, often=1)):
+        if is_blocked and (errors := log_matches.find_recent_matches(case, workload, _CACHE_SYNC_ERRORS, often=1)):
             citation = citing.of_log(*errors[-1])
             yield _report_missing_ip_block(
                 _pick_strictest(policies, "Egress"), workload, *_describe_api_server(case), citation
@@ -214,7 +214,7 @@ def _report_missing_ip_block(
 ) -> Finding:
     name = fields.name(policy)
     peer = f"ipBlock {', '.join(blocks)}" if blocks else "an ipBlock with its addresses"
-    return of_object(
+    return build_object_finding(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=90,
@@ -240,7 +240,7 @@ def _resolve_target_ports(service: Object, pod: Object) -> _Ports:
         (number, _get_protocol(part))
         for part in fields.items(service, "spec", "ports")
         for spec in fields.items(pod, "spec", "containers")
-        if (number := number_of(spec, part.get("targetPort") or part.get("port"))) is not None
+        if (number := resolve_port(spec, part.get("targetPort") or part.get("port"))) is not None
     )
 
 
@@ -374,7 +374,7 @@ def _build_finding(
             f"in NetworkPolicy {name} or in a separate policy.",
             target=f"NetworkPolicy/{name}",
         )
-    return of_object(
+    return build_object_finding(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=88,
@@ -382,7 +382,7 @@ def _build_finding(
         evidence=(
             citing.of_object(policy, "spec"),
             citation,
-            *(endpoints.cited(case, service)[:1] if service is not None else ()),
+            *(endpoints.cite_endpoints(case, service)[:1] if service is not None else ()),
         ),
         facts={
             "networkPolicy": name,

@@ -7,15 +7,15 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload, or_undo
-from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.finding import Finding, Needs, Question, add_rollback_advice, build_workload_finding
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.callees import ChangedCallee, changed_callees, unchanged_callees
-from incident_agents.diagnosis.symptoms.failure_rate import Failure, failing, failure_behind
+from incident_agents.diagnosis.symptoms.failure_rate import Failure, failure_behind, measure_failures
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_agents.diagnosis.topology.calls import below, calls
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -52,7 +52,7 @@ def _suspect_sole_callee(case: Case, caller: Workload) -> Iterator[Finding]:
         (candidate for candidate in events if _READINESS_5XX.search(fields.text(candidate, "message"))), None
     )
     if len(callees) == 1 and probe_failure is not None:
-        finding = of_workload(
+        finding = build_workload_finding(
             Cause.APP_NOT_ANSWERING,
             callees[0],
             confidence=_NO_LOGS_CONFIDENCE - 1,
@@ -72,20 +72,20 @@ def _suspect_changed_callees(case: Case) -> Iterator[Finding]:
         caller, callee, change = suspect
         caller_ready = not case.sick_of(caller)
         is_rollout = change.edit is None and change.secret is None
-        if caller_ready and is_rollout and failing(case, callee) is not None:
+        if caller_ready and is_rollout and measure_failures(case, callee) is not None:
             continue  # regressions.py reports the callee's own failures
         error = next(_find_related_errors(case, suspect), None)
         change_text, citation, facts = _describe_change(suspect)
-        is_downstream = callee.ref in below(calls(case), caller.ref)
+        is_downstream = callee.ref in transitive_callees(calls(case), caller.ref)
         caller_text = (
             f"its caller {caller.short}" if is_downstream else f"{caller.short}, whose database it may write to,"
         )
         weak = caller_ready and not (error and change.edit and callee.ref in calls(case)[caller.ref])
         quoted = error or failure_behind(case, caller)
-        finding = of_workload(
+        finding = build_workload_finding(
             Cause.CRASH_AFTER_ROLLOUT if is_rollout else Cause.CONFIGURATION_CHANGED,
             callee,
-            confidence=BAR
+            confidence=CONFIDENCE_THRESHOLD
             if weak
             else _EDITED_CONFIDENCE
             if caller_ready
@@ -128,7 +128,9 @@ def _add_rollout_advice(finding: Finding, callee: Workload, *, manual: bool) -> 
     """Add rollout advice. ``manual`` disables automatic rollback: with all pods ready, timing alone is not enough."""
     updated = replace(finding, facts={k: v for k, v in finding.facts.items() if not manual or k != "servedRevision"})
     advice = f"Check whether {callee.name} responds more slowly or differently since its rollout, and fix that."
-    return updated if updated.facts.keys() & {"remedy", "servedRevision"} else or_undo(updated, advice, callee)
+    return (
+        updated if updated.facts.keys() & {"remedy", "servedRevision"} else add_rollback_advice(updated, advice, callee)
+    )
 
 
 def _describe_template_diff(workload: Workload) -> str:
@@ -148,8 +150,8 @@ def _find_related_errors(case: Case, suspect: ChangedCallee) -> Iterator[Failure
     """
     path_names = {suspect.callee.name}
     for service in known_services(case, suspect.caller).values():
-        backend = behind_service(case, service)
-        if backend is not None and suspect.callee.ref in {backend.ref, *below(calls(case), backend.ref)}:
+        backend = find_service_backend(case, service)
+        if backend is not None and suspect.callee.ref in {backend.ref, *transitive_callees(calls(case), backend.ref)}:
             path_names.add(fields.name(service))
     name_pattern = re.compile(
         rf"(?<![a-z0-9-])(?:{'|'.join(map(re.escape, sorted(path_names)))})(?![a-z0-9-])", re.IGNORECASE

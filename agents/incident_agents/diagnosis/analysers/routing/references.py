@@ -9,28 +9,35 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.absence import all_read
-from incident_agents.diagnosis.analysers.routing.edited_services import left_at_port
-from incident_agents.diagnosis.analysers.routing.kept_addresses import kept_addresses
-from incident_agents.diagnosis.analysers.routing.told_names import told_elsewhere
-from incident_agents.diagnosis.analysers.stores.visitors import emptying
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.analysers.routing.advertised_addresses import find_advertised_short_names
+from incident_agents.diagnosis.analysers.routing.edited_services import find_callers_of_removed_port
+from incident_agents.diagnosis.analysers.routing.stale_addresses import find_stale_addresses
+from incident_agents.diagnosis.analysers.stores.cross_namespace_deletes import find_cross_namespace_deletes
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.aliases import OF_ADDRESSES, hosts_by_word
-from incident_agents.diagnosis.topology.configuration import Setting, given, ports_given, settings
-from incident_agents.diagnosis.topology.external_hosts import is_outside
-from incident_agents.diagnosis.topology.names import in_cluster, meant, nearest, services, words, written
-from incident_agents.diagnosis.topology.protocols import Protocol, served
-from incident_agents.diagnosis.topology.routes import passes_on
-from incident_agents.diagnosis.topology.sidecars import meshed
+from incident_agents.diagnosis.topology.aliases import GENERIC_ADDRESS_WORDS, hosts_by_word
+from incident_agents.diagnosis.topology.configuration import Setting, configured_ports, settings, settings_by_host
+from incident_agents.diagnosis.topology.external_hosts import is_external_host
+from incident_agents.diagnosis.topology.names import (
+    format_address,
+    in_cluster,
+    match_services,
+    name_keywords,
+    nearest,
+    services,
+)
+from incident_agents.diagnosis.topology.protocols import Protocol, detect_protocol
+from incident_agents.diagnosis.topology.routes import is_gateway
+from incident_agents.diagnosis.topology.sidecars import has_istio_sidecar
 from incident_agents.diagnosis.workload import Workload, containers_of
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Complaint, in_value, is_ip
+from incident_commander.evidence.addresses import LoggedConnectionError, is_ip, parse_config_addresses
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -62,9 +69,9 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload and wrong address."""
     if not case.evidence.asked(kinds.SERVICE):
         return
-    yield from emptying(case)
-    yield from told_elsewhere(case)
-    yield from kept_addresses(case)
+    yield from find_cross_namespace_deletes(case)
+    yield from find_advertised_short_names(case)
+    yield from find_stale_addresses(case)
     for workload in case.workloads:
         reported: set[str] = set()
         for setting in settings(case, workload):
@@ -77,7 +84,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _build_finding(case: Case, workload: Workload, setting: Setting, mismatch: _Mismatch) -> Finding:
     errors = _list_host_errors(case, workload, setting)
-    address = written(setting.address.host, setting.address.port)
+    address = format_address(setting.address.host, setting.address.port)
     cause = Cause.DEPENDENCY_ADDRESS_WRONG
     facts = {
         "variable": setting.name,
@@ -86,7 +93,7 @@ def _build_finding(case: Case, workload: Workload, setting: Setting, mismatch: _
         "problem": mismatch.problem,
         "protocol": _infer_protocol(case, setting, mismatch),
     }
-    is_route = passes_on(case, workload) and not facts["protocol"] and not _TELEMETRY.search(setting.name)
+    is_route = is_gateway(case, workload) and not facts["protocol"] and not _TELEMETRY.search(setting.name)
     if is_route or (mismatch.problem == "Service" and _ROUTE_VARIABLE.search(setting.name)):
         cause = Cause.GATEWAY_MISROUTED
         facts = {"route": setting.name, "backend": address, "expected": mismatch.expected}
@@ -100,7 +107,7 @@ def _build_finding(case: Case, workload: Workload, setting: Setting, mismatch: _
     init = next(
         (f"init container {name} of " for name in running_init if any(c.log.container == name for c in errors)), ""
     )
-    return of_workload(
+    return build_workload_finding(
         cause,
         workload,
         case.sick_of(workload),
@@ -128,10 +135,10 @@ def _check_address(case: Case, workload: Workload, setting: Setting) -> _Mismatc
     if service is None:
         return (
             _check_unknown_host(case, workload, setting, namespace)
-            if all_read(case.evidence, kinds.SERVICE, namespace)
+            if is_fully_listed(case.evidence, kinds.SERVICE, namespace)
             else None
         )
-    exposed = [] if stores.leads_past(case, service, setting.address) else stores.ports_of(service)
+    exposed = [] if stores.bypasses_service(case, service, setting.address) else stores.ports_of(service)
     if port is not None and exposed and port not in exposed and not is_ip(host):
         return _check_unexposed_port(case, workload, setting, service, exposed)
     if port is not None and (usual := _find_common_port(case, workload, service)) not in (None, port):
@@ -148,14 +155,19 @@ _SCHEMES = {Protocol.HTTP: "http", Protocol.HTTPS: "https"}
 
 def _check_scheme(case: Case, workload: Workload, setting: Setting, service: Object) -> _Mismatch | None:
     """Detect http:// used for a TLS port or the reverse. Meshed clients are skipped because a sidecar may add TLS."""
-    backend = stores.behind_service(case, service) if setting.scheme in _SCHEMES.values() else None
-    if backend is None or not backend.ready or not _list_host_errors(case, workload, setting) or meshed(workload):
+    backend = stores.find_service_backend(case, service) if setting.scheme in _SCHEMES.values() else None
+    if (
+        backend is None
+        or not backend.ready
+        or not _list_host_errors(case, workload, setting)
+        or has_istio_sidecar(workload)
+    ):
         return None
-    listener = served(case, service, setting.port, backend.ready[0])
+    listener = detect_protocol(case, service, setting.port, backend.ready[0])
     scheme = _SCHEMES.get(listener.protocol) if listener is not None and listener.shown else None
     if listener is None or scheme in (None, setting.scheme):
         return None
-    address = f"{scheme}://{written(setting.address.host, setting.port)}"
+    address = f"{scheme}://{format_address(setting.address.host, setting.port)}"
     detail = f"it uses {setting.scheme}:// while {backend.ref} serves {listener.protocol} there"
     return _Mismatch("Scheme", _CONFIRMED_CONFIDENCE, detail, address, service)
 
@@ -167,9 +179,9 @@ def _find_common_port(case: Case, workload: Workload, service: Object) -> int | 
     """
     if stores.kind_of_service(case, service) not in ("mysql", "postgresql"):
         return None
-    others = [(caller.ref, port) for caller, port in ports_given(case, service) if caller is not workload]
+    others = [(caller.ref, port) for caller, port in configured_ports(case, service) if caller is not workload]
     ports = {port for _, port in others}
-    is_failing = any(case.unwell(p) for p in workload.living) or failing(case, workload) is not None
+    is_failing = any(case.unwell(p) for p in workload.living) or measure_failures(case, workload) is not None
     return (
         min(ports)
         if len(ports) == 1 and len({ref for ref, _ in others}) >= _MIN_AGREEING_CLIENTS and is_failing
@@ -177,7 +189,7 @@ def _find_common_port(case: Case, workload: Workload, service: Object) -> int | 
     )
 
 
-def _list_host_errors(case: Case, workload: Workload, setting: Setting) -> list[Complaint]:
+def _list_host_errors(case: Case, workload: Workload, setting: Setting) -> list[LoggedConnectionError]:
     """Return the workload's connection errors for the setting's host."""
     return [
         c for c in case.complaints[workload.ref] if c.address.host.split(".")[0] == setting.address.host.split(".")[0]
@@ -208,7 +220,10 @@ def _check_unknown_host(case: Case, workload: Workload, setting: Setting, namesp
     confidence = max(confidence, _CHANGED_CONFIDENCE if previous else 0)
     if (_TELEMETRY.search(setting.name) or _TELEMETRY.search(labels[0])) and not any(map(case.unwell, workload.living)):
         confidence = min(confidence, _NO_IMPACT_CONFIDENCE)
-    if len({w.ref for w, _ in given(case, namespace).get(labels[0], ()) if w is not workload}) >= _MIN_AGREEING_CLIENTS:
+    if (
+        len({w.ref for w, _ in settings_by_host(case, namespace).get(labels[0], ()) if w is not workload})
+        >= _MIN_AGREEING_CLIENTS
+    ):
         confidence -= _MISSING_SERVICE_PENALTY  # several clients agree, so the Service is probably missing
     hint = (
         f"; it was {previous} before the last rollout"
@@ -242,7 +257,9 @@ def _find_previous_service(case: Case, workload: Workload, setting: Setting, nam
         for container in containers_of(revision.template):
             for variable in fields.items(container, "env"):
                 value = fields.text(variable, "value") if fields.text(variable, "name") == setting.name else ""
-                service = next((s for a in in_value(value) if (s := case.service_at(a, namespace)) is not None), None)
+                service = next(
+                    (s for a in parse_config_addresses(value) if (s := case.service_at(a, namespace)) is not None), None
+                )
                 if service is not None:
                     return fields.name(service)
     return ""
@@ -263,7 +280,7 @@ def _check_namespace(case: Case, workload: Workload, setting: Setting, namespace
     lookup_errors = [
         c for c in _list_host_errors(case, workload, setting) if c.of_name and c.address.host == setting.address.host
     ]
-    if local_service is None or not lookup_errors or is_outside(case, setting.address.host):
+    if local_service is None or not lookup_errors or is_external_host(case, setting.address.host):
         return None
     detail = f"namespace {labels[1]} has no such Service, and {namespace} has one"
     return _Mismatch("Host", 90, detail, f"{labels[0]}.{namespace}", local_service)
@@ -284,24 +301,24 @@ def _check_unexposed_port(
         for p in fields.items(c.spec, "ports")
         if (n := fields.integer(p, "containerPort")) is not None
     }
-    other_ports = [port for caller, port in ports_given(case, service) if caller is not workload]
+    other_ports = [port for caller, port in configured_ports(case, service) if caller is not workload]
     disagreeing = sum(p in exposed for p in other_ports)
     agreeing = sum(p == port for p in other_ports)
     service_at_fault = agreeing > disagreeing or (
         port in container_ports and not container_ports & set(exposed) and not disagreeing
     )
-    if service_at_fault or (workload, port) in left_at_port(case, service):
+    if service_at_fault or (workload, port) in find_callers_of_removed_port(case, service):
         return None  # reported as a wrong Service port instead
     errors = _list_host_errors(case, workload, setting) or _list_port_errors(case, workload, service, port)
     confidence = 78 + (10 if errors else 0) + (4 if disagreeing else 0)
-    also_uses_valid_port = any(caller is workload and p in exposed for caller, p in ports_given(case, service))
+    also_uses_valid_port = any(caller is workload and p in exposed for caller, p in configured_ports(case, service))
     if not errors and also_uses_valid_port:
         confidence = 46  # probably an unused secondary port: metrics, management or TLS
     ports = ", ".join(str(n) for n in exposed[:4])
     return _Mismatch("Port", confidence, f"that Service exposes {ports}", str(exposed[0]), service)
 
 
-def _list_port_errors(case: Case, workload: Workload, service: Object, port: int | None) -> list[Complaint]:
+def _list_port_errors(case: Case, workload: Workload, service: Object, port: int | None) -> list[LoggedConnectionError]:
     errors = (c for c in case.complaints[workload.ref] if c.address.port == port)
     return [c for c in errors if case.service_at(c.address, workload.namespace) is service]
 
@@ -310,17 +327,19 @@ def _check_variable_name(
     case: Case, workload: Workload, setting: Setting, service: Object, namespace: str
 ) -> _Mismatch | None:
     """Detect a variable that is named after one Service but holds the address of another."""
-    variable_words = words(setting.name)
-    expected = stores.not_of(case, workload, namespace, meant(case, namespace, variable_words))
+    variable_words = name_keywords(setting.name)
+    expected = stores.exclude_own_services(case, workload, namespace, match_services(case, namespace, variable_words))
     candidates = services(case, namespace)
-    if stores.is_said(setting.name) or stores.kind_of_service(case, service):
+    if stores.is_datastore_name(setting.name) or stores.kind_of_service(case, service):
         # ORDERS_DB_HOST refers to the orders database, not the orders service.
         expected = [
-            name for name in expected if stores.is_said(name) or stores.kind_of_service(case, candidates[name][0])
+            name
+            for name in expected
+            if stores.is_datastore_name(name) or stores.kind_of_service(case, candidates[name][0])
         ]
     service_words = services(case, fields.namespace(service))[fields.name(service)][1]
-    backend = stores.behind_service(case, service)
-    if not setting.sure or (backend is not None and passes_on(case, backend)):
+    backend = stores.find_service_backend(case, service)
+    if not setting.sure or (backend is not None and is_gateway(case, backend)):
         return None  # not certainly an address, or routed through a gateway
     if (
         not expected
@@ -330,8 +349,8 @@ def _check_variable_name(
     ):
         return None
     text = f"{setting.name} is meant for Service {expected[0]}"
-    confidence = 80 if passes_on(case, workload) else 76
-    if words(setting.name) - candidates[expected[0]][1] - _collect_generic_words(case, workload):
+    confidence = 80 if is_gateway(case, workload) else 76
+    if name_keywords(setting.name) - candidates[expected[0]][1] - _collect_generic_words(case, workload):
         confidence = _PARTIAL_NAME_CONFIDENCE
     return _Mismatch("Service", confidence, text, expected[0], service)
 
@@ -339,7 +358,7 @@ def _check_variable_name(
 def _collect_generic_words(case: Case, workload: Workload) -> frozenset[str]:
     """Return words that identify no Service: address terms, the client's name and words used for several hosts."""
     counted = hosts_by_word(case, workload.namespace)
-    return OF_ADDRESSES | words(workload.name) | {w for w, hosts in counted.items() if len(hosts) > 1}
+    return GENERIC_ADDRESS_WORDS | name_keywords(workload.name) | {w for w, hosts in counted.items() if len(hosts) > 1}
 
 
 def _contains_service_name(service_words: frozenset[str], name: str) -> bool:

@@ -10,23 +10,23 @@ from collections.abc import Iterator
 from ipaddress import ip_address
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology import external_hosts
 from incident_agents.diagnosis.topology.cluster_dns import cluster_dns
-from incident_agents.diagnosis.topology.external_hosts import Failing
+from incident_agents.diagnosis.topology.external_hosts import CallFailure
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import is_ip
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
 _FORWARD = re.compile(r"^forward \. (?P<to>.+)", re.MULTILINE)
 _CONFIDENCE = 86
 
 
-def unequal(case: Case) -> Iterator[Finding]:
+def find_mixed_upstreams(case: Case) -> Iterator[Finding]:
     """Yield one finding if an external name fails to resolve and CoreDNS mixes private and public upstreams."""
     config = case.find(kinds.CONFIG_MAP, "kube-system", "coredns")
     forward = _FORWARD.search(fields.strings(config, "data").get("Corefile", ""))
@@ -38,7 +38,7 @@ def unequal(case: Case) -> Iterator[Finding]:
         return
     host, log, line = unresolved
     zone = host.partition(".")[2]
-    yield of_object(
+    yield build_object_finding(
         Cause.DNS_RESOLUTION_FAILURE,
         config,
         confidence=_CONFIDENCE,
@@ -61,12 +61,16 @@ def unequal(case: Case) -> Iterator[Finding]:
 
 def _find_unresolved_host(case: Case) -> tuple[str, Log, str] | None:
     """Return an external host that a workload recently failed to resolve, with the log and line."""
-    unresolved = external_hosts.PHRASES[Failing.UNRESOLVED]
+    unresolved = external_hosts.PHRASES[CallFailure.UNRESOLVED]
     for workload in (w for w in case.workloads if w is not cluster_dns(case)):
         for indexed_log in case.listen_to(workload):
             for line_group in indexed_log.heard(unresolved) if indexed_log.possible(unresolved).texts else ():
-                hosts = external_hosts.called(line_group.line) if indexed_log.recency(line_group.last) >= LATELY else ()
-                host = next((host for host in hosts if external_hosts.is_outside(case, host)), "")
+                hosts = (
+                    external_hosts.extract_called_hosts(line_group.line)
+                    if indexed_log.recency(line_group.last) >= RECENCY_RECENT
+                    else ()
+                )
+                host = next((host for host in hosts if external_hosts.is_external_host(case, host)), "")
                 if host:
                     return host, indexed_log.log, line_group.line
     return None

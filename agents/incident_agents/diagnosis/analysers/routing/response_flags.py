@@ -11,15 +11,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import Address
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,7 +116,7 @@ _CONFIDENCE = 58
 """Moderate, because a flag only points to the upstream. Other analysers may find the cause."""
 
 
-def noted(case: Case) -> Iterator[Finding]:
+def find_response_flag_errors(case: Case) -> Iterator[Finding]:
     """Yield a finding per proxy for its most frequent response flag and upstream."""
     for workload in case.workloads:
         counts: Counter[tuple[str, str]] = Counter()
@@ -127,7 +127,7 @@ def noted(case: Case) -> Iterator[Finding]:
                 match = _RESPONSE_FLAGS.search(line_group.line)
                 flags = (match["plain"] or match["field"] or "").split(",") if match is not None else []
                 flag = next((name for name in _FLAGS if name in flags), "")
-                if flag and indexed_log.recency(line_group.last) >= NOW:
+                if flag and indexed_log.recency(line_group.last) >= RECENCY_CURRENT:
                     cluster = _CLUSTER.search(line_group.line)
                     key = flag, cluster["host"] if cluster is not None else ""
                     counts[key] += line_group.count
@@ -145,7 +145,7 @@ def _build_finding(
     case: Case, proxy: Workload, meaning: _Flag, flag: str, host: str, quote: tuple[Log, str]
 ) -> Finding:
     service = case.service_at(Address(host, None), proxy.namespace) if host else None
-    backend = behind_service(case, service)
+    backend = find_service_backend(case, service)
     name = fields.name(service) if service is not None else host or "the upstream"
     facts = {
         "dependency": name,
@@ -153,7 +153,7 @@ def _build_finding(
         "route": name,
         "remedy": meaning.remedy.format(to=name),
     }
-    return of_workload(
+    return build_workload_finding(
         meaning.cause,
         backend or proxy,
         confidence=_CONFIDENCE,

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -26,7 +26,7 @@ _RECENT_CONFIDENCE, _OLD_CONFIDENCE = 78, 42
 """Confidence for a recently changed Ingress, and for an old one that is evidently tolerated."""
 
 
-def contradictory(case: Case) -> Iterator[Finding]:
+def find_inconsistent_ingresses(case: Case) -> Iterator[Finding]:
     """Yield a finding per invalid rewrite or duplicate path."""
     first_claims: dict[tuple[str, str, str], tuple[Object, str]] = {}
     for ingress in sorted(
@@ -56,7 +56,7 @@ def _rate_confidence(case: Case, ingress: Object) -> int:
 
 def _report_missing_group(case: Case, ingress: Object, field_path: str, url_path: str, group: int) -> Finding:
     name = fields.name(ingress)
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         ingress,
         confidence=_rate_confidence(case, ingress),
@@ -78,7 +78,7 @@ def _report_missing_group(case: Case, ingress: Object, field_path: str, url_path
 
 def _report_duplicate_path(case: Case, ingress: Object, field_path: str, url: str, older: Object) -> Finding:
     name = fields.name(ingress)
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         ingress,
         confidence=_rate_confidence(case, ingress),

@@ -7,14 +7,14 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
-from incident_agents.diagnosis.symptoms.suffering import unready_since
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
+from incident_agents.diagnosis.symptoms.impact import unready_since
 from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.addresses import Complaint
+from incident_commander.evidence.addresses import LoggedConnectionError
 from incident_commander.evidence.logs.gist import gist
 
 QUESTION = Question(
@@ -53,7 +53,7 @@ def _find_competing_jobs(case: Case, workload: Workload, since: datetime) -> Ite
         for job in (w for w in case.workloads if w.kind == "Job" and w.living and dependency.ref in calls(case)[w.ref]):
             started_at = fields.moment(job.object, "status", "startTime")
             if started_at is not None and timedelta(0) <= since - started_at <= _MAX_ONSET_DELAY:
-                finding = of_object(
+                finding = build_object_finding(
                     Cause.DATABASE_CONNECTIONS_EXHAUSTED,
                     job.object,
                     confidence=_JOB_CONFIDENCE,
@@ -79,9 +79,9 @@ def _list_healthy_dependencies(case: Case, workload: Workload) -> Iterator[Workl
             yield callee
 
 
-def _list_errors_about(case: Case, workload: Workload, callee: Workload) -> Sequence[Complaint]:
+def _list_errors_about(case: Case, workload: Workload, callee: Workload) -> Sequence[LoggedConnectionError]:
     services = ((c, case.service_at(c.address, workload.namespace)) for c in case.complaints[workload.ref])
-    return [c for c, service in services if service is not None and behind_service(case, service) is callee]
+    return [c for c, service in services if service is not None and find_service_backend(case, service) is callee]
 
 
 def _find_competing_rollouts(
@@ -101,7 +101,7 @@ def _build_finding(
     errors = _list_errors_about(case, workload, dependency)[-1:]
     detail = f": {gist(errors[0].line, 200)}" if errors else ""
     served = competitor.served
-    return of_workload(
+    return build_workload_finding(
         Cause.DEPENDENCY_SLOW,
         competitor,
         confidence=_LOGGED_CONFIDENCE if errors else _NO_LOGS_CONFIDENCE,

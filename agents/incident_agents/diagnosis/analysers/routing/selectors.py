@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.analysers.running.probe_details import handler, listening, number_of
+from incident_agents.diagnosis.analysers.running.probe_details import handler, listening, resolve_port
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.suffering import felt
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.topology import endpoints
-from incident_agents.diagnosis.topology.failed_upstreams import undelivered
+from incident_agents.diagnosis.topology.failed_upstreams import cite_failed_requests
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -25,7 +25,7 @@ from incident_commander.ports import Object
 _REFUSED_CONFIDENCE, _IMPACT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 74, 44
 
 
-def shared_selectors(case: Case) -> Iterator[Finding]:
+def find_overbroad_selectors(case: Case) -> Iterator[Finding]:
     """Yield a finding per Service whose selector also matches an unintended workload."""
     for service in case.evidence.of(kinds.SERVICE):
         backends = _list_ready_backends(case, service)
@@ -43,7 +43,7 @@ def shared_selectors(case: Case) -> Iterator[Finding]:
             serving = [w for w in backends if _serves_port(case, w.ready[0], target)]
             not_listening = [w for w in backends if w not in serving]
             refused = (
-                [citation for w in not_listening for p in w.ready for citation in undelivered(case, p, target)]
+                [citation for w in not_listening for p in w.ready for citation in cite_failed_requests(case, p, target)]
                 if serving
                 else []
             )
@@ -67,7 +67,7 @@ def _report_overlap(service: Object, overlapping: Object, backends: list[Workloa
     intended = next(w for w in backends if w.name == fields.name(service))
     other = next(w for w in backends if w is not intended)
     label = _find_distinguishing_label(intended, [other], fields.strings(service, "spec", "selector"))
-    return of_object(
+    return build_object_finding(
         Cause.SERVICE_WRONG_PORT,
         service,
         confidence=_OVERLAP_CONFIDENCE,
@@ -105,7 +105,7 @@ def _list_probe_ports(container: pods.Container) -> list[int]:
     probes = (
         handler(fields.mapping(container.spec, f"{probe}Probe")) for probe in ("readiness", "liveness", "startup")
     )
-    return [number for probe in probes if (number := number_of(container.spec, probe.get("port"))) is not None]
+    return [number for probe in probes if (number := resolve_port(container.spec, probe.get("port"))) is not None]
 
 
 def _serves_port(case: Case, pod: Object, port: int) -> bool:
@@ -128,7 +128,7 @@ def _build_finding(
     refused: Sequence[Citation],
 ) -> Finding:
     name, others = fields.name(service), " and ".join(w.ref for w in not_listening[:3])
-    affected = [w for backend in (serving, *not_listening) for w in felt(case, backend)]
+    affected = [w for backend in (serving, *not_listening) for w in find_affected_workloads(case, backend)]
     selector = fields.strings(service, "spec", "selector")
     label = _find_distinguishing_label(serving, not_listening, selector)
     remedy = Remedy(
@@ -140,7 +140,7 @@ def _build_finding(
             f"Give the pods of {serving.short} a unique label, and add it to the selector of Service {name}.",
             target=serving.short,
         )
-    return of_object(
+    return build_object_finding(
         Cause.SERVICE_WRONG_PORT,
         service,
         confidence=_REFUSED_CONFIDENCE if refused else _IMPACT_CONFIDENCE if affected else _NO_IMPACT_CONFIDENCE,
@@ -152,7 +152,7 @@ def _build_finding(
             citing.of_object(service, "spec.selector"),
             *refused[-3:],
             *(citing.of_object(w.ready[0], "metadata.labels") for w in not_listening[:1]),
-            *endpoints.cited(case, service)[:1],
+            *endpoints.cite_endpoints(case, service)[:1],
         ),
         facts={
             "service": name,

@@ -11,13 +11,13 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Complaint
+from incident_commander.evidence.addresses import LoggedConnectionError
 from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.ports import Object
 
 
 @dataclass(frozen=True, slots=True)
-class Unnamed:
+class MissingRecord:
     """The explanation for a missing record. ``object`` is misconfigured; ``reason`` is a one-word fact value."""
 
     object: TargetRef
@@ -27,7 +27,7 @@ class Unnamed:
     remedy: str = ""
 
 
-def unnamed(case: Case, asking: Workload, said: Sequence[Complaint]) -> Unnamed | None:
+def explain_missing_record(case: Case, asking: Workload, said: Sequence[LoggedConnectionError]) -> MissingRecord | None:
     """Explain a workload's failed lookups of a single Service, or return None if the objects show no reason."""
     namespace = asking.namespace
     services = {reference(s): s for c in said if (s := case.service_at(c.address, namespace)) is not None}
@@ -37,13 +37,15 @@ def unnamed(case: Case, asking: Workload, said: Sequence[Complaint]) -> Unnamed 
     if fields.text(service, "spec", "type") == "ExternalName":
         alias = fields.text(service, "spec", "externalName")
         summary = f"Service {fields.name(service)} is an alias of {alias}, which does not resolve"
-        return Unnamed(target_of(service), summary, "ExternalName", citing.of_object(service, "spec.externalName"))
+        return MissingRecord(
+            target_of(service), summary, "ExternalName", citing.of_object(service, "spec.externalName")
+        )
     if fields.text(service, "spec", "clusterIP") != "None":
         return None
     return _check_pod_subdomain(case, service, said) or _check_unpublished_peers(case, asking, service)
 
 
-def _check_pod_subdomain(case: Case, service: Object, errors: Sequence[Complaint]) -> Unnamed | None:
+def _check_pod_subdomain(case: Case, service: Object, errors: Sequence[LoggedConnectionError]) -> MissingRecord | None:
     """Detect a lookup of a pod under a Service other than its subdomain, the only one that has a record for it."""
     hostnames = {c.address.host.split(".")[0] for c in errors}
     for pod in case.topology.pods_of(service):
@@ -51,11 +53,11 @@ def _check_pod_subdomain(case: Case, service: Object, errors: Sequence[Complaint
         if fields.name(pod) in hostnames and workload is not None and subdomain != fields.name(service):
             records = f"have DNS records under {subdomain}, not" if subdomain else "have no per-pod DNS records"
             summary = f"the pods of {workload.ref} {records} under Service {fields.name(service)}"
-            return Unnamed(workload.target, summary, "ServiceName", citing.of_object(pod, "spec.subdomain"))
+            return MissingRecord(workload.target, summary, "ServiceName", citing.of_object(pod, "spec.subdomain"))
     return None
 
 
-def _check_unpublished_peers(case: Case, client: Workload, service: Object) -> Unnamed | None:
+def _check_unpublished_peers(case: Case, client: Workload, service: Object) -> MissingRecord | None:
     """Detect pods that must resolve each other to become ready while their Service publishes only ready pods."""
     backend_pods = case.topology.pods_of(service)
     is_member = any(case.workload_of(pod) is client for pod in backend_pods)
@@ -69,6 +71,6 @@ def _check_unpublished_peers(case: Case, client: Workload, service: Object) -> U
         f"Set publishNotReadyAddresses: true in the spec of Service {fields.name(service)}.",
         target=f"Service/{fields.name(service)}",
     )
-    return Unnamed(
+    return MissingRecord(
         target_of(service), summary, "NotReadyAddresses", citing.of_object(service, "spec.clusterIP"), remedy
     )

@@ -7,20 +7,27 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from incident_agents.diagnosis.analysers.custom.ties import makers
-from incident_agents.diagnosis.analysers.routing.edited_services import cut_off, led_away, left_at_port
-from incident_agents.diagnosis.analysers.routing.selectors import shared_selectors
-from incident_agents.diagnosis.analysers.routing.spoken_protocols import misspoken, unsaid
-from incident_agents.diagnosis.analysers.routing.untranslated import untranslated
+from incident_agents.diagnosis.analysers.custom.relations import find_managing_resources
+from incident_agents.diagnosis.analysers.routing.edited_services import (
+    find_callers_of_removed_port,
+    find_retargeted_callers,
+    infer_callers_from_edit,
+)
+from incident_agents.diagnosis.analysers.routing.protocol_selection import (
+    find_misdeclared_protocols,
+    find_undeclared_protocols,
+)
+from incident_agents.diagnosis.analysers.routing.selectors import find_overbroad_selectors
+from incident_agents.diagnosis.analysers.routing.service_types import check_service_types
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.presumed_callers import followed_by
+from incident_agents.diagnosis.symptoms.presumed_callers import describe_presumed_caller
 from incident_agents.diagnosis.symptoms.store_errors import CAUSES
 from incident_agents.diagnosis.topology import endpoints
-from incident_agents.diagnosis.topology.callers import asked_port, complaints
-from incident_agents.diagnosis.topology.configuration import given, ports_given, settings
-from incident_agents.diagnosis.topology.stores import behind_service, leads_past
+from incident_agents.diagnosis.topology.callers import find_client_errors, requested_port
+from incident_agents.diagnosis.topology.configuration import configured_ports, settings, settings_by_host
+from incident_agents.diagnosis.topology.stores import bypasses_service, find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -45,10 +52,10 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per misconfigured Service."""
     if not case.evidence.asked(kinds.POD):
         return
-    yield from shared_selectors(case)
-    yield from untranslated(case)
-    yield from misspoken(case)
-    yield from unsaid(case)
+    yield from find_overbroad_selectors(case)
+    yield from check_service_types(case)
+    yield from find_misdeclared_protocols(case)
+    yield from find_undeclared_protocols(case)
     for service in case.evidence.of(kinds.SERVICE):
         selector = fields.strings(service, "spec", "selector")
         if not selector or fields.text(service, "spec", "type") == "ExternalName":
@@ -70,7 +77,7 @@ def _fill_containers(case: Case, pod: Object) -> Object:
 
 
 def _check_empty_selection(case: Case, service: Object, selector: dict[str, str]) -> Iterator[Finding]:
-    active = runs_instead(case, service)
+    active = find_active_version(case, service)
     if active is None and any(selects(selector, _get_pod_labels(w)) for w in case.workloads):
         return  # the selector is correct; its workload currently has no pods
     if endpoints.ready(case, service):
@@ -78,27 +85,28 @@ def _check_empty_selection(case: Case, service: Object, selector: dict[str, str]
     intended = active or _find_intended_workload(case, service, selector)
     if case.evidence.pasted and intended is not None and not _get_pod_labels(intended):
         return  # the paste does not include the pod's labels
-    evidence = [citing.of_object(service, "spec.selector"), *endpoints.cited(case, service)]
+    evidence = [citing.of_object(service, "spec.selector"), *endpoints.cite_endpoints(case, service)]
     if intended is not None:
         evidence.append(citing.of_object(intended.object, "spec.template.metadata.labels"))
         # In pasted input the workload may only be inferred from its pods.
         evidence += [citing.of_object(pod, "metadata.labels") for pod in intended.living[:1] if case.evidence.pasted]
-    callers = [caller for caller, _ in complaints(case, service)]
+    callers = [caller for caller, _ in find_client_errors(case, service)]
     is_intended = intended is not None and (active is not None or not _is_superseded(case, service, intended))
     # An operator creates its Services before their pods.
-    owned = bool(makers(case, service))
+    owned = bool(find_managing_resources(case, service))
     is_subject = case.is_target(service) or (case.evidence.pasted and _is_only_candidate(case, service))
     is_needed = (is_intended or callers or is_subject) and not owned
     confidence = 74 + (12 if intended is not None else 0) + (6 if callers else 0) if is_needed else _UNUSED_CONFIDENCE
     selector_text = ",".join(f"{k}={v}" for k, v in sorted(selector.items()))
     hint = f"; {intended.ref} has similar labels" if intended is not None else ""
-    presumed = cut_off(case, service) if is_needed else []
-    yield of_object(
+    presumed = infer_callers_from_edit(case, service) if is_needed else []
+    yield build_object_finding(
         Cause.SERVICE_SELECTS_NOTHING,
         service,
         confidence=confidence,
         summary=(
-            f"Service {fields.name(service)} selects {selector_text}, which no pod has{hint}{followed_by(presumed)}"
+            f"Service {fields.name(service)} selects {selector_text}, which no pod "
+            f"has{hint}{describe_presumed_caller(presumed)}"
         ),
         evidence=evidence,
         facts={"service": fields.name(service), "selector": selector_text},
@@ -115,10 +123,13 @@ def _is_only_candidate(case: Case, service: Object) -> bool:
 
 def _is_superseded(case: Case, service: Object, intended: Workload) -> bool:
     """Return True if another Service selects the workload and no client is configured with this one."""
-    others = [s for s in case.services(intended.namespace) if s is not service and behind_service(case, s) is intended]
+    others = [
+        s for s in case.services(intended.namespace) if s is not service and find_service_backend(case, s) is intended
+    ]
     name = fields.name(service)
     has_clients = any(
-        case.service_at(s.address, w.namespace) is service for w, s in given(case, intended.namespace).get(name, ())
+        case.service_at(s.address, w.namespace) is service
+        for w, s in settings_by_host(case, intended.namespace).get(name, ())
     )
     return not has_clients and bool(others)
 
@@ -131,7 +142,7 @@ def _get_pod_labels(workload: Workload) -> dict[str, str]:
     return workload.labels
 
 
-def runs_instead(case: Case, service: Object) -> Workload | None:
+def find_active_version(case: Case, service: Object) -> Workload | None:
     """Return the running version of a workload if the Service still selects a version that is scaled to zero."""
     selector, namespace = fields.strings(service, "spec", "selector"), fields.namespace(service)
     workloads = [w for w in case.workloads if w.namespace == namespace]
@@ -175,14 +186,16 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
     names = {fields.text(port, "name") for port in ports} - {""}
     # A DNS failure is unrelated to the port, and a database error shows that the port was reached.
     errors = (
-        c for _, c in case.complaints_about.get(reference(service), ()) if not leads_past(case, service, c.address)
+        c
+        for _, c in case.complaints_about.get(reference(service), ())
+        if not bypasses_service(case, service, c.address)
     )
-    failed_ports = [asked_port(c) for c in errors if not c.of_name and _DATABASE_ERRORS.search(c.line) is None]
+    failed_ports = [requested_port(c) for c in errors if not c.of_name and _DATABASE_ERRORS.search(c.line) is None]
     exposed = [fields.integer(p, "port") for p in fields.items(service, "spec", "ports")]
     for n, port in enumerate(fields.items(service, "spec", "ports")):
         target, affected = port.get("targetPort", port.get("port")), list[Workload]()
         if isinstance(target, str) and not target.isdigit():
-            wrong = target not in names and not endpoints.resolved(case, service, fields.text(port, "name"))
+            wrong = target not in names and not endpoints.is_port_resolved(case, service, fields.text(port, "name"))
             confidence = 90
             problem = f"targets the named port {target!r}, which no container of its pods declares"
         else:
@@ -194,7 +207,7 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
             wrong = wrong and (has_errors or not _is_declared_port_exposed(case, service, declared | names))
             confidence = 46
             is_only_port = len(declared) == 1 and len(exposed) == 1 and _is_main_service(case, service, selected)
-            affected = led_away(case, service, port, declared | names) if wrong else []
+            affected = find_retargeted_callers(case, service, port, declared | names) if wrong else []
             confidence += (
                 40 if has_errors else 30 if affected else (10 if is_only_port else 8 if case.is_target(service) else 0)
             )
@@ -207,7 +220,7 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
             finding = _report_wrong_port(case, service, port, n, confidence, problem, declared)
             yield replace(finding, about=finding.about | {caller.ref for caller in affected})
     requested = {p for p in failed_ports if p is not None and p not in exposed}
-    if exposed and (stranded := left_at_port(case, service)):
+    if exposed and (stranded := find_callers_of_removed_port(case, service)):
         caller, old_port = stranded[0]
         problem = f"no longer exposes port {old_port} since it was edited, but {caller.ref} still uses that port"
         finding = _report_wrong_port(
@@ -227,7 +240,7 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
             f"Configure the clients to use port {' or '.join(map(str, exposed[:3]))}, or add port "
             f"{min(requested)} to Service {fields.name(service)}."
         )
-        callers = {caller.ref: caller for caller, _ in complaints(case, service)}.values()
+        callers = {caller.ref: caller for caller, _ in find_client_errors(case, service)}.values()
         citations = (
             setting.citation
             for caller in callers
@@ -337,10 +350,10 @@ def _check_protocols(case: Case, service: Object, selected: list[Object]) -> Ite
         served = {pod_protocol for pod in selected for pod_protocol, _ in _list_target_protocols(port, pod)}
         if not served or protocol in served or any((target, other) in exposed for other in served):
             continue
-        errors = complaints(case, service)
+        errors = find_client_errors(case, service)
         path = next((path for _, path in _list_target_protocols(port, selected[0])), "spec.containers")
         problem = f"has protocol {protocol} for port {port.get('port')}, but its pods serve {', '.join(sorted(served))}"
-        yield of_object(
+        yield build_object_finding(
             Cause.SERVICE_PROTOCOL_MISMATCH,
             service,
             confidence=88 + (6 if errors else 0),
@@ -348,7 +361,7 @@ def _check_protocols(case: Case, service: Object, selected: list[Object]) -> Ite
             evidence=(
                 citing.of_object(service, f"spec.ports[{n}]"),
                 citing.of_object(selected[0], path),
-                *endpoints.cited(case, service),
+                *endpoints.cite_endpoints(case, service),
                 *(quote for _, quote in errors[:3]),
             ),
             facts={"service": fields.name(service), "port": str(port.get("port", "")), "protocol": protocol},
@@ -367,26 +380,26 @@ def _list_target_protocols(port: dict[str, Any], pod: Object) -> Iterator[tuple[
 def _report_wrong_port(
     case: Case, service: Object, port: dict[str, Any], index: int, confidence: int, problem: str, declared: set[int]
 ) -> Finding:
-    errors = complaints(case, service)
+    errors = find_client_errors(case, service)
     facts = {
         "service": fields.name(service),
         "port": str(port.get("port", "")),
         "targetPort": str(port.get("targetPort", port.get("port", ""))),
         "containerPorts": ",".join(str(d) for d in sorted(declared)),
     }
-    return of_object(
+    return build_object_finding(
         Cause.SERVICE_WRONG_PORT,
         service,
         confidence=confidence,
         summary=f"Service {fields.name(service)} {problem}",
         evidence=[
             citing.of_object(service, f"spec.ports[{index}]"),
-            *endpoints.cited(case, service),
+            *endpoints.cite_endpoints(case, service),
             *(quote for _, quote in errors[:3]),
         ],
         facts={k: v for k, v in facts.items() if v},
         # Include every configured client: the process on the wrong port may reject them with other errors.
-        about=[*(w for w, _ in errors), *(w for w, p in ports_given(case, service) if p == port.get("port"))],
+        about=[*(w for w, _ in errors), *(w for w, p in configured_ports(case, service) if p == port.get("port"))],
     )
 
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -66,7 +66,7 @@ _CONNECTION_FAILURES = frozenset(
 _CONFIDENCE = 94
 
 
-def captured(case: Case) -> Iterator[Finding]:
+def find_captured_init_traffic(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload whose init container fails because its traffic is redirected."""
     reported: set[str] = set()
     for workload, pod in case.sick:
@@ -105,7 +105,7 @@ def _build_finding(
     workload: Workload, pod: Object, mesh: _Mesh, container: str, port: str, citation: Citation
 ) -> Finding:
     ports = port if port.isdigit() else "PORT"
-    return of_workload(
+    return build_workload_finding(
         Cause.NETWORK_POLICY_BLOCKS,
         workload,
         [pod],

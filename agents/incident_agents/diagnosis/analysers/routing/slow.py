@@ -5,20 +5,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.callees import is_unchanged
-from incident_agents.diagnosis.symptoms.config_edits import edited
-from incident_agents.diagnosis.symptoms.log_matches import is_everyday
+from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
+from incident_agents.diagnosis.symptoms.log_matches import is_background_noise
 from incident_agents.diagnosis.topology import endpoints
-from incident_agents.diagnosis.topology.stores import Callers, behind_service, complaining
+from incident_agents.diagnosis.topology.stores import Callers, find_service_backend, group_errors_by_service
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Complaint
+from incident_commander.evidence.addresses import LoggedConnectionError
 from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -36,16 +36,17 @@ _MIN_BUSY_LINES, _MAX_IDLE_LINES = 20, 8
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per ready Service with repeated, ongoing client timeouts."""
-    for service, callers in waited_for(case).values():
+    for service, callers in find_timeouts_by_service(case).values():
         if endpoints.ready(case, service):
             yield _build_finding(case, service, callers)
 
 
-@once
-def waited_for(case: Case) -> dict[str, tuple[Object, Callers]]:
+@cached_per_case
+def find_timeouts_by_service(case: Case) -> dict[str, tuple[Object, Callers]]:
     """Map Service references to the Service and its clients with ongoing timeouts."""
     ongoing = {
-        ref: (service, _filter_ongoing(callers)) for ref, (service, callers) in complaining(case, _TIMEOUT).items()
+        ref: (service, _filter_ongoing(callers))
+        for ref, (service, callers) in group_errors_by_service(case, _TIMEOUT).items()
     }
     return {ref: (service, callers) for ref, (service, callers) in ongoing.items() if callers}
 
@@ -56,11 +57,11 @@ def _filter_ongoing(callers: Callers) -> Callers:
         for ref, (workload, errors) in callers.items()
         if not all(map(_IDLE.match, (c.line for c in errors)))
         and len(errors) >= _MIN_ERRORS
-        and max(c.at for c in errors) >= NOW
+        and max(c.at for c in errors) >= RECENCY_CURRENT
     }
 
 
-def _is_baseline_rate(case: Case, workload: Workload, errors: list[Complaint]) -> bool:
+def _is_baseline_rate(case: Case, workload: Workload, errors: list[LoggedConnectionError]) -> bool:
     """Return True if the client has logged these timeouts throughout its logs without triggering an alert."""
     lines, before, recent = {c.line for c in errors}, 0.0, 0.0
     for log in {id(c.log): c.log for c in errors}.values():
@@ -69,7 +70,7 @@ def _is_baseline_rate(case: Case, workload: Workload, errors: list[Complaint]) -
             if line_group.line in lines:
                 earlier, now = indexed_log.pace(line_group.places)
                 before, recent = before + earlier, recent + now
-    return is_everyday(case, workload, before, recent)
+    return is_background_noise(case, workload, before, recent)
 
 
 def _are_only_callers_changed(backend: Workload | None, callers: Callers) -> bool:
@@ -77,10 +78,14 @@ def _are_only_callers_changed(backend: Workload | None, callers: Callers) -> boo
 
     The likely cause is then a shorter timeout or additional work.
     """
-    return backend is not None and is_unchanged(backend) and all(edited(caller) for caller, _ in callers.values())
+    return (
+        backend is not None
+        and is_unchanged(backend)
+        and all(find_config_edit(caller) for caller, _ in callers.values())
+    )
 
 
-def _find_hot_grpc_pod(case: Case, backend: Workload | None, errors: list[Complaint]) -> str:
+def _find_hot_grpc_pod(case: Case, backend: Workload | None, errors: list[LoggedConnectionError]) -> str:
     """Return the one pod that receives all gRPC calls, if any. A Service balances connections, not calls.
 
     https://kubernetes.io/blog/2018/11/07/grpc-load-balancing-on-kubernetes-without-tears/
@@ -95,7 +100,7 @@ def _find_hot_grpc_pod(case: Case, backend: Workload | None, errors: list[Compla
 
 
 def _build_finding(case: Case, service: Object, callers: Callers) -> Finding:
-    backend = behind_service(case, service)
+    backend = find_service_backend(case, service)
     first = next(iter(callers.values()))[0]
     is_baseline = all(_is_baseline_rate(case, caller, errors) for caller, errors in callers.values())
     doubtful = is_baseline or _are_only_callers_changed(backend, callers)
@@ -115,7 +120,7 @@ def _build_finding(case: Case, service: Object, callers: Callers) -> Finding:
         confidence=84 if hot_pod else 42 if doubtful else 54 + (8 if len(callers) > 1 else 0),
         summary=f"Service {fields.name(service)} is ready, but requests from {', '.join(callers)} time out"
         + (f": all calls go to one pod ({hot_pod}), since gRPC keeps one connection" if hot_pod else ""),
-        evidence=(*(citing.of_log(c.log, c.line) for c in errors[:4]), *endpoints.cited(case, service)[:1]),
+        evidence=(*(citing.of_log(c.log, c.line) for c in errors[:4]), *endpoints.cite_endpoints(case, service)[:1]),
         facts=facts,
         about=frozenset({*callers, reference(service), *([backend.ref] if backend is not None else [])}),
         depends_on=frozenset({backend.ref} if backend is not None else ()),

@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.custom.ties import resources
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
-from incident_agents.diagnosis.symptoms.suffering import felt
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
@@ -40,14 +40,14 @@ class _Route:
     """Whether the route has no match conditions."""
 
 
-def misplaced(case: Case) -> Iterator[Finding]:
+def find_broken_subsets(case: Case) -> Iterator[Finding]:
     """Yield a finding per subset that receives requests but has no pods."""
     mesh = [obj for obj in resources(case).values() if fields.text(obj, "apiVersion").startswith(f"{_GROUP}/")]
-    rules = grouped(_list_destination_rules(case, mesh), lambda pair: pair[0])
-    for service_ref, routes in grouped(_list_subset_routes(case, mesh), lambda pair: pair[0]).items():
+    rules = group_by(_list_destination_rules(case, mesh), lambda pair: pair[0])
+    for service_ref, routes in group_by(_list_subset_routes(case, mesh), lambda pair: pair[0]).items():
         service = next(s for s in case.services(service_ref.split("/")[1]) if reference(s) == service_ref)
         defined = [(rule, n, obj) for _, rule in rules.get(service_ref, ()) for n, obj in _list_subsets(rule)]
-        for name, subset_routes in grouped((route for _, route in routes), lambda route: route.subset).items():
+        for name, subset_routes in group_by((route for _, route in routes), lambda route: route.subset).items():
             definition = next((entry for entry in defined if fields.text(entry[2], "name") == name), None)
             if definition is not None:
                 yield from _check_empty_subset(case, service, subset_routes[0], *definition)
@@ -103,7 +103,7 @@ def _check_empty_subset(
     labels = fields.strings(running[0], "metadata", "labels")
     required = _format_labels(selector)
     actual = _format_labels({key: labels.get(key, "") for key in selector if labels.get(key) != selector[key]})
-    backend = behind_service(case, service)
+    backend = find_service_backend(case, service)
     owner = backend.short if backend is not None else f"Service {fields.name(service)}"
     yield _build_finding(
         case,
@@ -157,9 +157,9 @@ def _build_finding(
     route: _Route,
     remedy: str,
 ) -> Finding:
-    backend = behind_service(case, service)
-    has_impact = (backend is not None and felt(case, backend)) or unexplained(case)
-    return of_object(
+    backend = find_service_backend(case, service)
+    has_impact = (backend is not None and find_affected_workloads(case, backend)) or find_unexplained_alerts(case)
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         faulty,
         confidence=_IMPACT_CONFIDENCE

@@ -7,26 +7,26 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.analysers.routing.edited_services import left_at_port
+from incident_agents.diagnosis.analysers.routing.edited_services import find_callers_of_removed_port
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.log_matches import OFTEN
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.log_matches import MIN_MATCHES
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.configuration import Setting, ports_given, settings
+from incident_agents.diagnosis.topology.configuration import Setting, configured_ports, settings
 from incident_agents.diagnosis.topology.external_hosts import TELEMETRY
 from incident_agents.diagnosis.topology.names import in_cluster, nearest
-from incident_agents.diagnosis.topology.routes import passes_on
-from incident_agents.diagnosis.topology.sidecars import meshed, untold
+from incident_agents.diagnosis.topology.routes import is_gateway
+from incident_agents.diagnosis.topology.sidecars import find_undeclared_protocol, has_istio_sidecar
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Complaint, is_ip, is_trouble
+from incident_commander.evidence.addresses import LoggedConnectionError, is_connection_failure, is_ip
 from incident_commander.evidence.evidence import Log, reference
 from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.logs.matcher import Phrases
-from incident_commander.evidence.logs.transcript import LATELY, NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -60,7 +60,7 @@ def _find_driver_error(case: Case, workload: Workload) -> tuple[Log, str] | None
     unhealthy = {fields.name(pod) for pod in case.sick_of(workload) if not pods.ready(pod)}
     for indexed_log in case.listen_to(workload):
         log, errors = indexed_log.log, indexed_log.heard(_DATABASE_UNREACHABLE)
-        min_recency = LATELY if log.pod in unhealthy else NOW
+        min_recency = RECENCY_RECENT if log.pod in unhealthy else RECENCY_CURRENT
         if errors and (log.pod in unhealthy if log.previous else indexed_log.recency(errors[-1].last) >= min_recency):
             return log, errors[-1].line
     return None
@@ -73,11 +73,11 @@ def _report_sole_failing_client(case: Case, workload: Workload, error: tuple[Log
             if (
                 database is None
                 or not database.ready
-                or (service and meshed(workload) and untold(database, service, None))
+                or (service and has_istio_sidecar(workload) and find_undeclared_protocol(database, service, None))
             ):
                 continue
             unhealthy = case.sick_of(workload)
-            yield of_workload(
+            yield build_workload_finding(
                 Cause.DEPENDENCY_ADDRESS_WRONG,
                 workload,
                 unhealthy,
@@ -94,19 +94,19 @@ def _report_sole_failing_client(case: Case, workload: Workload, error: tuple[Log
 def _find_unexposed_ports(case: Case, workload: Workload, configured: Sequence[Setting]) -> Iterator[Finding]:
     """Yield findings for logged calls to a port that the Service lacks and that no visible setting contains."""
     seen = {(s.address.host, s.address.port) for s in configured}
-    by_service: dict[str, tuple[Object, list[Complaint]]] = {}
+    by_service: dict[str, tuple[Object, list[LoggedConnectionError]]] = {}
     for error in case.complaints[workload.ref]:
         service = case.service_at(error.address, workload.namespace)
         host, port = error.address.host, error.address.port
         if service is None or port is None or (host, port) in seen:
             continue
         is_pod_ip = is_ip(host) and host != fields.text(service, "spec", "clusterIP")
-        exposed = [] if is_pod_ip or stores.leads_past(case, service, error.address) else stores.ports_of(service)
+        exposed = [] if is_pod_ip or stores.bypasses_service(case, service, error.address) else stores.ports_of(service)
         if exposed and port not in exposed and not _is_port_used_by_others(case, workload, service, port):
             by_service.setdefault(reference(service), (service, []))[1].append(error)
     for service, errors in by_service.values():
         port = errors[-1].address.port
-        if (workload, port) in left_at_port(case, service):
+        if (workload, port) in find_callers_of_removed_port(case, service):
             continue
         ports = ", ".join(map(str, stores.ports_of(service)[:4]))
         address = f"{errors[-1].address.host}:{port}"
@@ -128,9 +128,9 @@ def _build_finding(
     facts: dict[str, str],
 ) -> Finding:
     """Report a wrong address, or a wrong route if the workload is a gateway."""
-    gateway = passes_on(case, workload) and not facts["protocol"]
+    gateway = is_gateway(case, workload) and not facts["protocol"]
     route = {"backend": address, "expected": expected}
-    return of_workload(
+    return build_workload_finding(
         Cause.GATEWAY_MISROUTED if gateway else Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
         case.sick_of(workload),
@@ -150,7 +150,7 @@ def _find_unknown_hosts(case: Case, workload: Workload, configured_hosts: set[st
     names = [fields.name(s) for s in case.services(namespace)]
     if not names:
         return
-    unresolved: dict[str, list[Complaint]] = {}
+    unresolved: dict[str, list[LoggedConnectionError]] = {}
     for error in case.complaints[workload.ref]:
         host = error.address.host
         is_candidate = in_cluster(host, namespace) and not is_ip(host) and host not in configured_hosts
@@ -160,9 +160,9 @@ def _find_unknown_hosts(case: Case, workload: Workload, configured_hosts: set[st
         closest = nearest(name, names)
         exists = any(w.name == name for w in case.workloads)
         is_relevant = (
-            closest or (passes_on(case, workload) and len(errors) > 1) or _blocks_init_container(workload, errors)
+            closest or (is_gateway(case, workload) and len(errors) > 1) or _blocks_init_container(workload, errors)
         )
-        if exists or max(c.at for c in errors) < LATELY or not is_relevant:
+        if exists or max(c.at for c in errors) < RECENCY_RECENT or not is_relevant:
             continue
         unhealthy = case.sick_of(workload)
         if not unhealthy and all(TELEMETRY.search(c.line) for c in errors):
@@ -188,15 +188,20 @@ def _find_localhost_calls(case: Case, workload: Workload) -> Iterator[Finding]:
                 (r, match) for r in indexed_log.heard(_LOCALHOST) if (match := _LOCALHOST.search(r.line)) is not None
             ]
             refused = [
-                (r, p) for r, match in matches if (p := int(match["port"])) not in declared and is_trouble(r.line)
+                (r, p)
+                for r, match in matches
+                if (p := int(match["port"])) not in declared and is_connection_failure(r.line)
             ]
-            if sum(r.count for r, _ in refused) < OFTEN or max(indexed_log.recency(r.last) for r, _ in refused) < NOW:
+            if (
+                sum(r.count for r, _ in refused) < MIN_MATCHES
+                or max(indexed_log.recency(r.last) for r, _ in refused) < RECENCY_CURRENT
+            ):
                 continue
             line_group, port = refused[-1]
             exposing = [
                 s
                 for s in case.services(workload.namespace)
-                if stores.behind_service(case, s) not in (None, workload) and port in stores.ports_of(s)
+                if stores.find_service_backend(case, s) not in (None, workload) and port in stores.ports_of(s)
             ]
             if exposing:
                 service = fields.name(exposing[0])
@@ -211,7 +216,7 @@ def _find_localhost_calls(case: Case, workload: Workload) -> Iterator[Finding]:
 _LOCALHOST = Phrases([r"(?:localhost|127\.0\.0\.1)(?:/127\.0\.0\.1)?(?::|', port=)(?P<port>\d{2,5})\b"])
 
 
-def _blocks_init_container(workload: Workload, errors: Sequence[Complaint]) -> bool:
+def _blocks_init_container(workload: Workload, errors: Sequence[LoggedConnectionError]) -> bool:
     """Return True if the errors come from an unfinished init container, which blocks the pod's startup."""
     waiting = {
         (fields.name(pod), container.name)
@@ -225,6 +230,6 @@ def _blocks_init_container(workload: Workload, errors: Sequence[Complaint]) -> b
 
 def _is_port_used_by_others(case: Case, workload: Workload, service: Object, port: int) -> bool:
     """Return True if other clients use the same port, which suggests that the Service changed."""
-    configured = ports_given(case, service)
+    configured = configured_ports(case, service)
     logged = ((w, error.address.port) for w, error in case.complaints_about.get(reference(service), ()))
     return any(requested == port and w is not workload for w, requested in (*configured, *logged))

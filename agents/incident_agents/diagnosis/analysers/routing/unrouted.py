@@ -7,7 +7,7 @@ from datetime import timedelta
 from urllib.parse import SplitResult, urlsplit
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -20,7 +20,7 @@ _URL_LABELS = ("instance", "target", "url")
 _CONFIDENCE = 84
 
 
-def unrouted(case: Case) -> Iterator[Finding]:
+def find_unrouted_urls(case: Case) -> Iterator[Finding]:
     """Yield a finding per alert about an unserved URL, if exactly one recently edited Ingress may have served it."""
     ingresses = [(ingress, _list_hosts(ingress)) for ingress in case.evidence.of(kinds.INGRESS)]
     for alert in case.alerts:
@@ -79,7 +79,7 @@ def _build_finding(ingress: Object, url: SplitResult) -> Finding:
     name, edit = fields.name(ingress), last_edit(ingress)
     hosts = ", ".join(_list_hosts(ingress)) or "no host"
     edit_note = f", since {tool(edit.by)} changed it at {edit.at:%H:%M} UTC" if edit is not None else ""
-    return of_object(
+    return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         ingress,
         confidence=_CONFIDENCE,

@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.absence import lacks
+from incident_agents.diagnosis.absence import is_known_absent
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -20,7 +20,7 @@ from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.levels import level_of
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import LATELY, Listened
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT, IndexedLog
 from incident_commander.ports import Object
 
 _UNUSABLE = phrases("KeyUnusable")
@@ -39,14 +39,14 @@ _REMEDY = Remedy(
 )
 
 
-def unusable_keys(case: Case) -> Iterator[Finding]:
+def find_unusable_tls_secrets(case: Case) -> Iterator[Finding]:
     """Yield a finding per TLS Secret for which the controller still logs errors."""
     ingress_by_secret = {
         f"{fields.namespace(ingress)}/{name}": ingress
         for ingress in case.evidence.of(kinds.INGRESS)
         for tls in fields.items(ingress, "spec", "tls")
         if (name := fields.text(tls, "secretName"))
-        and not lacks(case.evidence, kinds.SECRET, fields.namespace(ingress), name)
+        and not is_known_absent(case.evidence, kinds.SECRET, fields.namespace(ingress), name)
     }
     for workload in case.workloads if ingress_by_secret else ():
         for indexed_log in case.listen_to(workload):
@@ -62,19 +62,19 @@ def unusable_keys(case: Case) -> Iterator[Finding]:
                     )
 
 
-def _find_recent_warning(indexed_log: Listened, secret: str) -> str:
+def _find_recent_warning(indexed_log: IndexedLog, secret: str) -> str:
     """Return the last line that mentions the Secret if it is a recent warning or error, otherwise an empty string."""
     lines = indexed_log.log.lines
     last = max(n for n, line in enumerate(lines) if secret in line and secret in _NAMESPACED_NAME.findall(line))
     warns = level_of(lines[last].encode("utf-8", "replace")) >= Level.WARN
-    return lines[last] if warns and indexed_log.recency(last) >= LATELY else ""
+    return lines[last] if warns and indexed_log.recency(last) >= RECENCY_RECENT else ""
 
 
 def _build_finding(
-    case: Case, controller: Workload, ingress: Object, secret: str, indexed_log: Listened, lines: tuple[str, str]
+    case: Case, controller: Workload, ingress: Object, secret: str, indexed_log: IndexedLog, lines: tuple[str, str]
 ) -> Finding:
     namespace, _, name = secret.partition("/")
-    return of_object(
+    return build_object_finding(
         Cause.TLS_CERTIFICATE_INVALID,
         case.find(kinds.SECRET, namespace, name) or ingress,
         confidence=_CONFIDENCE,

@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
-from incident_agents.diagnosis.topology.stores import behind_service, ports_of
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.topology.stores import find_service_backend, ports_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
 _LOCALHOST = re.compile(r"(?:127\.0\.0\.1|localhost|\[::1\]):(?P<port>\d{2,5})\b")
@@ -22,7 +22,7 @@ _LOCALLY_REACHABLE_HOSTS = ("127.0.0.1", "localhost", "0.0.0.0")
 _MIN_ERRORS = 3
 
 
-def refused_within(case: Case) -> Iterator[Finding]:
+def find_localhost_refusals(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload whose connections to localhost are refused."""
     for workload in case.workloads:
         for pod in workload.ready:
@@ -48,11 +48,11 @@ def _find_misdirected_call(case: Case, workload: Workload, pod: Object) -> Itera
         errors = [r for r in case.listen(log).heard(_REFUSED) if _LOCALHOST.search(r.line)]
         port = next((int(match["port"]) for r in errors[-1:] if (match := _LOCALHOST.search(r.line)) is not None), None)
         exposing = [s for s in case.services(workload.namespace) if port in ports_of(s)]
-        backends = {w.ref for s in exposing if (w := behind_service(case, s)) is not None} - {workload.ref}
+        backends = {w.ref for s in exposing if (w := find_service_backend(case, s)) is not None} - {workload.ref}
         if port is None or port in served or len(backends) != 1:
             continue
         name = f"{fields.name(exposing[0])}:{port}"
-        yield of_workload(
+        yield build_workload_finding(
             Cause.DEPENDENCY_ADDRESS_WRONG,
             workload,
             [pod],
@@ -78,7 +78,9 @@ def _find_misdirected_call(case: Case, workload: Workload, pod: Object) -> Itera
 def _check_sibling_containers(case: Case, workload: Workload, pod: Object, client_log: Log) -> Finding | None:
     indexed_log = case.listen(client_log)
     errors = [
-        r for r in indexed_log.heard(_REFUSED) if _LOCALHOST.search(r.line) and indexed_log.recency(r.last) >= NOW
+        r
+        for r in indexed_log.heard(_REFUSED)
+        if _LOCALHOST.search(r.line) and indexed_log.recency(r.last) >= RECENCY_CURRENT
     ]
     if sum(line_group.count for line_group in errors) < _MIN_ERRORS:
         return None
@@ -88,7 +90,7 @@ def _check_sibling_containers(case: Case, workload: Workload, pod: Object, clien
             _find_other_bind_address(log, port) if log.container != client_log.container and not log.previous else None
         )
         if bind_line is not None:
-            return of_workload(
+            return build_workload_finding(
                 Cause.APPLICATION_ERROR,
                 workload,
                 [pod],

@@ -7,31 +7,38 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from datetime import timedelta
 
-from incident_agents.diagnosis.analysers.infrastructure.crowding import at_crowder
-from incident_agents.diagnosis.analysers.running.ended_work import ended_work
+from incident_agents.diagnosis.analysers.infrastructure.top_consumers import attribute_to_top_consumer
 from incident_agents.diagnosis.analysers.running.idle_replicas import idle_replicas
 from incident_agents.diagnosis.analysers.running.lone_members import lone_members
 from incident_agents.diagnosis.analysers.running.mixed_builds import mixed_builds
-from incident_agents.diagnosis.analysers.running.shown_logs import shown_logs
+from incident_agents.diagnosis.analysers.running.pasted_logs import check_pasted_logs
+from incident_agents.diagnosis.analysers.running.stopped_tasks import check_stopped_tasks
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
-from incident_agents.diagnosis.analysers.stores.rival_masters import rival_masters
+from incident_agents.diagnosis.analysers.stores.split_brain import find_split_brain
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms import known_errors
-from incident_agents.diagnosis.symptoms.alerts import alerted
-from incident_agents.diagnosis.symptoms.failure_rate import failing
-from incident_agents.diagnosis.symptoms.known_errors import ANY, KnownError, Told, first_of, possible_in
-from incident_agents.diagnosis.symptoms.log_highlights import wraps
-from incident_agents.diagnosis.symptoms.shared_files import sharing
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
+from incident_agents.diagnosis.symptoms.known_errors import (
+    ANY,
+    KnownError,
+    KnownErrorMatch,
+    match_known_error,
+    prefilter_known_errors,
+)
+from incident_agents.diagnosis.symptoms.log_highlights import is_wrapper_error
+from incident_agents.diagnosis.symptoms.shared_files import describe_shared_claim
 from incident_agents.diagnosis.symptoms.store_errors import CAUSES
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.accounts import account_of, grant
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.topology.cloud_roles import without_role
-from incident_agents.diagnosis.topology.controllers import controls, title
-from incident_agents.diagnosis.topology.coordinators import forgetful
-from incident_agents.diagnosis.topology.watchers import watcher
+from incident_agents.diagnosis.topology.controllers import is_controller as controls
+from incident_agents.diagnosis.topology.controllers import title
+from incident_agents.diagnosis.topology.coordinators import find_ephemeral_coordinator
+from incident_agents.diagnosis.topology.watchers import find_probing_resource
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
@@ -41,7 +48,7 @@ from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import head_of
 from incident_commander.evidence.logs.levels import relayed
-from incident_commander.evidence.logs.transcript import LATELY, NOW, Remark
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT, LineGroup
 
 QUESTION = Question(
     topic="application errors",
@@ -49,9 +56,11 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_ALWAYS_REPORTED = [error for error in known_errors.TELLING if error.resource or error.of_node or error.unnoticed]
+_ALWAYS_REPORTED = [
+    error for error in known_errors.DISTINCTIVE_ERRORS if error.resource or error.of_node or error.unnoticed
+]
 """Errors reported even without visible impact: exhausted limits, node-specific errors and silent failures."""
-_LOGIN_ERRORS = [error for error in known_errors.EVERYDAY if error.cause is Cause.DATABASE_CREDENTIALS_INVALID]
+_LOGIN_ERRORS = [error for error in known_errors.ROUTINE_ERRORS if error.cause is Cause.DATABASE_CREDENTIALS_INVALID]
 _MIN_OCCURRENCES = 3
 _CONTROLLER_CONFIDENCE = 56
 """Confidence cap for a healthy controller. A finding about the object it fails to reconcile is more useful."""
@@ -65,32 +74,32 @@ _MAX_QUOTE_LENGTH = 200
 
 @dataclass(frozen=True, slots=True)
 class _LoggedError:
-    signature: Told
+    signature: KnownErrorMatch
     log: Log
-    remark: Remark
+    remark: LineGroup
 
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings from application logs. Exhausted node resources are attributed to the pod that consumes them."""
-    yield from at_crowder(case, _check_workloads(case))
+    yield from attribute_to_top_consumer(case, _check_workloads(case))
     yield from lone_members(case)
-    yield from rival_masters(case)
+    yield from find_split_brain(case)
     yield from mixed_builds(case)
     yield from idle_replicas(case)
-    yield from ended_work(case)
-    yield from shown_logs(case)
+    yield from check_stopped_tasks(case)
+    yield from check_pasted_logs(case)
 
 
 def _check_workloads(case: Case) -> Iterator[Finding]:
     """Yield a finding for each affected workload that logs a known error. Exhausted limits need no visible impact."""
-    alerting = {workload.ref for _, workload in alerted(case)} | case.target_refs | backlogs(case).keys()
+    alerting = {workload.ref for _, workload in find_workload_alerts(case)} | case.target_refs | backlogs(case).keys()
     for workload in case.workloads:
         unhealthy = case.sick_of(workload)
         affected = (
             bool(unhealthy)
             or workload.ref in alerting
             or _has_completed_unexpectedly(workload)
-            or failing(case, workload) is not None
+            or measure_failures(case, workload) is not None
         )
         # a pasted log implies impact
         affected = affected or (case.evidence.pasted and any(True for _ in case.listen_to(workload)))
@@ -125,7 +134,7 @@ def _check_workloads(case: Case) -> Iterator[Finding]:
             best = max(
                 relevant,
                 key=lambda logged: (
-                    not wraps(logged.remark.line),
+                    not is_wrapper_error(logged.remark.line),
                     logged.remark.count >= _MIN_OCCURRENCES,
                     logged.remark.last,
                 ),
@@ -150,12 +159,12 @@ def _find_initial_login_error(case: Case, workload: Workload) -> _LoggedError | 
 
     Clients often log it once, then only generic errors.
     """
-    failures = failing(case, workload)
+    failures = measure_failures(case, workload)
     if failures is None or failures.began is None or stores.kind_of(workload):
         return None
     for parsed_log in (candidate for candidate in case.listen_to(workload) if not candidate.log.previous):
         for remark in parsed_log.holding([text for error in _LOGIN_ERRORS for text in error.phrases.texts]):
-            signature, at = first_of(_LOGIN_ERRORS, remark.line), parsed_log.told_at(remark.last)
+            signature, at = match_known_error(_LOGIN_ERRORS, remark.line), parsed_log.told_at(remark.last)
             if (
                 signature is not None
                 and at is not None
@@ -204,7 +213,7 @@ def _find_persistent_errors(case: Case, workload: Workload) -> Iterator[_LoggedE
         if (
             not logged.signature.error.of_node
             and logged.remark.count >= _MIN_OCCURRENCES
-            and parsed_log.recency(logged.remark.last) >= NOW
+            and parsed_log.recency(logged.remark.last) >= RECENCY_CURRENT
         ):
             yield logged
 
@@ -221,9 +230,9 @@ def _find_logged_errors(case: Case, workload: Workload, *, affected: bool) -> It
         log = parsed_log.log
         if log.previous or (log.pod, log.container) in terminated:
             continue
-        candidates = possible_in(parsed_log.everything) if affected else _ALWAYS_REPORTED
+        candidates = prefilter_known_errors(parsed_log.everything) if affected else _ALWAYS_REPORTED
         for remark in parsed_log.holding([text for error in candidates for text in error.phrases.texts]):
-            signature = first_of(candidates, remark.line)
+            signature = match_known_error(candidates, remark.line)
             if signature is None or (signature.error.asked and not case.evidence.pasted):
                 continue
             if _is_below_warning(remark.line) and not (signature.error.quiet or signature.error.unnoticed):
@@ -232,7 +241,7 @@ def _find_logged_errors(case: Case, workload: Workload, *, affected: bool) -> It
                 re.search(signature.error.until, line) for line in log.lines[remark.last :]
             ):
                 continue
-            if parsed_log.recency(remark.last) >= LATELY or (
+            if parsed_log.recency(remark.last) >= RECENCY_RECENT or (
                 (affected or signature.error.unnoticed) and signature.error.for_good
             ):
                 yield _LoggedError(signature, log, remark)
@@ -263,12 +272,12 @@ def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: s
     pod = next(pod for pod in workload.living if fields.name(pod) == logged.log.pod)
     # In a running container, a command error refers to a subprocess, not the entrypoint.
     cause = error.cause if error.cause not in (None, Cause.BAD_COMMAND) else Cause.APPLICATION_ERROR
-    context, remedy = sharing(workload, logged.signature)
+    context, remedy = describe_shared_claim(workload, logged.signature)
     facts = {**logged.signature.advice, **remedy, "resource": error.resource}
     account = account_of(case, workload) if error.right else None
     if account is not None:
         facts["remedy"] = Remedy(grant(account, logged.signature.named), target=reference(account))
-    monitor = watcher(case, workload) if error.by_others else None
+    monitor = find_probing_resource(case, workload) if error.by_others else None
     if monitor is not None:
         context = f"; {fields.text(monitor, 'kind')} {fields.name(monitor)} targets the same address{context}"
     store = _find_responsible_workload(case, workload, error)
@@ -279,7 +288,7 @@ def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: s
             "remedy": missing_role.remedy,
             "avoid": "adding permissions to the node role: every pod on those nodes would get them",
         }
-    coordinator = forgetful(case, store or workload) if error.coordinated else None
+    coordinator = find_ephemeral_coordinator(case, store or workload) if error.coordinated else None
     if coordinator is not None:
         context = f"; {coordinator.ref} has no volume, so its data was lost with its pod{context}"
         facts["remedy"] = Remedy(
@@ -288,7 +297,7 @@ def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: s
     owner_suffix = f" of {workload.ref}" if store is not None else ""
     suffix = f"; only on node {node}" if node else context
     state = "exited and logged" if _has_completed_unexpectedly(workload) else "is running but logs"
-    finding = of_workload(
+    finding = build_workload_finding(
         cause,
         store or workload,
         [pod] if store is None else [],

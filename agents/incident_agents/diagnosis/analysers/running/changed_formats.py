@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.symptoms.callees import is_unchanged
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.topology.stores import kind_of
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
@@ -27,13 +27,13 @@ def changed_formats(case: Case) -> Iterator[Finding]:
     """
     released = [w for w in case.workloads if w.recent_release and w.ready and not kind_of(w)]
     for reader in case.workloads if released else ():
-        failures = failing(case, reader) if is_unchanged(reader) else None
+        failures = measure_failures(case, reader) if is_unchanged(reader) else None
         if failures is None or not _UNREADABLE.search(failures.said[0].value):
             continue
         rollouts = ((w, w.revisions[0].since) for w in released if w.namespace == reader.namespace)
         writers = [w for w, since in rollouts if since is not None and failures.began_after(since, _MAX_FAILURE_DELAY)]
         if len(writers) == 1:
-            yield of_workload(
+            yield build_workload_finding(
                 Cause.CRASH_AFTER_ROLLOUT,
                 writers[0],
                 confidence=_CONFIDENCE,

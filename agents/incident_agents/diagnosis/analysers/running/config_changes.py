@@ -11,14 +11,14 @@ from dataclasses import replace
 
 from incident_agents.diagnosis.analysers.running.outdated_configuration import outdated_configuration
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, edited
-from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure, failing
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, find_config_edit
+from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure, measure_failures
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.symptoms.last_change import followed_by_alert
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import NOT_THERE
-from incident_agents.diagnosis.symptoms.suffering import felt
 from incident_agents.diagnosis.topology.stores import kind_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -58,8 +58,8 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from outdated_configuration(case)
     for workload in case.workloads:
         unhealthy = case.sick_of(workload)
-        not_found = said(case, workload, NOT_THERE) if not kind_of(workload) else []
-        edit = edited(workload)
+        not_found = find_recent_matches(case, workload, NOT_THERE) if not kind_of(workload) else []
+        edit = find_config_edit(workload)
         if edit is None or (was_oom_killed(unhealthy) and _has_memory_limit(unhealthy)):
             continue  # a higher memory limit keeps the edit, so the memory analyser's finding takes precedence
         if not unhealthy and not not_found:
@@ -74,7 +74,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         changed = f"{keys} in ConfigMap {name}" if keys else f"ConfigMap {name}"
         match = NOT_THERE.match(not_found[-1][1]) if not_found else None
         detail = f": {gist(match.string, _MAX_QUOTE_LENGTH, about=match.re)}" if match is not None else ""
-        yield of_workload(
+        yield build_workload_finding(
             Cause.CONFIGURATION_CHANGED,
             workload,
             unhealthy,
@@ -119,11 +119,11 @@ def _check_ready_pods(case: Case, workload: Workload, edit: ConfigEdit) -> Itera
         yield from _check_logged_failures(case, workload, edit)
         return
     minutes = max(1, round((alert.starts_at - edit.at).total_seconds() / 60))
-    affected = felt(case, workload)
+    affected = find_affected_workloads(case, workload)
     deepest = deepest_failure(case, [workload]) or deepest_failure(case, affected)
     errors = [deepest] if deepest is not None and level_in(deepest.cited.value) >= Level.ERROR else []
     detail = "".join(error.after(workload, _MAX_QUOTE_LENGTH) for error in errors)
-    yield of_workload(
+    yield build_workload_finding(
         Cause.CONFIGURATION_CHANGED,
         workload,
         workload.ready,
@@ -138,12 +138,12 @@ def _check_ready_pods(case: Case, workload: Workload, edit: ConfigEdit) -> Itera
 
 def _check_logged_failures(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:
     """Yield a finding based only on logged failures, without an alert. Its confidence is too low to act on."""
-    if (failures := failing(case, workload)) is not None:
-        finding = of_workload(
+    if (failures := measure_failures(case, workload)) is not None:
+        finding = build_workload_finding(
             Cause.CONFIGURATION_CHANGED,
             workload,
             workload.ready,
-            confidence=BAR,
+            confidence=CONFIDENCE_THRESHOLD,
             summary=(
                 f"since {workload.ref} was restarted after {tool(edit.by)} changed ConfigMap "
                 f"{fields.name(edit.config_map)}, {failures.share:.0%} of its log lines are failures"

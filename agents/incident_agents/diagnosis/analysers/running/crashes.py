@@ -9,24 +9,28 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
-from incident_agents.diagnosis.analysers.infrastructure.crowding import at_crowder
+from incident_agents.diagnosis.analysers.infrastructure.top_consumers import attribute_to_top_consumer
 from incident_agents.diagnosis.analysers.startup.keys import has_variable
-from incident_agents.diagnosis.case import Case, grouped, probe_kills
-from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.case import Case, group_by, probe_kills
+from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_agents.diagnosis.symptoms.config_edits import was_restarted_for_edit
 from incident_agents.diagnosis.symptoms.exit_reason import ExitReason, exit_reason
-from incident_agents.diagnosis.symptoms.left_behind import emptied, left_behind, still_held
-from incident_agents.diagnosis.symptoms.log_highlights import empty, last_words, quote
-from incident_agents.diagnosis.symptoms.mounted_over import Over, mounted_over
-from incident_agents.diagnosis.symptoms.shared_files import sharing
+from incident_agents.diagnosis.symptoms.left_behind import (
+    advise_on_held_lock,
+    advise_on_stale_state,
+    find_resettable_dir,
+)
+from incident_agents.diagnosis.symptoms.log_highlights import cite_last_lines, is_uninformative, quote
+from incident_agents.diagnosis.symptoms.mounted_over import ShadowingMount, find_shadowing_mount
+from incident_agents.diagnosis.symptoms.shared_files import describe_shared_claim
 from incident_agents.diagnosis.symptoms.store_errors import CAUSES, RELATIONAL
 from incident_agents.diagnosis.symptoms.unseen_mounts import likely_advice
 from incident_agents.diagnosis.topology.cluster_dns import cluster_dns
 from incident_agents.diagnosis.topology.file_servers import network_share
-from incident_agents.diagnosis.topology.nodes import memory_ran_out
-from incident_agents.diagnosis.topology.stores import behind_service, used_by
+from incident_agents.diagnosis.topology.nodes import find_system_oom_events
+from incident_agents.diagnosis.topology.stores import find_service_backend, used_by
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
@@ -87,7 +91,7 @@ class _Crash:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield crash findings. Exhausted node resources are attributed to the pod that consumes them."""
-    yield from at_crowder(case, _check_containers(case))
+    yield from attribute_to_top_consumer(case, _check_containers(case))
 
 
 def _check_containers(case: Case) -> Iterator[Finding]:
@@ -96,7 +100,7 @@ def _check_containers(case: Case) -> Iterator[Finding]:
         (w, _detect_crash(case, w, pod, container)) for w, pod in case.sick for container in pods.containers(pod)
     )
     crashed = ((workload, crash) for workload, crash in candidates if crash is not None)
-    for group in grouped(crashed, lambda pair: (pair[0].ref, pair[1].container.name)).values():
+    for group in group_by(crashed, lambda pair: (pair[0].ref, pair[1].container.name)).values():
         crashes = [crash for _, crash in group]
         finding = _build_finding(case, group[0][0], crashes)
         if all(case.recovered(c.container) and c.container.restarts < _MIN_FLAPPING_RESTARTS for c in crashes):
@@ -118,7 +122,7 @@ def _detect_crash(case: Case, workload: Workload, pod: Object, container: pods.C
         return None
     if code in _TERMINATION_EXIT_CODES and probe_kills(case, pod, container.name):
         return None
-    if code == _SIGKILL_EXIT_CODE and memory_ran_out(case, fields.text(pod, "spec", "nodeName")):
+    if code == _SIGKILL_EXIT_CODE and find_system_oom_events(case, fields.text(pod, "spec", "nodeName")):
         return None
     message = fields.text(state, "message")
     # Pasted evidence may contain only a Job's log, without a failed pod for the Job analyser to cite.
@@ -131,17 +135,17 @@ def _detect_crash(case: Case, workload: Workload, pod: Object, container: pods.C
 
 def _explain_missing_files(
     case: Case, workload: Workload, crash: _Crash, error_line: str, changed: Collection[str]
-) -> Over:
+) -> ShadowingMount:
     """Describe swapped images or a volume that hides files. ``changed`` lists what a recent rollout changed."""
     name = crash.container.name
     if "image" in changed and (other := _find_swapped_container(workload, name)):
-        return Over(
+        return ShadowingMount(
             f"; its image is swapped with that of container {other}",
             Remedy(
                 f"Swap the images of containers {name} and {other} in {workload.short} back.", target=workload.short
             ),
         )
-    return mounted_over(case, crash.pod, crash.container, crash.message, error_line, new="volumes" in changed)
+    return find_shadowing_mount(case, crash.pod, crash.container, crash.message, error_line, new="volumes" in changed)
 
 
 def _find_swapped_container(workload: Workload, name: str) -> str:
@@ -165,7 +169,7 @@ def _has_unhealthy_dependency(case: Case, workload: Workload, pod: Object) -> bo
             if failed_call.log.pod == fields.name(pod)
             else None
         )
-        backend = behind_service(case, service)
+        backend = find_service_backend(case, service)
         if backend is not None and backend is not workload and case.sick_of(backend):
             return True
     return False
@@ -198,7 +202,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     if error is not None and error.of_node and (node := _find_only_affected_node(workload, unhealthy)):
         detail += f"; only on node {node}"
         evidence.append(citing.of_object(worst.pod, "spec.nodeName"))
-    sharing_note, sharing_advice = sharing(workload, reason.known if reason is not None else None)
+    sharing_note, sharing_advice = describe_shared_claim(workload, reason.known if reason is not None else None)
     detail += sharing_note
     share = network_share(case, worst.pod) if error is not None and error.single and not sharing_note else ""
     if share:
@@ -207,7 +211,9 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
             "remedy": "Move its files to a dedicated volume (block storage, ReadWriteOnce), or use a database server."
         }
     stale_file_advice = (
-        left_behind(case, workload, worst.pod, worst.container, reason.cited.value) if reason is not None else ""
+        advise_on_stale_state(case, workload, worst.pod, worst.container, reason.cited.value)
+        if reason is not None
+        else ""
     )
     # a probe change cannot explain a logged fatal error
     only_probes = reason is not None and changed == ["probes"]
@@ -239,7 +245,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     if _cannot_start(worst.code, worst.reason, worst.message) or (error and error.cause is Cause.BAD_COMMAND):
         evident = error is not None or worst.reason in _START_REASONS or bool(_CANNOT_START.search(worst.message))
         command_changed = since_rollout and {"command", "args", "image"} & set(changed)
-        return of_workload(
+        return build_workload_finding(
             Cause.BAD_COMMAND,
             workload,
             unhealthy,
@@ -251,7 +257,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
         )
     if should_roll_back:
         history_bonus = 12 if workload.served else {"true": 12, "unknown": -4, "false": -20}[workload.previous_healthy]
-        return of_workload(
+        return build_workload_finding(
             Cause.CRASH_AFTER_ROLLOUT,
             workload,
             unhealthy,
@@ -265,7 +271,9 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
             facts=facts,
         )
     if any(case.logs(worst.pod, name)):
-        folder = emptied(workload, worst.pod, worst.container, reason.cited.value) if reason is not None else ""
+        folder = (
+            find_resettable_dir(workload, worst.pod, worst.container, reason.cited.value) if reason is not None else ""
+        )
         facts["damagedFiles"] = folder or "none"
     cause = _select_cause(case, worst, reason)
     looping = worst.container.waiting == "CrashLoopBackOff" or worst.container.restarts >= 2
@@ -278,7 +286,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     dns = cluster_dns(case)
     if cause is Cause.DATABASE_LOCK_CONTENTION:
         facts["dependency"] = _database_name(case, workload)
-    finding = of_workload(
+    finding = build_workload_finding(
         cause,
         workload,
         unhealthy,
@@ -296,14 +304,14 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
 
 def _held_lock_advice(case: Case, workload: Workload, crash: _Crash, reason: ExitReason) -> dict[str, str]:
     """Return advice that starts with a warning if the lock holder may still be running."""
-    caution = still_held(case, workload, crash.pod, reason.cited.value)
+    caution = advise_on_held_lock(case, workload, crash.pod, reason.cited.value)
     return {"remedy": _join_advice(caution, reason.advice.get("remedy", ""))} if caution else {}
 
 
 def _join_advice(first: str, second: str) -> str:
     """Join two pieces of advice, dropping the second if the result exceeds the fact length limit."""
     both = f"{first}. {second}".strip()
-    return both if len(both) <= LONGEST else f"{first}."
+    return both if len(both) <= MAX_FACT_LENGTH else f"{first}."
 
 
 def _silent_exit_advice(crash: _Crash, *, roll_back: bool) -> dict[str, str]:
@@ -353,15 +361,15 @@ def _describe_silent_exit(crash: _Crash, first: Citation) -> str:
     return last
 
 
-def _match_termination(crash: _Crash) -> known_errors.Told | None:
+def _match_termination(crash: _Crash) -> known_errors.KnownErrorMatch | None:
     """Match the signal or termination message against known errors.
 
     After a start failure, the message is the runtime's.
     """
     message = f"ended by {crash.signal}" if crash.signal else crash.message
     if not crash.signal and not _cannot_start(crash.code, crash.reason, message):
-        return known_errors.told_by_product(message)
-    return known_errors.first_of(known_errors.possible_in(message.lower()), message)
+        return known_errors.match_product_error(message)
+    return known_errors.match_known_error(known_errors.prefilter_known_errors(message.lower()), message)
 
 
 def _select_cause(case: Case, crash: _Crash, reason: ExitReason | None) -> Cause:
@@ -396,10 +404,10 @@ def _cite_crash(case: Case, crash: _Crash, reason: ExitReason | None) -> list[Ci
     log_lines = [reason.cited] if reason is not None else []
     if reason is None and crash.code:
         log_lines = [
-            last for last in last_words(case, crash.pod, crash.container.name)[:1] if _is_exit_message(last.value)
+            last for last in cite_last_lines(case, crash.pod, crash.container.name)[:1] if _is_exit_message(last.value)
         ]
     log_lines += [cited for cited in quote(case, crash.pod, crash.container.name, most=3) if cited not in log_lines]
-    log_lines = log_lines[:3] or last_words(case, crash.pod, crash.container.name)[:1]
+    log_lines = log_lines[:3] or cite_last_lines(case, crash.pod, crash.container.name)[:1]
     known = {"reason": crash.reason, "exitCode": crash.code is not None, "message": crash.message}
     paths = [f"{crash.path}.{part}" for part, is_known in known.items() if is_known]
     paths.append(f"{crash.container.path}.restartCount")
@@ -408,7 +416,7 @@ def _cite_crash(case: Case, crash: _Crash, reason: ExitReason | None) -> list[Ci
 
 def _is_exit_message(line: str) -> bool:
     """Return True if the line has no log level. Fatal messages are often printed directly, bypassing the logger."""
-    return level_in(line) is Level.UNKNOWN and not empty(line)
+    return level_in(line) is Level.UNKNOWN and not is_uninformative(line)
 
 
 def _cite_rollout(workload: Workload, container: str) -> list[Citation]:

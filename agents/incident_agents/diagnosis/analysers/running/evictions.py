@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterator
 from datetime import datetime
 
-from incident_agents.diagnosis.analysers.infrastructure.departures import departed
-from incident_agents.diagnosis.analysers.infrastructure.node_words import remedy_on, told
-from incident_agents.diagnosis.analysers.infrastructure.removers import removed
+from incident_agents.diagnosis.analysers.infrastructure.departures import find_pods_lost_with_node
+from incident_agents.diagnosis.analysers.infrastructure.node_signatures import match_node_error, remedy_on
+from incident_agents.diagnosis.analysers.infrastructure.removers import find_removed_workloads
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -52,8 +52,8 @@ _CONDITIONS = {"memory": "MemoryPressure", "pids": "PIDPressure"}
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each exceeded storage limit, node under pressure and workload evicted by a controller."""
-    yield from removed(case)
-    yield from departed(case)
+    yield from find_removed_workloads(case)
+    yield from find_pods_lost_with_node(case)
     reported: set[tuple[str, str]] = set()
     nodes: dict[str, list[tuple[Workload, Object, Citation, str]]] = {}
     for workload in case.workloads:
@@ -97,7 +97,7 @@ def _build_pod_finding(
 ) -> Finding:
     groups = match.groupdict()
     storage = f"its volume {groups['volume']}" if groups.get("volume") else "its local storage"
-    return of_workload(
+    return build_workload_finding(
         Cause.RESOURCE_LIMIT_REACHED,
         workload,
         [pod],
@@ -132,7 +132,7 @@ def _build_node_finding(case: Case, name: str, evicted: list[tuple[Workload, Obj
             f"({usage['used']}), so that it is scheduled on a node with enough capacity.",
             target=consumer.short,
         )
-    elif (error := told(evicted[0][2].value)) is not None:
+    elif (error := match_node_error(evicted[0][2].value)) is not None:
         facts["remedy"] = remedy_on(error, name)
     if (disk_consumer := _find_top_disk_consumer(case, name)) is not None:
         pod = f"{fields.namespace(disk_consumer)}/{fields.name(disk_consumer)}"
@@ -141,7 +141,7 @@ def _build_node_finding(case: Case, name: str, evicted: list[tuple[Workload, Obj
             f"Delete the unneeded files that pod {pod} wrote to the disk of {name}, then stop the pod or give it a "
             "dedicated volume."
         )
-    return of_object(
+    return build_object_finding(
         Cause.NODE_PRESSURE,
         node if name else evicted[0][0].object,
         confidence=_NODE_EVICTION_CONFIDENCE,

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, is_new, movements
-from incident_agents.diagnosis.symptoms.log_matches import ends_late_workers, said
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches, has_worker_timeouts
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
@@ -39,15 +39,15 @@ def analyse(case: Case) -> Iterator[Finding]:
     The ``memory`` analyser covers OOM kills.
     """
     for workload in case.workloads:
-        heap, killed = (said(case, workload, pattern, often=1) for pattern in (_HEAP, _KILLED))
-        killed = [] if killed and ends_late_workers(case, workload) else killed
-        if (heap or killed) and not any(map(pods.killed_for_memory, workload.living)):
+        heap, killed = (find_recent_matches(case, workload, pattern, often=1) for pattern in (_HEAP, _KILLED))
+        killed = [] if killed and has_worker_timeouts(case, workload) else killed
+        if (heap or killed) and not any(map(pods.was_oom_killed, workload.living)):
             yield _build_log_finding(case, workload, heap or killed, heap_full=bool(heap))
         elif (gc_time := _find_gc_pressure(case).get(workload.ref)) is not None:
             yield _build_gc_finding(workload, gc_time)
 
 
-@once
+@cached_per_case
 def _find_gc_pressure(case: Case) -> dict[str, Movement]:
     """Return the GC time metric of each workload where it is much higher than before and still elevated."""
     return {
@@ -61,7 +61,7 @@ def _find_gc_pressure(case: Case) -> dict[str, Movement]:
 
 def _build_gc_finding(workload: Workload, gc_time: Movement) -> Finding:
     before = f", up from {gc_time.before or 0:.0%}" if gc_time.rose >= _MIN_RISE_FACTOR else ""
-    return of_workload(
+    return build_workload_finding(
         Cause.MEMORY_LIMIT_TOO_LOW,
         workload,
         confidence=76 + (8 if gc_time.after >= 2 * _MIN_GC_TIME_RATIO else 0),
@@ -85,7 +85,7 @@ def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, 
     problem = "one of its processes was OOM-killed"
     if heap_full:
         problem = "it reached the runtime's memory limit, not the container's"
-    return of_workload(
+    return build_workload_finding(
         Cause.MEMORY_LIMIT_TOO_LOW,
         workload,
         [pod],

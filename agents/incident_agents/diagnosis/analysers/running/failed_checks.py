@@ -6,13 +6,13 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.running.probe_details import Failing
+from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe
 from incident_agents.diagnosis.case import Case
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence.addresses import TROUBLE, Address, hosts, is_ip
+from incident_commander.evidence.addresses import CONNECTION_FAILURES, Address, hosts, is_ip
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
 _FAILED = phrases("CheckFailed")
 _MAIL_ADDRESS = re.compile(r"host, port: ([\w.-]{1,253}), (\d{1,5})")
@@ -35,16 +35,16 @@ class FailedCheck:
     missed: Address | None = None
 
 
-def failed_check(case: Case, failing: Failing) -> FailedCheck | None:
+def failed_check(case: Case, failing: FailingProbe) -> FailedCheck | None:
     """Return the most recent failed check in the container's current or previous log."""
     for log in case.logs(failing.pod, failing.container.name):
         parsed_log = case.listen(log)
         failures = (remark for remark in parsed_log.holding(_FAILED.texts) if _FAILED.search(remark.line))
         last = max(failures, key=lambda remark: remark.last, default=None)
         match = _FAILED.search(last.line) if last is not None else None
-        if last is not None and match is not None and parsed_log.recency(last.last) >= LATELY:
+        if last is not None and match is not None and parsed_log.recency(last.last) >= RECENCY_RECENT:
             record = log.lines[last.last : last.last + _MAX_RECORD_LINES]
-            is_dependency = any(map(TROUBLE.search, record))
+            is_dependency = any(map(CONNECTION_FAILURES.search, record))
             return FailedCheck(
                 match["name"],
                 citing.of_log(log, last.line),
@@ -56,7 +56,11 @@ def failed_check(case: Case, failing: Failing) -> FailedCheck | None:
 
 def _find_unreachable_address(record: Sequence[str]) -> Address | None:
     """Return the first address in the record's connection errors, preferring host names to IPs."""
-    lines = [_MAIL_ADDRESS.sub(r"\1:\2", line) for line in record if TROUBLE.search(line) or _MAIL_ADDRESS.search(line)]
+    lines = [
+        _MAIL_ADDRESS.sub(r"\1:\2", line)
+        for line in record
+        if CONNECTION_FAILURES.search(line) or _MAIL_ADDRESS.search(line)
+    ]
     return min(
         (address for line in lines for address in hosts(line)),
         key=lambda candidate: is_ip(candidate.host),

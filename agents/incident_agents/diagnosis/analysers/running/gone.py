@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from incident_agents.diagnosis.absence import all_read
+from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.explained_alerts import all_explained
@@ -53,9 +53,14 @@ def _cite_incident(case: Case, ref: TargetRef) -> tuple[Citation, ...]:
     incident = case.incident
     if incident is None or incident.spec.target_ref is None:
         return ()
-    incident_ref = citing.spoken(f"Incident/{incident.metadata.namespace}/{incident.metadata.name}", 1024)
+    incident_ref = citing.redact_and_truncate(f"Incident/{incident.metadata.namespace}/{incident.metadata.name}", 1024)
     return (
-        Citation(kind=CitationKind.OBJECT, ref=incident_ref, path="spec.targetRef.name", value=citing.spoken(ref.name)),
+        Citation(
+            kind=CitationKind.OBJECT,
+            ref=incident_ref,
+            path="spec.targetRef.name",
+            value=citing.redact_and_truncate(ref.name),
+        ),
     )
 
 
@@ -95,6 +100,6 @@ def _describe_absence(case: Case, ref: TargetRef) -> str:
 
 
 def _is_fully_listed(case: Case, kind: kinds.Kind) -> bool:
-    return all_read(case.evidence, kind) and not any(
+    return is_fully_listed(case.evidence, kind) and not any(
         kind.resource in gap.partition(":")[0].split(", ") for gap in case.evidence.gaps
     )

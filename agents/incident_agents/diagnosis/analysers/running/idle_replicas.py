@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
-from incident_agents.diagnosis.symptoms.alerts import alerted
-from incident_agents.diagnosis.topology.sidecars import meshed
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
+from incident_agents.diagnosis.topology.sidecars import has_istio_sidecar
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -31,7 +31,7 @@ def idle_replicas(case: Case) -> Iterator[Finding]:
         idle = [log for log in logs if len(log.lines) * _MIN_IMBALANCE_FACTOR <= len(logs[-1].lines)]
         if 2 * len(idle) >= len(logs):
             # Omit revision facts: a rollback would only move the connections.
-            yield of_object(
+            yield build_object_finding(
                 Cause.APPLICATION_ERROR,
                 workload.object,
                 confidence=_CONFIDENCE,
@@ -52,7 +52,7 @@ def idle_replicas(case: Case) -> Iterator[Finding]:
 
 
 def _find_overloaded(case: Case) -> Iterator[Workload]:
-    overloaded = {w.ref: w for alert, w in alerted(case) if w is not None and "cpu" in alert.name.lower()}
+    overloaded = {w.ref: w for alert, w in find_workload_alerts(case) if w is not None and "cpu" in alert.name.lower()}
     for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
         scaled, max_replicas = case.topology.scale_target(hpa), fields.integer(hpa, "spec", "maxReplicas")
         workload = case.workload_of(scaled) if scaled is not None else None
@@ -62,7 +62,7 @@ def _find_overloaded(case: Case) -> Iterator[Workload]:
             and max_replicas == len(workload.ready)
         ):
             overloaded[workload.ref] = workload
-    return (w for w in overloaded.values() if w.kind == "Deployment" and not meshed(w))
+    return (w for w in overloaded.values() if w.kind == "Deployment" and not has_istio_sidecar(w))
 
 
 def _longest_logs(case: Case, workload: Workload) -> Iterator[Log]:

@@ -40,7 +40,9 @@ class Origin:
     """The previous limit, or the limit in the pod template."""
 
 
-def origin(case: Case, workload: Workload, pod: Object, container: pods.Container, resource: Resource) -> Origin | None:
+def find_limit_origin(
+    case: Case, workload: Workload, pod: Object, container: pods.Container, resource: Resource
+) -> Origin | None:
     """Return what set or lowered the limit, or None if it is long-standing or its source is unknown."""
     limit = fields.quantity(container.spec, "resources", "limits", resource)
     if limit is None:
@@ -62,7 +64,7 @@ def origin(case: Case, workload: Workload, pod: Object, container: pods.Containe
     return Origin(description, tuple(citing.of_object(obj, path) for obj, path in changed_fields), before=before)
 
 
-def at_setter(finding: Finding, set_by: Origin | None) -> Finding:
+def attribute_to_autoscaler(finding: Finding, set_by: Origin | None) -> Finding:
     """Make the autoscaler the finding's object if it controls the limit. Otherwise return the finding unchanged."""
     if set_by is None or set_by.autoscaler is None:
         return finding

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -47,7 +47,7 @@ def _build_finding(case: Case, workload: Workload, messages: list[tuple[Log, str
             f"Allow ServiceAccount {account} to read pods, Services and endpoints: add it to the subjects of the "
             "application's RoleBinding or ClusterRoleBinding."
         )
-    return of_workload(
+    return build_workload_finding(
         Cause.APPLICATION_ERROR,
         workload,
         confidence=74,

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case, probe_kills
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.progress import counting
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.progress import find_progress_line
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, pods
 from incident_commander.evidence.logs.gist import gist
@@ -25,7 +25,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for the first container of each workload that logs progress."""
     seen = set()
     for workload, pod in case.sick:
-        if pods.killed_for_memory(pod) or any(
+        if pods.was_oom_killed(pod) or any(
             probe_kills(case, pod, candidate.name) for candidate in pods.containers(pod)
         ):
             continue  # it will be killed again before it finishes
@@ -38,10 +38,10 @@ def analyse(case: Case) -> Iterator[Finding]:
             ):
                 continue
             log = next((log for log in case.logs(pod, container.name) if not log.previous), None)
-            if log is None or not (line := counting(log.lines)):
+            if log is None or not (line := find_progress_line(log.lines)):
                 continue
             seen.add(workload.ref)
-            yield of_workload(
+            yield build_workload_finding(
                 Cause.WORK_IN_PROGRESS,
                 workload,
                 [pod],

@@ -12,15 +12,19 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 from decimal import ROUND_CEILING, Decimal
 
-from incident_agents.diagnosis.analysers.running.limit_origins import Origin, at_setter, origin
-from incident_agents.diagnosis.analysers.running.memory_users import User, replaying, user
-from incident_agents.diagnosis.analysers.running.series_makers import series_makers
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.analysers.running.cardinality import find_cardinality_source
+from incident_agents.diagnosis.analysers.running.limit_origins import Origin, attribute_to_autoscaler, find_limit_origin
+from incident_agents.diagnosis.analysers.running.memory_users import (
+    MemoryConsumer,
+    cite_wal_replay,
+    find_memory_consumer,
+)
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.working_sets import Cite, working_set
 from incident_agents.diagnosis.topology.injectors import annotation
-from incident_agents.diagnosis.topology.nodes import killed_for_node
+from incident_agents.diagnosis.topology.nodes import was_killed_by_node_oom
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import format_memory, parse_quantity
@@ -76,11 +80,11 @@ class _Verdict:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for each container that was OOM-killed or is close to its memory limit."""
-    for usages in grouped(_collect_usage(case), lambda usage: (usage.workload.ref, usage.container.name)).values():
+    for usages in group_by(_collect_usage(case), lambda usage: (usage.workload.ref, usage.container.name)).values():
         usage = max(usages, key=_severity_key)
         peak = max((other.peak or 0 for other in usages), default=0)
-        replays_wal = usage.killed and replaying(case, usage.pod, usage.container) is not None
-        cardinality_findings = list(series_makers(case, usage.workload)) if replays_wal else []
+        replays_wal = usage.killed and cite_wal_replay(case, usage.pod, usage.container) is not None
+        cardinality_findings = list(find_cardinality_source(case, usage.workload)) if replays_wal else []
         yield from cardinality_findings
         if usage.killed and _has_no_limit(usage) and not any(_is_leaking(trend, None) for trend in usage.trends):
             yield _build_node_oom_finding(case, usage)
@@ -112,7 +116,7 @@ def _build_node_oom_finding(case: Case, usage: _MemoryUsage) -> Finding:
     """
     name, node = usage.container.name, f"its node {fields.text(usage.pod, 'spec', 'nodeName')}".rstrip()
     cited_paths = (f"{usage.killed}.reason", f"{usage.container.path}.restartCount")
-    return of_workload(
+    return build_workload_finding(
         Cause.CRASH_LOOP,
         usage.workload,
         [usage.pod],
@@ -152,7 +156,7 @@ def _find_oom_kill(case: Case, pod: Object, container: pods.Container) -> tuple[
     for state in ("state", "lastState"):
         terminated = fields.mapping(container.status, state, "terminated")
         killed = fields.integer(terminated, "exitCode") == _SIGKILL_EXIT_CODE and _has_oom_alert(case, pod, container)
-        if (fields.text(terminated, "reason") != "OOMKilled" and not killed) or killed_for_node(
+        if (fields.text(terminated, "reason") != "OOMKilled" and not killed) or was_killed_by_node_oom(
             case, pod, container.name
         ):
             continue
@@ -277,7 +281,7 @@ def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding
         hint = f": annotation {limit_annotation} in the pod template" if limit_annotation else ""
         facts["remedy"] = f"Raise the memory limit of {name} where it is injected{hint}."
         facts["avoid"] = f"a higher limit in {usage.workload.ref}: its template does not have that container"
-    return of_workload(
+    return build_workload_finding(
         verdict.cause,
         usage.workload,
         [usage.pod],
@@ -297,9 +301,9 @@ def _add_explanation(case: Case, usage: _MemoryUsage, finding: Finding) -> Findi
     """Add the source of the limit and the memory consumer to the finding."""
     if not usage.killed or usage.limit is None:
         return finding
-    consumer = user(case, usage.workload, usage.pod, usage.container, usage.limit)
+    consumer = find_memory_consumer(case, usage.workload, usage.pod, usage.container, usage.limit)
     too_low = finding.cause is Cause.MEMORY_LIMIT_TOO_LOW
-    set_by = origin(case, usage.workload, usage.pod, usage.container, "memory") if too_low else None
+    set_by = find_limit_origin(case, usage.workload, usage.pod, usage.container, "memory") if too_low else None
     if consumer is None and set_by is None:
         return finding
     facts = _merge_advice(finding, consumer, set_by)
@@ -317,10 +321,10 @@ def _add_explanation(case: Case, usage: _MemoryUsage, finding: Finding) -> Findi
         evidence=(*finding.evidence[:2], *cited, *finding.evidence[2:]),
         facts={fact: value for fact, value in facts.items() if value},
     )
-    return at_setter(finding, set_by)
+    return attribute_to_autoscaler(finding, set_by)
 
 
-def _merge_advice(finding: Finding, consumer: User | None, set_by: Origin | None) -> dict[str, str]:
+def _merge_advice(finding: Finding, consumer: MemoryConsumer | None, set_by: Origin | None) -> dict[str, str]:
     """Return the finding's facts with advice about the autoscaler, the application or the limit, in that priority."""
     facts = dict(finding.facts)
     suggested = facts.get("suggestedMemoryLimit")

@@ -22,7 +22,7 @@ from incident_commander.ports import Object
 
 
 @dataclass(frozen=True, slots=True)
-class User:
+class MemoryConsumer:
     """A cause of high memory usage in a container.
 
     ``words`` is a summary clause. ``needs`` is a sufficient limit in bytes, if known. ``hidden`` is True if a higher
@@ -37,7 +37,9 @@ class User:
     hidden: bool = False
 
 
-def user(case: Case, workload: Workload, pod: Object, container: pods.Container, limit: int) -> User | None:
+def find_memory_consumer(
+    case: Case, workload: Workload, pod: Object, container: pods.Container, limit: int
+) -> MemoryConsumer | None:
     """Return the first matching explanation of the container's memory usage, or None."""
     if workload.lacks(container.name):
         return None
@@ -61,7 +63,9 @@ _MAX_LINE_GAP = 3
 """Maximum distance between worker log lines from the same startup."""
 
 
-def _check_workers_per_core(case: Case, workload: Workload, pod: Object, container: pods.Container) -> User | None:
+def _check_workers_per_core(
+    case: Case, workload: Workload, pod: Object, container: pods.Container
+) -> MemoryConsumer | None:
     """Detect a worker count that is a multiple of the node's cores (or one more) and ignores the CPU limit."""
     workers, cores = _count_workers(case, pod, container.name), _node_cores(case, pod)
     if (
@@ -86,7 +90,7 @@ def _check_workers_per_core(case: Case, workload: Workload, pod: Object, contain
         "",
     )
     node = fields.text(pod, "spec", "nodeName")
-    return User(
+    return MemoryConsumer(
         f"it starts {count} worker processes, based on the {cores} CPU cores of node {node}{comparison}",
         "Set a fixed number of workers that fits its limit: WEB_CONCURRENCY or --workers (gunicorn, Puma, "
         "uvicorn), worker_processes (nginx), --processes (uWSGI), --concurrency (Celery).",
@@ -117,12 +121,12 @@ def _node_cores(case: Case, pod: Object) -> int:
     return int(fields.quantity(node, "status", "capacity", "cpu") or 0)
 
 
-def _check_raised_setting(workload: Workload, container: pods.Container) -> User | None:
+def _check_raised_setting(workload: Workload, container: pods.Container) -> MemoryConsumer | None:
     """Detect a batch size, concurrency or similar setting that the newest revision increased."""
     setting = raised_setting(workload, container.name)
     if setting is None:
         return None
-    return User(
+    return MemoryConsumer(
         f"the newest revision raised {setting.name} from {setting.before} to {setting.now}",
         f"Set {setting.name} back to {setting.before}, or raise the memory limit to support {setting.now}.",
         tuple(citing.of_object(obj, path) for obj, path in workload.differences(container.name)[:4]),
@@ -133,7 +137,7 @@ _UNLIMITED_OPEN_FILES = phrases("OpenFilesUnbounded")
 _STARTUP_WINDOW = timedelta(seconds=30)
 
 
-def _check_open_files_limit(case: Case, pod: Object, container: pods.Container) -> User | None:
+def _check_open_files_limit(case: Case, pod: Object, container: pods.Container) -> MemoryConsumer | None:
     """Detect an OOM kill at startup with an unlimited nofile ulimit.
 
     Older software allocates per possible descriptor.
@@ -146,7 +150,7 @@ def _check_open_files_limit(case: Case, pod: Object, container: pods.Container) 
     lines += [(citing.of_log(log, line), line) for log in case.logs(pod) for line in log.lines]
     for cited, line in lines:
         if _UNLIMITED_OPEN_FILES.match(line):
-            return User(
+            return MemoryConsumer(
                 "its node does not limit open files (LimitNOFILE=infinity), and older software such as MySQL 5.7 "
                 "allocates memory for every possible file descriptor",
                 "Set LimitNOFILE=1048576 for containerd on the nodes and restart containerd. Alternatively, start "
@@ -158,12 +162,12 @@ def _check_open_files_limit(case: Case, pod: Object, container: pods.Container) 
     return None
 
 
-def _check_jvm_heap(case: Case, pod: Object, container: pods.Container, limit: int) -> User | None:
+def _check_jvm_heap(case: Case, pod: Object, container: pods.Container, limit: int) -> MemoryConsumer | None:
     """Detect a JVM that does not support the node's cgroup version and sizes its heap from the node's memory."""
     heap = heap_of(case, pod, container.name)
     if heap is None or heap[0] <= limit:
         return None
-    return User(
+    return MemoryConsumer(
         f"its JVM does not detect that limit and sizes its heap at {format_memory(heap[0])}, based on the node's "
         "memory",
         "Set the heap size explicitly (-Xmx or -XX:MaxRAM, 75% of the limit) until you can update to a JDK that "
@@ -178,7 +182,9 @@ _MAX_LIMIT_TO_VOLUME_RATIO = 4
 """A volume whose sizeLimit is under a quarter of the memory limit is not treated as the cause."""
 
 
-def _check_memory_backed_volume(workload: Workload, pod: Object, container: pods.Container, limit: int) -> User | None:
+def _check_memory_backed_volume(
+    workload: Workload, pod: Object, container: pods.Container, limit: int
+) -> MemoryConsumer | None:
     """Detect a memory-backed emptyDir, which counts against the memory limit.
 
     https://kubernetes.io/docs/concepts/storage/volumes/#emptydir
@@ -192,7 +198,7 @@ def _check_memory_backed_volume(workload: Workload, pod: Object, container: pods
         if size_limit is not None and size_limit * _MAX_LIMIT_TO_VOLUME_RATIO < limit:
             continue
         size_prefix = f"up to {format_memory(int(size_limit))} of " if size_limit else ""
-        return User(
+        return MemoryConsumer(
             f"{size_prefix}emptyDir {name} ({fields.text(mounts[name], 'mountPath')}) is kept in memory (medium: "
             "Memory), which "
             "counts against that limit and is not cleared when the container restarts",
@@ -223,13 +229,13 @@ _MEMORY_SETTING = re.compile(
 """Options that set the size of an application's heap or cache."""
 
 
-def _check_memory_setting(pod: Object, container: pods.Container, limit: int) -> User | None:
+def _check_memory_setting(pod: Object, container: pods.Container, limit: int) -> MemoryConsumer | None:
     """Detect a heap or cache setting of at least 90% of the limit, which leaves no headroom for other allocations."""
     for path, text in _list_args_and_env(container):
         for match in _MEMORY_SETTING.finditer(text):
             size = _parse_setting_bytes(match, limit)
             if size * 10 >= limit * 9:
-                return User(
+                return MemoryConsumer(
                     f"{match[0]} allows {format_memory(size)}, which leaves too little of that limit for the rest of "
                     "the process",
                     f"Reduce {match[0]} to at most 75% of the memory limit, or raise the limit to "
@@ -263,13 +269,13 @@ def _list_args_and_env(container: pods.Container) -> Iterator[tuple[str, str]]:
             yield f"env[{n}].value", f"{fields.text(variable, 'name')}={value}"
 
 
-def _check_redis_maxmemory(workload: Workload, pod: Object, container: pods.Container) -> User | None:
+def _check_redis_maxmemory(workload: Workload, pod: Object, container: pods.Container) -> MemoryConsumer | None:
     """Detect Redis without maxmemory. Instances with a configuration file are skipped because it may be set there."""
     settings = " ".join(text for _, text in _list_args_and_env(container)).lower()
     mounted = any(fields.mapping(volume, "configMap") for volume in fields.items(pod, "spec", "volumes"))
     if stores.kind_of(workload) != "redis" or "maxmemory" in settings or mounted or ".conf" in settings:
         return None
-    return User(
+    return MemoryConsumer(
         "its dataset is unbounded (it has no maxmemory)",
         "Set maxmemory to 75% of the memory limit. If it is only a cache, also set maxmemory-policy allkeys-lru to "
         "evict the least recently used keys.",
@@ -279,16 +285,16 @@ def _check_redis_maxmemory(workload: Workload, pod: Object, container: pods.Cont
     )
 
 
-def _check_node_os(case: Case, workload: Workload, pod: Object) -> User | None:
+def _check_node_os(case: Case, workload: Workload, pod: Object) -> MemoryConsumer | None:
     """Detect OOM kills that occur on one OS image or kernel while replicas on another are healthy."""
-    others = [other for other in workload.ready if not pods.killed_for_memory(other)]
+    others = [other for other in workload.ready if not pods.was_oom_killed(other)]
     parts = ("osImage", "kernelVersion")
     systems = ((_node_info(case, pod, part), {_node_info(case, other, part) for other in others}) for part in parts)
     difference = next((pair for pair in systems if pair[0] and pair[1] and not {"", pair[0]} & pair[1]), None)
     if difference is None:
         return None
     failing_system, healthy_systems = difference
-    return User(
+    return MemoryConsumer(
         f"only on nodes with {failing_system}, not on those with {min(healthy_systems)}: a runtime without cgroup v2 "
         "support sizes itself from the node's memory, and one that reserves memory per file descriptor (Erlang, "
         "HAProxy, MySQL) uses far more if the open files limit is a billion",
@@ -310,10 +316,10 @@ def _node_info(case: Case, pod: Object, field: str) -> str:
 _REPLAYING, _FORKED = phrases("SeriesReplayed"), phrases("SnapshotForked")
 
 
-def _check_last_activity(case: Case, pod: Object, container: pods.Container) -> User | None:
+def _check_last_activity(case: Case, pod: Object, container: pods.Container) -> MemoryConsumer | None:
     """Detect an OOM kill during WAL replay or a snapshot, from the last log lines."""
-    if (replay_line := replaying(case, pod, container)) is not None:
-        return User(
+    if (replay_line := cite_wal_replay(case, pod, container)) is not None:
+        return MemoryConsumer(
             "it is killed while replaying its write-ahead log: there are too many series to fit in memory",
             "Raise the limit until it starts; then find the high-cardinality label (promtool tsdb analyze; topk(10, "
             "count by (__name__, job) ({__name__=~'.+'}))), drop that label, and set a sampleLimit.",
@@ -323,7 +329,7 @@ def _check_last_activity(case: Case, pod: Object, container: pods.Container) -> 
     log = next(case.logs(pod, container.name), None)
     for line in reversed(log.lines[-5:] if log is not None else ()):
         if log is not None and _FORKED.match(line):
-            return User(
+            return MemoryConsumer(
                 "it is killed while saving a snapshot: pages modified during the save are duplicated (copy-on-write)",
                 "Keep maxmemory at about half of the container's limit, or save less often.",
                 (citing.of_log(log, line),),
@@ -331,7 +337,7 @@ def _check_last_activity(case: Case, pod: Object, container: pods.Container) -> 
     return None
 
 
-def replaying(case: Case, pod: Object, container: pods.Container) -> Citation | None:
+def cite_wal_replay(case: Case, pod: Object, container: pods.Container) -> Citation | None:
     """Cite a WAL replay message among the container's last log lines, or return None."""
     log = next(case.logs(pod, container.name), None)
     lines = log.lines[-5:] if log is not None else ()

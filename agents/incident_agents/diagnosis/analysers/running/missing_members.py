@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -30,7 +30,7 @@ def missing_members(case: Case) -> Iterator[Finding]:
             needed = 1 + max(map(int, member.findall(cited.value)), default=0)
             if needed > replicas and caller.namespace == stateful_set.namespace:
                 scale = f"kubectl scale {stateful_set.short} -n {stateful_set.namespace} --replicas={needed}"
-                yield of_object(
+                yield build_object_finding(
                     Cause.DEPENDENCY_DOWN,
                     stateful_set.object,
                     confidence=_CONFIDENCE,

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_workload
-from incident_agents.diagnosis.symptoms.suffering import felt
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
@@ -19,7 +19,9 @@ _MAX_BUILDS = 3
 """More distinct image IDs than this are an artefact of how the evidence was recorded."""
 
 
-_FIXED = re.compile(r":[^/]*(?:\d+\.\d+\.\d+|20\d{2}[-.]?\d{2}[-.]?\d{2}|\b[0-9a-f]{7,40}\b)[^/]*$|@sha256:")
+_IMMUTABLE_REFERENCE = re.compile(
+    r":[^/]*(?:\d+\.\d+\.\d+|20\d{2}[-.]?\d{2}[-.]?\d{2}|\b[0-9a-f]{7,40}\b)[^/]*$|@sha256:"
+)
 """Versions, dates, commits and digests. Differing image IDs for these usually come from registry differences."""
 
 
@@ -35,8 +37,8 @@ def mixed_builds(case: Case) -> Iterator[Finding]:
 
 def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
     running = [(pod, container) for pod in workload.living for container in pods.containers(pod) if not container.init]
-    for name, instances in grouped(running, lambda pair: pair[1].name).items():
-        builds = grouped(instances, lambda pair: _image_digest(pair[1].status))
+    for name, instances in group_by(running, lambda pair: pair[1].name).items():
+        builds = group_by(instances, lambda pair: _image_digest(pair[1].status))
         builds.pop("", None)
         if not 1 < len(builds) <= _MAX_BUILDS:
             continue
@@ -47,7 +49,7 @@ def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
             pod in workload.ready for b, pairs in builds.items() if b not in unhealthy for pod, _ in pairs
         )
         # A version tag is considered overwritten only if pods share builds and their health follows the build.
-        if _FIXED.search(image) and not (
+        if _IMMUTABLE_REFERENCE.search(image) and not (
             one_build_fails
             and len(builds) < len(instances)
             and "@" not in image
@@ -55,13 +57,13 @@ def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
         ):
             continue
         mutable = re.search(r"\d", image.rpartition("/")[2].partition(":")[2]) is None  # latest, main, production
-        yield of_workload(
+        yield build_workload_finding(
             Cause.APPLICATION_ERROR,
             workload,
             confidence=_FAILING_BUILD_CONFIDENCE
             if one_build_fails
             else _IMPACT_CONFIDENCE
-            if felt(case, workload)
+            if find_affected_workloads(case, workload)
             else _MUTABLE_TAG_CONFIDENCE
             if mutable
             else _NO_IMPACT_CONFIDENCE,

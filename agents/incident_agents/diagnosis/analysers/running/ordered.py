@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
 _READY_TIMEOUT, _REPLACEMENT_TIMEOUT = timedelta(minutes=2), timedelta(seconds=10)
@@ -30,7 +30,7 @@ _WAITING_FOR_PEERS = re.compile(
 )
 
 
-def waiting(case: Case, workload: Workload) -> Iterator[Finding]:
+def check_ordered_rollout(case: Case, workload: Workload) -> Iterator[Finding]:
     """Yield at most one finding for a StatefulSet that is blocked on an unready pod."""
     if fields.text(workload.object, "spec", "podManagementPolicy") in ("", "OrderedReady"):
         findings = [*_check_outdated_pod(case, workload), *_check_quorum_deadlock(case, workload)]
@@ -49,7 +49,7 @@ def _check_quorum_deadlock(case: Case, workload: Workload) -> Iterator[Finding]:
         return
     for parsed_log in map(case.listen, case.logs(pod)):
         for remark in parsed_log.holding(_QUORUM_KEYWORDS):
-            if _WAITING_FOR_PEERS.search(remark.line) and parsed_log.recency(remark.last) >= LATELY:
+            if _WAITING_FOR_PEERS.search(remark.line) and parsed_log.recency(remark.last) >= RECENCY_RECENT:
                 yield _build_deadlock_finding(workload, pod, replicas, citing.of_log(parsed_log.log, remark.line))
                 return
 
@@ -60,7 +60,7 @@ def _build_deadlock_finding(workload: Workload, pod: Object, replicas: int, log_
     https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#parallel-pod-management
     """
     name, namespace = workload.name, workload.namespace
-    return of_workload(
+    return build_workload_finding(
         Cause.ROLLOUT_STUCK,
         workload,
         [pod],
@@ -101,7 +101,7 @@ def _check_outdated_pod(case: Case, workload: Workload) -> Iterator[Finding]:
             or _is_below_partition(spec, pod)
         ):
             continue
-        problems = pods.troubles(pod)
+        problems = pods.find_container_problems(pod)
         only_unready = all(problem.reason == "NotReady" for problem in problems)
         if (
             problems
@@ -121,7 +121,7 @@ def _is_below_partition(spec: Object, pod: Object) -> bool:
 
 def _build_outdated_pod_finding(workload: Workload, pod: Object, revision: str, update_revision: str) -> Finding:
     name = fields.name(pod)
-    return of_workload(
+    return build_workload_finding(
         Cause.ROLLOUT_STUCK,
         workload,
         [pod],

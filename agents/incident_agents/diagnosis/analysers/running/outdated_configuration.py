@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.absence import lacks
+from incident_agents.diagnosis.absence import is_known_absent
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
-from incident_agents.diagnosis.symptoms.config_edits import outdated
-from incident_agents.diagnosis.symptoms.suffering import felt
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -22,7 +22,7 @@ from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.levels import level_of
-from incident_commander.evidence.logs.transcript import NOW
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
 _STALE_HOST_CONFIDENCE, _IMPACT_CONFIDENCE = 84, 56
@@ -32,7 +32,7 @@ _STALE_HOST_CONFIDENCE, _IMPACT_CONFIDENCE = 84, 56
 def outdated_configuration(case: Case) -> Iterator[Finding]:
     """Yield a finding for each affected workload that has not loaded its current configuration."""
     for workload in case.workloads:
-        kind, _, name = outdated(workload).partition("/")
+        kind, _, name = find_stale_config(workload).partition("/")
         source = case.find(kinds.CONFIG_MAP, workload.namespace, name) if kind == kinds.CONFIG_MAP.kind else None
         source = source or next(
             (
@@ -42,7 +42,7 @@ def outdated_configuration(case: Case) -> Iterator[Finding]:
             ),
             None,
         )
-        affected = felt(case, workload) if source is not None else ()
+        affected = find_affected_workloads(case, workload) if source is not None else ()
         if source is None or not affected:
             continue
         stale_host = _find_stale_host(case, workload, source)
@@ -61,7 +61,7 @@ def _build_finding(
     name = fields.name(source)
     edit = last_edit(source)
     detail = f" and still call {stale_host[0]}, which is no longer configured" if stale_host is not None else ""
-    return of_workload(
+    return build_workload_finding(
         Cause.CONFIGURATION_CHANGED,
         workload,
         workload.living,
@@ -111,7 +111,10 @@ def _find_stale_host(case: Case, workload: Workload, source: Object) -> tuple[st
         return None
     for parsed_log in case.listen_to(workload):
         for remark in reversed(parsed_log.remarks):
-            if parsed_log.recency(remark.last) < NOW or level_of(remark.line.encode("utf-8", "replace")) < Level.WARN:
+            if (
+                parsed_log.recency(remark.last) < RECENCY_CURRENT
+                or level_of(remark.line.encode("utf-8", "replace")) < Level.WARN
+            ):
                 continue
             for address in hosts(remark.line):
                 if address.host not in text and (
@@ -126,7 +129,7 @@ def _is_missing_service(case: Case, workload: Workload, address: Address) -> boo
     """Return True if the address names a Service that does not exist and does not appear in the pod spec."""
     if "." in address.host or not address.port or address.host in str(fields.mapping(workload.living[0], "spec")):
         return False
-    return lacks(case.evidence, kinds.SERVICE, workload.namespace, address.host)
+    return is_known_absent(case.evidence, kinds.SERVICE, workload.namespace, address.host)
 
 
 def _is_same_domain_or_network(former: str, present: str) -> bool:

@@ -6,19 +6,19 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from incident_agents.diagnosis.analysers.running.api_rights import cluster_wide, lacking
+from incident_agents.diagnosis.analysers.running.rbac_rules import cluster_scope_advice, find_missing_permission
 from incident_agents.diagnosis.case import Case, claim_of
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.exit_reason import exit_reason
-from incident_agents.diagnosis.symptoms.log_matches import last_said
-from incident_agents.diagnosis.symptoms.log_matches import said as said_again
+from incident_agents.diagnosis.symptoms.log_matches import find_last_match
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches as said_again
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.matcher import Phrases, holding
+from incident_commander.evidence.logs.matcher import Phrases, filter_lines_containing
 from incident_commander.evidence.structured import message_of
 from incident_commander.ports import Object
 
@@ -69,14 +69,16 @@ _ACCOUNT = re.compile(r"system:serviceaccount:(?P<namespace>[a-z0-9-]{1,63}):(?P
 def _check_notes(case: Case) -> Iterator[Finding]:
     """Yield a finding for an RBAC denial in saved tool output, such as a deployment pipeline's log."""
     for note in case.evidence.notes:
-        for line in holding(note.lines, _FORBIDDEN.texts):
+        for line in filter_lines_containing(note.lines, _FORBIDDEN.texts):
             match, subject = _FORBIDDEN.match(line), _ACCOUNT.search(line)
             if match is None or subject is None:
                 continue
             namespace, name, verb, resource = subject["namespace"], subject["name"], match["verb"], match["resource"]
-            missing = lacking(case, line, namespace, name, verb, resource)
+            missing = find_missing_permission(case, line, namespace, name, verb, resource)
             rule = f"a Role that lets it {verb} {resource}, and a RoleBinding in the namespace from the error"
-            advice = cluster_wide(line, f"{namespace}/{name}", verb, resource) or f"Give {namespace}/{name} {rule}."
+            advice = (
+                cluster_scope_advice(line, f"{namespace}/{name}", verb, resource) or f"Give {namespace}/{name} {rule}."
+            )
             account = TargetRef(apiVersion="v1", kind="ServiceAccount", namespace=namespace, name=name)
             yield Finding(
                 Cause.RBAC_FORBIDDEN,
@@ -105,7 +107,7 @@ def _check_volume_access(case: Case, workload: Workload, pod: Object, container:
         return root
     if not mounts:
         return None
-    last = last_said(case, pod, container.name, _DENIED, unless=_NON_FILE_DENIAL) if not healthy else None
+    last = find_last_match(case, pod, container.name, _DENIED, unless=_NON_FILE_DENIAL) if not healthy else None
     if last is not None and _exited_for_other_reason(case, pod, container.name, _DENIED):
         return None
     denials = said_again(case, workload, _DENIED, often=_MIN_DENIALS) if healthy else [last] if last is not None else []
@@ -124,7 +126,7 @@ def _check_volume_access(case: Case, workload: Workload, pod: Object, container:
     if fields.mapping(pod, "spec", "securityContext"):
         evidence.append(citing.of_object(pod, "spec.securityContext"))
     path = fields.text(mount, "mountPath")
-    return of_workload(
+    return build_workload_finding(
         Cause.VOLUME_PERMISSION_DENIED,
         workload,
         [pod],
@@ -181,7 +183,7 @@ def _check_read_only_root(
     """Return a finding if the container fails to write outside its volumes because of readOnlyRootFilesystem."""
     if not fields.flag(container.spec, "securityContext", "readOnlyRootFilesystem"):
         return None
-    denial = last_said(case, pod, container.name, _UNWRITABLE)
+    denial = find_last_match(case, pod, container.name, _UNWRITABLE)
     if (
         denial is None
         or (mounts and _find_mount(mounts, denial[1])[1])
@@ -189,7 +191,7 @@ def _check_read_only_root(
     ):
         return None
     path = next((match[0] for match in _PATH.finditer(denial[1][:2000])), "")
-    return of_workload(
+    return build_workload_finding(
         Cause.VOLUME_PERMISSION_DENIED,
         workload,
         [pod],
@@ -222,14 +224,16 @@ def _find_mount(mounts: list[dict[str, Any]], line: str) -> tuple[dict[str, Any]
 
 
 def _check_rbac(case: Case, workload: Workload, pod: Object, container: pods.Container) -> Finding | None:
-    denial = last_said(case, pod, container.name, _FORBIDDEN)
+    denial = find_last_match(case, pod, container.name, _FORBIDDEN)
     match = _FORBIDDEN.match(denial[1]) if denial is not None else None
     if denial is None or match is None:
         return None
     unhealthy = not container.ready or container.restarts > 0
-    missing = lacking(case, denial[1], workload.namespace, match["account"], match["verb"], match["resource"])
-    advice = cluster_wide(denial[1], match["account"], match["verb"], match["resource"])
-    return of_workload(
+    missing = find_missing_permission(
+        case, denial[1], workload.namespace, match["account"], match["verb"], match["resource"]
+    )
+    advice = cluster_scope_advice(denial[1], match["account"], match["verb"], match["resource"])
+    return build_workload_finding(
         Cause.RBAC_FORBIDDEN,
         workload,
         [pod],

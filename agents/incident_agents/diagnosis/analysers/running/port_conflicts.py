@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.log_matches import last_said
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.log_matches import find_last_match
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
@@ -44,7 +44,9 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _check_container(case: Case, workload: Workload, pod: Object, container: pods.Container) -> Finding | None:
-    bind_error = last_said(case, pod, container.name, _IN_USE) if container.restarts or not container.ready else None
+    bind_error = (
+        find_last_match(case, pod, container.name, _IN_USE) if container.restarts or not container.ready else None
+    )
     if container.ready and bind_error is None:
         return None  # recovered
     if bind_error is not None and _SOCKET.search(bind_error[1]):
@@ -58,7 +60,7 @@ def _check_container(case: Case, workload: Workload, pod: Object, container: pod
     evidence += [citing.of_object(pod, part) for part in (path, f"{container.path}.restartCount") if part]
     port_label = f"port {port}" if port is not None else "its port"
     tail = f", which container {other} also uses" if other else ""
-    return of_workload(
+    return build_workload_finding(
         Cause.PORT_CONFLICT,
         workload,
         [pod],

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from incident_agents.diagnosis.analysers.running.probe_details import Failing, handler, kind_of
+from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe, handler, kind_of
 from incident_agents.diagnosis.analysers.running.probe_redirects import REDIRECTED, TO_HTTPS
 from incident_commander.evidence import fields
 
@@ -19,7 +19,7 @@ _LISTENING_PORT_PATTERN = re.compile(rf"{re.escape(LISTENS_ON)} (\d+)$")
 _DECLARED_PORTS_PATTERN = re.compile(rf"\({re.escape(DECLARED_PORTS)} ([\d, ]+)\)")
 
 
-def correction(failing: Failing, problem: str, words: str) -> str:
+def correction(failing: FailingProbe, problem: str, words: str) -> str:
     """Return advice for the ``problem`` fact and the summary clause ``words``. Empty if the probe is correct."""
     name = failing.container.name
     probe_label, probed_port = f"the {failing.probe} probe of container {name}", port_text(failing.spec)

@@ -30,7 +30,7 @@ _CONFIDENCE_BY_WINDOW_SECONDS = ((6, 88), (15, 76), (30, 64))
 
 
 @dataclass(frozen=True, slots=True)
-class Failing:
+class FailingProbe:
     """A currently failing probe. ``kills`` holds the events for the container kills that it caused.
 
     If no kubelet event is available, ``event`` is None and ``why`` is empty.
@@ -61,24 +61,24 @@ def handler(spec: dict[str, Any]) -> dict[str, Any]:
     return next((spec[h] for h in ("httpGet", "tcpSocket", "grpc") if isinstance(spec.get(h), dict)), {})
 
 
-def known_ports(case: Case, failing: Failing) -> set[int]:
+def known_ports(case: Case, failing: FailingProbe) -> set[int]:
     """Return the container's ports according to its spec, environment, passing readiness probe and Services."""
     spec = failing.container.spec
     ports = {n for p in fields.items(spec, "ports") if (n := fields.integer(p, "containerPort"))}
     for variable in fields.items(spec, "env"):
         if fields.text(variable, "name").upper().endswith("PORT"):
-            ports.add(number_of(spec, fields.text(variable, "value")) or 0)
+            ports.add(resolve_port(spec, fields.text(variable, "value")) or 0)
     if failing.container.ready and failing.probe != "readiness":
-        ports.add(number_of(spec, handler(fields.mapping(spec, "readinessProbe")).get("port")) or 0)
+        ports.add(resolve_port(spec, handler(fields.mapping(spec, "readinessProbe")).get("port")) or 0)
     labels = fields.strings(failing.pod, "metadata", "labels")
     for service in case.services(fields.namespace(failing.pod)):
         if selects(fields.strings(service, "spec", "selector"), labels):
             for service_port in fields.items(service, "spec", "ports"):
-                ports.add(number_of(spec, service_port.get("targetPort") or service_port.get("port")) or 0)
+                ports.add(resolve_port(spec, service_port.get("targetPort") or service_port.get("port")) or 0)
     return ports - {0}
 
 
-def other_protocol(case: Case, failing: Failing, port: int | None) -> str:
+def other_protocol(case: Case, failing: FailingProbe, port: int | None) -> str:
     """Describe a protocol mismatch on the probed port, or return an empty string.
 
     A mismatch is indicated by the port's name, or by a probe of another type that passes on the same port. If a
@@ -103,7 +103,7 @@ def other_protocol(case: Case, failing: Failing, port: int | None) -> str:
         inferred = failing.event is None and failing.probe == "liveness"
         outlived = not failing.container.restarts and _has_outlived_probe(case, failing.container, spec)
         passes = inferred or (failing.container.ready if other == "readiness" else outlived)
-        if passes and number_of(failing.container.spec, handler(spec).get("port")) == port:
+        if passes and resolve_port(failing.container.spec, handler(spec).get("port")) == port:
             return f"uses {probe_type} on port {port}, where the {other} probe succeeds with {kind_of(spec)}"
     return ""
 
@@ -124,7 +124,7 @@ _PROBES = ("readiness", "liveness", "startup")
 _HTTP_PORT_PREFIXES = ("http", "web")
 
 
-def unsaid(workload: Workload, pod: Object) -> Iterator[Failing]:
+def infer_failing_probes(workload: Workload, pod: Object) -> Iterator[FailingProbe]:
     """Yield probe failures inferred from container status. Events expire after an hour and may not be collected.
 
     A running but unready container has a failing readiness probe. A container that is repeatedly terminated by a signal
@@ -134,7 +134,7 @@ def unsaid(workload: Workload, pod: Object) -> Iterator[Failing]:
         for probe in ("startup", "readiness", "liveness"):
             spec = fields.mapping(container.spec, f"{probe}Probe")
             if spec and _status_suggests_failure(container, probe):
-                yield Failing(workload, pod, container, probe, spec, "", None, [])
+                yield FailingProbe(workload, pod, container, probe, spec, "", None, [])
                 break
 
 
@@ -152,7 +152,7 @@ def kind_of(spec: dict[str, Any]) -> str:
     return next((h for h in ("httpGet", "tcpSocket", "grpc", "exec") if h in spec), "")
 
 
-def number_of(container: dict[str, Any], port: Any) -> int | None:
+def resolve_port(container: dict[str, Any], port: Any) -> int | None:
     """Resolve a numeric or named container port to its number, or return None."""
     if isinstance(port, str) and port.isascii() and port.isdigit() and len(port) < 6:
         return int(port)
@@ -162,7 +162,7 @@ def number_of(container: dict[str, Any], port: Any) -> int | None:
     return next((fields.integer(p, "containerPort") for p in named), None)
 
 
-def listened(case: Case, pod: Object, container: str) -> set[int]:
+def listening_ports(case: Case, pod: Object, container: str) -> set[int]:
     """Return the ports that the container listens on according to its log."""
     return {port for port, _, _ in listening(case, pod, container)}
 
@@ -174,7 +174,7 @@ def listening(case: Case, pod: Object, container: str) -> Iterator[tuple[int, Lo
             yield from ((int(match["port"]), log, line) for match in _LISTENS.finditer(line[:500]))
 
 
-def answered_once(failing: Failing) -> bool:
+def passed_before_kill(failing: FailingProbe) -> bool:
     """Return True if the killed container had passed the probe for a while.
 
     This is assumed if it passed a startup probe, or ran longer than a continuously failing probe would allow.
@@ -188,7 +188,7 @@ def answered_once(failing: Failing) -> bool:
     return since is not None and until is not None and until - since > timedelta(seconds=max_seconds)
 
 
-def was_ready(failing: Failing) -> bool:
+def was_ready(failing: FailingProbe) -> bool:
     """Return True if the running container was ready earlier, that is, its pod became unready after it started.
 
     https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-conditions
@@ -216,11 +216,11 @@ _MIN_READY_TIME = timedelta(minutes=1)
 """The kubelet may record the previous container's termination shortly after the new one starts."""
 
 
-def impatience(failing: Failing) -> int:
+def premature_kill_confidence(failing: FailingProbe) -> int:
     """Return the confidence that the probe allows too little startup time, or 0 if it allows enough or passed
     before.
     """
-    if answered_once(failing):
+    if passed_before_kill(failing):
         return 0
     return next(
         (
@@ -235,7 +235,7 @@ def impatience(failing: Failing) -> int:
 _SLACK_SECONDS = 3
 
 
-def takes_tls(case: Case, failing: Failing) -> bool:
+def takes_tls(case: Case, failing: FailingProbe) -> bool:
     """Return True if the log or another probe shows that this plain HTTP probe targets a TLS port."""
     probe_handler = handler(failing.spec)
     if fields.text(probe_handler, "scheme") == "HTTPS":

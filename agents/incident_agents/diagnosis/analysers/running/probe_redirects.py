@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from incident_agents.diagnosis.analysers.running.probe_details import Failing, number_of
+from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe, resolve_port
 from incident_agents.diagnosis.case import Case
 from incident_commander.evidence import fields
 
@@ -19,7 +19,7 @@ _REDIRECT_LOOP = re.compile(r"(?:stopped|failed) after \d+ redirects")
 _CLIENT_ERROR = re.compile(r"statuscode: (?P<code>4\d\d)")
 
 
-def redirected(case: Case, failing: Failing) -> str:
+def describe_redirect(case: Case, failing: FailingProbe) -> str:
     """Return a summary clause describing the probe's redirect, or an empty string if there is none."""
     http_get = fields.mapping(failing.spec, "httpGet")
     if not http_get:
@@ -32,7 +32,7 @@ def redirected(case: Case, failing: Failing) -> str:
         # The kubelet's own URL always includes the port, so a URL without one came from a redirect.
         default_port, probed_port = (
             443 if url["scheme"] == "https" else 80,
-            number_of(failing.container.spec, http_get.get("port")),
+            resolve_port(failing.container.spec, http_get.get("port")),
         )
         if not url["port"] and probed_port not in (None, default_port):
             return f"checks port {probed_port} and {REDIRECTED} to port {default_port}, where the request fails"
@@ -43,7 +43,7 @@ def redirected(case: Case, failing: Failing) -> str:
     return ""
 
 
-def _has_logged_redirect(case: Case, failing: Failing, path: str) -> bool:
+def _has_logged_redirect(case: Case, failing: FailingProbe, path: str) -> bool:
     """Return True if the container's access log shows a redirect response for the probe's path."""
     redirect = re.compile(rf'GET {re.escape(path or "/")} HTTP/[\d.]+"? 30[12378]\b')
     logs = case.logs(failing.pod, failing.container.name)

@@ -22,30 +22,35 @@ from incident_agents.diagnosis.analysers.running.probe_advice import (
     port_text,
 )
 from incident_agents.diagnosis.analysers.running.probe_details import (
-    Failing,
-    answered_once,
+    FailingProbe,
     difference,
     handler,
-    impatience,
     known_ports,
-    listened,
     listening,
-    number_of,
+    listening_ports,
     other_protocol,
+    passed_before_kill,
+    premature_kill_confidence,
+    resolve_port,
     takes_tls,
     was_available,
     was_ready,
 )
-from incident_agents.diagnosis.analysers.running.probe_redirects import redirected
-from incident_agents.diagnosis.analysers.running.slow_starts import SlowStart, busy, cut_short, slow_start
-from incident_agents.diagnosis.case import Case, ended_sooner, grouped, probe_kills
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.known_errors import first_of, possible_in
+from incident_agents.diagnosis.analysers.running.probe_redirects import describe_redirect
+from incident_agents.diagnosis.analysers.running.slow_starts import (
+    SlowStart,
+    describe_startup_task,
+    slow_start,
+    was_killed_before_listening,
+)
+from incident_agents.diagnosis.case import Case, exited_before_probes, group_by, probe_kills
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.known_errors import match_known_error, prefilter_known_errors
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.symptoms.platform_failures import CONTAINER_ENDED
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.external_hosts import is_outside
-from incident_agents.diagnosis.topology.names import written
+from incident_agents.diagnosis.topology.external_hosts import is_external_host
+from incident_agents.diagnosis.topology.names import format_address
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -115,7 +120,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     failures = (
         f for w, pod in case.sick for f in list(_find_failures_in_events(case, w, pod)) or _infer_failures(case, w, pod)
     )
-    for group in grouped(failures, lambda f: (f.workload.ref, f.container.name, f.probe)).values():
+    for group in group_by(failures, lambda f: (f.workload.ref, f.container.name, f.probe)).values():
         verdict = _adjust_for_slow_start(
             case, group[0], _adjust_for_earlier_success(group[0], _classify_failure(case, group[0]))
         )
@@ -137,17 +142,17 @@ def _link_unreachable_dependency(
         yield finding
         return
     host, service = check.missed.host, case.service_at(check.missed, workload.namespace)
-    backend = stores.behind_service(case, service)
+    backend = stores.find_service_backend(case, service)
     yield replace(
         finding, depends_on=frozenset({backend.ref} if backend is not None and backend is not workload else ())
     )
-    if service is None and finding.cause is Cause.APP_NOT_ANSWERING and is_outside(case, host):
+    if service is None and finding.cause is Cause.APP_NOT_ANSWERING and is_external_host(case, host):
         summary = f"external host {host} is unreachable from {workload.ref}, whose health check {check.name} fails"
         facts = {"dependency": host, "dependent": workload.short, "reason": "NotReached"}
         yield Finding(Cause.DEPENDENCY_DOWN, None, finding.confidence, summary, finding.evidence, facts, finding.about)
 
 
-def _find_failures_in_events(case: Case, workload: Workload, pod: Object) -> Iterator[Failing]:
+def _find_failures_in_events(case: Case, workload: Workload, pod: Object) -> Iterator[FailingProbe]:
     reported: set[tuple[str, str]] = set()
     for event in case.events(pod, "Unhealthy", "ProbeWarning"):
         match = _FAILED.match(fields.text(event, "message"))
@@ -166,11 +171,11 @@ def _find_failures_in_events(case: Case, workload: Workload, pod: Object) -> Ite
             kills = probe_kills(case, pod, container.name) if probe != "readiness" else []
             if _has_impact(case, workload, pod, container, probe, kills):
                 reported.add((container.name, probe))
-                yield Failing(workload, pod, container, probe, spec, match["why"].strip(), event, kills)
+                yield FailingProbe(workload, pod, container, probe, spec, match["why"].strip(), event, kills)
 
 
-def _infer_failures(case: Case, workload: Workload, pod: Object) -> Iterator[Failing]:
-    for failing in probe_details.unsaid(workload, pod):
+def _infer_failures(case: Case, workload: Workload, pod: Object) -> Iterator[FailingProbe]:
+    for failing in probe_details.infer_failing_probes(workload, pod):
         has_impact = failing.probe != "readiness" or _has_impact(
             case, workload, pod, failing.container, failing.probe, []
         )
@@ -178,7 +183,7 @@ def _infer_failures(case: Case, workload: Workload, pod: Object) -> Iterator[Fai
             yield failing
 
 
-def _is_in_startup_window(case: Case, failing: Failing) -> bool:
+def _is_in_startup_window(case: Case, failing: FailingProbe) -> bool:
     """Return True if the container is still within the startup time that its probe allows."""
     started = fields.moment(failing.container.status, "state", "running", "startedAt")
     delay = fields.integer(failing.spec, "initialDelaySeconds") or 0
@@ -193,7 +198,7 @@ def _has_impact(
     if kills:
         return True
     if probe != "readiness":
-        return container.restarts > 0 and not container.ready and not ended_sooner(pod, container.name)
+        return container.restarts > 0 and not container.ready and not exited_before_probes(pod, container.name)
     started = fields.moment(container.status, "state", "running", "startedAt")
     starting = (
         started is not None
@@ -218,7 +223,7 @@ def _startup_grace(workload: Workload, name: str) -> timedelta:
     )
 
 
-def _build_finding(case: Case, group: list[Failing], verdict: _Verdict) -> Finding:
+def _build_finding(case: Case, group: list[FailingProbe], verdict: _Verdict) -> Finding:
     failing = group[0]
     workload, pod, container = failing.workload, failing.pod, failing.container
     verdict = _adjust_for_probe_change(case, failing, verdict, [f.pod for f in group])
@@ -230,7 +235,7 @@ def _build_finding(case: Case, group: list[Failing], verdict: _Verdict) -> Findi
         evidence.append(citing.of_object(pod, f"{container.path}.lastState.terminated.exitCode"))
     evidence += verdict.start.cited if verdict.start is not None else verdict.cited
     evidence += quote(case, pod, container.name, at_least=COMPLAINT)
-    finding = of_workload(
+    finding = build_workload_finding(
         _select_cause(verdict),
         workload,
         [f.pod for f in group],
@@ -254,7 +259,7 @@ def _build_finding(case: Case, group: list[Failing], verdict: _Verdict) -> Findi
     return replace(finding, facts={fact: value for fact, value in finding.facts.items() if fact != "servedRevision"})
 
 
-def _was_never_ready(group: list[Failing]) -> bool:
+def _was_never_ready(group: list[FailingProbe]) -> bool:
     """Return True if no pod of the newest revision has been ready, so a restart would not help."""
     workload = group[0].workload
     newest = workload.only_newest([failing.pod for failing in group])
@@ -285,18 +290,24 @@ _NO_LOG_ADVICE = (
 )
 
 
-def _adjust_for_slow_start(case: Case, failing: Failing, verdict: _Verdict) -> _Verdict:
+def _adjust_for_slow_start(case: Case, failing: FailingProbe, verdict: _Verdict) -> _Verdict:
     """Adjust the verdict if the container is still starting, or was killed before it could finish starting."""
     readiness_only = failing.probe == "readiness" and not probe_kills(case, failing.pod, failing.container.name)
-    if readiness_only and not verdict.problem and (work := busy(case, failing)):
+    if readiness_only and not verdict.problem and (work := describe_startup_task(case, failing)):
         description = f"{verdict.description} because the application is still starting: {work}"
         return replace(verdict, description=description, remedy=verdict.remedy or _WAIT_ADVICE, still_starting=True)
     may_kill = bool(failing.kills) or failing.event is None
     start = slow_start(case, failing) if may_kill and verdict.problem in ("", "Timing") else None
-    if start is None and may_kill and failing.event is not None and not verdict.problem and cut_short(case, failing):
+    if (
+        start is None
+        and may_kill
+        and failing.event is not None
+        and not verdict.problem
+        and was_killed_before_listening(case, failing)
+    ):
         return replace(verdict, remedy=verdict.remedy or _STARTUP_PROBE_ADVICE)
     no_logs = not any(log.lines for log in case.logs(failing.pod, failing.container.name))
-    if start is None and failing.kills and not verdict.problem and no_logs and not answered_once(failing):
+    if start is None and failing.kills and not verdict.problem and no_logs and not passed_before_kill(failing):
         return replace(verdict, remedy=verdict.remedy or _NO_LOG_ADVICE)
     if start is None:
         return verdict
@@ -304,7 +315,7 @@ def _adjust_for_slow_start(case: Case, failing: Failing, verdict: _Verdict) -> _
     return _Verdict(confidence, start.words, "Timing", start.remedy, start)
 
 
-def _adjust_for_earlier_success(failing: Failing, verdict: _Verdict) -> _Verdict:
+def _adjust_for_earlier_success(failing: FailingProbe, verdict: _Verdict) -> _Verdict:
     """Rule out a misconfigured readiness probe if this container, or for a path an earlier pod, has passed it."""
     passed = was_ready(failing) or (verdict.problem == "Path" and was_available(failing.workload))
     if failing.probe != "readiness" or not verdict.problem or not passed:
@@ -314,13 +325,13 @@ def _adjust_for_earlier_success(failing: Failing, verdict: _Verdict) -> _Verdict
     return _Verdict(min(verdict.confidence, 72), f"{symptom}, although the container passed it before")
 
 
-def _classify_failure(case: Case, failing: Failing) -> _Verdict:
+def _classify_failure(case: Case, failing: FailingProbe) -> _Verdict:
     message = failing.why
     if failing.event is None:
         verdict = _classify_connection_failure(case, failing)
         penalty = _NO_EVENT_PENALTY if verdict.problem else 2 * _NO_EVENT_PENALTY
         return replace(verdict, confidence=verdict.confidence - penalty)
-    if redirect := redirected(case, failing):
+    if redirect := describe_redirect(case, failing):
         return _Verdict(90, redirect, "Path")
     status = _STATUS.search(message)
     if status is not None:
@@ -342,7 +353,7 @@ def _classify_failure(case: Case, failing: Failing) -> _Verdict:
     return _Verdict(56, "fails")
 
 
-def _classify_http_status(case: Case, failing: Failing, code: int) -> _Verdict:
+def _classify_http_status(case: Case, failing: FailingProbe, code: int) -> _Verdict:
     if code in (401, 403, 404, 405, 406) or 300 <= code < 400:
         confidence = 80 if code == 404 else 74
         return _Verdict(
@@ -365,7 +376,7 @@ def _classify_http_status(case: Case, failing: Failing, code: int) -> _Verdict:
     prefix, report = f"gets HTTP {code}: the application reports that", "it is unhealthy"
     if (check := failed_check(case, failing)) is None:
         return _Verdict(72, f"{prefix} {report}", quote=report)
-    address = written(check.missed.host, check.missed.port) if check.missed is not None else ""
+    address = format_address(check.missed.host, check.missed.port) if check.missed is not None else ""
     report = f"{report} because its check {check.name} fails{f' to reach {address}' if address else ''}"
     verdict = _Verdict(72, f"{prefix} {report}", cited=(check.cited,), check=check, quote=report)
     if failing.probe != "liveness" or not check.of_others:
@@ -386,7 +397,7 @@ _AUTHENTICATION_ADVICE = (
 )
 
 
-def _host_header(failing: Failing) -> str:
+def _host_header(failing: FailingProbe) -> str:
     """Return the probe's explicit Host header, or an empty string."""
     headers = fields.items(failing.spec, "httpGet", "httpHeaders")
     return next(
@@ -394,11 +405,11 @@ def _host_header(failing: Failing) -> str:
     )
 
 
-def _classify_exec_failure(failing: Failing) -> _Verdict:
+def _classify_exec_failure(failing: FailingProbe) -> _Verdict:
     if _NO_COMMAND.search(failing.why):
         return _Verdict(84, "runs a command that does not exist", "Path")
     if not _TIMEOUT.search(failing.why):
-        signature = first_of(possible_in(failing.why.lower()), failing.why)
+        signature = match_known_error(prefilter_known_errors(failing.why.lower()), failing.why)
         if signature is not None:
             return _Verdict(
                 72,
@@ -411,7 +422,7 @@ def _classify_exec_failure(failing: Failing) -> _Verdict:
     if failing.container.ready and failing.probe != "readiness":
         # The application is ready, so the check itself is slow.
         return _Verdict(68, description, "Timing")
-    if failing.kills and answered_once(failing):
+    if failing.kills and passed_before_kill(failing):
         return _Verdict(64, f"{description}, so the container is killed", remedy=_TIMEOUT_ADVICE)
     return _Verdict(60, description, remedy=_TIMEOUT_ADVICE if failing.timeout <= _SHORT_TIMEOUT_SECONDS else "")
 
@@ -419,11 +430,11 @@ def _classify_exec_failure(failing: Failing) -> _Verdict:
 _NON_HTTP_DATABASES = frozenset({"redis", "memcached", "mysql", "postgresql"})
 
 
-def _classify_connection_failure(case: Case, failing: Failing) -> _Verdict:
+def _classify_connection_failure(case: Case, failing: FailingProbe) -> _Verdict:
     """Classify a probe that cannot connect, because the port is closed or serves another protocol."""
-    port = number_of(failing.container.spec, handler(failing.spec).get("port"))
+    port = resolve_port(failing.container.spec, handler(failing.spec).get("port"))
     known = known_ports(case, failing)
-    open_ports = listened(case, failing.pod, failing.container.name)
+    open_ports = listening_ports(case, failing.pod, failing.container.name)
     if port is not None and open_ports and port not in open_ports:
         port_list = ", ".join(str(n) for n in sorted(open_ports)[:3])
         confidence = 90 if port not in known else 76
@@ -445,7 +456,7 @@ def _classify_connection_failure(case: Case, failing: Failing) -> _Verdict:
     if (description := other_protocol(case, failing, port)) != "":
         return _Verdict(80, description, "Protocol")
     may_kill = bool(failing.kills) or (failing.event is None and failing.probe != "readiness")
-    if may_kill and (confidence := impatience(failing)):
+    if may_kill and (confidence := premature_kill_confidence(failing)):
         return _Verdict(confidence, "kills the container before it starts listening", "Timing")
     if (network_error := _UNREACHABLE.search(failing.why)) is not None:
         return _Verdict(68, f"cannot reach port {port or '?'} ({network_error[0]})")
@@ -459,25 +470,25 @@ _BIND_ADDRESS_ADVICE = (
 _LOOPBACK = re.compile(r"127\.0\.0\.1|\blocalhost\b|\[::1\]")
 
 
-def _is_loopback_only(case: Case, failing: Failing, port: int) -> bool:
+def _is_loopback_only(case: Case, failing: FailingProbe, port: int) -> bool:
     """Return True if the application listens only on loopback while the kubelet probes the pod IP."""
     lines = [line for open_port, _, line in listening(case, failing.pod, failing.container.name) if open_port == port]
     return not fields.text(handler(failing.spec), "host") and all(_LOOPBACK.search(line) for line in lines)
 
 
-def _has_ip_family_mismatch(case: Case, failing: Failing, port: int) -> bool:
+def _has_ip_family_mismatch(case: Case, failing: FailingProbe, port: int) -> bool:
     """Return True if the probe uses IPv6, as for a primary IPv6 pod IP, but the application listens only on IPv4."""
     lines = [line for open_port, _, line in listening(case, failing.pod, failing.container.name) if open_port == port]
     probed_host = fields.text(handler(failing.spec), "host") or fields.text(failing.pod, "status", "podIP")
     return ":" in probed_host and all(f"0.0.0.0:{port}" in line for line in lines)
 
 
-def _classify_timeout(failing: Failing) -> _Verdict:
-    if failing.kills and (confidence := impatience(failing)):
+def _classify_timeout(failing: FailingProbe) -> _Verdict:
+    if failing.kills and (confidence := premature_kill_confidence(failing)):
         description = f"kills the container during startup, when it takes more than {failing.timeout} s to respond"
         return _Verdict(confidence - 6, description, "Timing")
     description = f"gets no response within {failing.timeout} s"
-    if failing.timeout <= _SHORT_TIMEOUT_SECONDS and probe_details.answered_once(failing):
+    if failing.timeout <= _SHORT_TIMEOUT_SECONDS and probe_details.passed_before_kill(failing):
         return _Verdict(66, description, remedy=_TIMEOUT_ADVICE)
     return _Verdict(66, description)
 
@@ -489,7 +500,7 @@ _TIMEOUT_ADVICE = (
 )
 
 
-def _adjust_for_probe_change(case: Case, failing: Failing, verdict: _Verdict, unhealthy: list[Object]) -> _Verdict:
+def _adjust_for_probe_change(case: Case, failing: FailingProbe, verdict: _Verdict, unhealthy: list[Object]) -> _Verdict:
     """Adjust the verdict if the newest revision changed the probe and only that revision's pods fail it."""
     workload, name = failing.workload, failing.container.name
     changed = workload.changed(name)
@@ -500,7 +511,7 @@ def _adjust_for_probe_change(case: Case, failing: Failing, verdict: _Verdict, un
         return verdict
     if changed != ["probes"]:
         return replace(verdict, confidence=verdict.confidence + (8 if verdict.problem else -4))
-    known = number_of(failing.container.spec, handler(failing.spec).get("port")) in known_ports(case, failing)
+    known = resolve_port(failing.container.spec, handler(failing.spec).get("port")) in known_ports(case, failing)
     problem = verdict.problem or difference(before, failing.spec, known=known)
     description = f"{verdict.description}; the newest revision changed only the probe"
     return _Verdict(max(90, verdict.confidence + 4), description, problem)

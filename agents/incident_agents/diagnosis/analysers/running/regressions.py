@@ -7,22 +7,29 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from statistics import median
 
-from incident_agents.diagnosis.analysers.routing.slow import waited_for
+from incident_agents.diagnosis.analysers.routing.slow import find_timeouts_by_service
 from incident_agents.diagnosis.analysers.running.changed_formats import changed_formats
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_workload, or_undo
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import (
+    MAX_FACT_LENGTH,
+    Finding,
+    Needs,
+    Question,
+    add_rollback_advice,
+    build_workload_finding,
+)
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
-from incident_agents.diagnosis.metrics.movements import Movement, failing_shares, movements
-from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.symptoms.alerts import alerted
-from incident_agents.diagnosis.symptoms.config_edits import edited
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.metrics.movements import Movement, find_error_ratios, movements
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
+from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.symptoms.last_change import followed_by_alert
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import NOT_THERE
-from incident_agents.diagnosis.topology.calls import below, calls
-from incident_agents.diagnosis.topology.stores import behind_service, kind_of
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees
+from incident_agents.diagnosis.topology.stores import find_service_backend, kind_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -68,9 +75,9 @@ class _Regression:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload with healthy pods whose errors or latency began with its newest revision."""
     yield from changed_formats(case)
-    ratios = grouped(failing_shares(case), lambda m: m.subject)
+    ratios = group_by(find_error_ratios(case), lambda m: m.subject)
     latencies = (m for m in movements(case) if m.measure is Measure.LATENCY and not m.alerted)
-    delays = grouped(latencies, lambda m: m.subject)
+    delays = group_by(latencies, lambda m: m.subject)
     failing_refs = {ref for ref, metrics in ratios.items() if _current_max(case, metrics) >= _MIN_ERROR_RATIO_INCREASE}
     slow_refs = {ref for ref, metrics in delays.items() if any(m.rose >= _ROLLBACK_SLOWDOWN_FACTOR for m in metrics)}
     for workload in case.workloads:
@@ -90,7 +97,11 @@ def analyse(case: Case) -> Iterator[Finding]:
                 or _check_logs(case, workload, since)
             )
             regression = regression or _check_caller_timeouts(case, workload, since)
-        if regression is not None and edited(workload) is not None and failing(case, workload) is not None:
+        if (
+            regression is not None
+            and find_config_edit(workload) is not None
+            and measure_failures(case, workload) is not None
+        ):
             continue  # the revision only restarted pods for a ConfigMap edit; see config_changes.py
         if regression is not None:
             yield _build_finding(case, workload, regression, calls(case).get(workload.ref, frozenset()) & failing_refs)
@@ -103,7 +114,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             confidence = (
                 finding.confidence
                 if slow_callees or _is_remedial_rollback(case, workload)
-                else max(finding.confidence, BAR)
+                else max(finding.confidence, CONFIDENCE_THRESHOLD)
             )
             yield replace(finding, confidence=confidence, about=finding.about | databases)
 
@@ -173,7 +184,7 @@ def _check_error_ratio(case: Case, ratios: Sequence[Movement], since: datetime) 
 
 def _check_error_alerts(case: Case, workload: Workload, since: datetime) -> _Regression | None:
     """Return a regression if an error alert for the workload started soon after the rollout."""
-    for alert, subject in alerted(case):
+    for alert, subject in find_workload_alerts(case):
         delay = alert.starts_at.astimezone(UTC) - since
         is_error_alert = measure_of(alert.name) is Measure.ERRORS
         if subject.ref == workload.ref and is_error_alert and timedelta(0) <= delay <= _MAX_ONSET_DELAY:
@@ -189,9 +200,12 @@ def _check_logs(case: Case, workload: Workload, since: datetime) -> _Regression 
 
     The new pods' logs do not cover the time before the rollout, so only a related workload's log can confirm the onset.
     """
-    if any(m.subject == workload.ref for m in failing_shares(case)) or (failures := failing(case, workload)) is None:
+    if (
+        any(m.subject == workload.ref for m in find_error_ratios(case))
+        or (failures := measure_failures(case, workload)) is None
+    ):
         return None
-    if kind_of(workload) and said(case, workload, NOT_THERE):
+    if kind_of(workload) and find_recent_matches(case, workload, NOT_THERE):
         return None
     description, excerpt = (
         f"{failures.share:.0%} of its log lines are failures",
@@ -199,10 +213,12 @@ def _check_logs(case: Case, workload: Workload, since: datetime) -> _Regression 
     )
     graph = calls(case)
     stores = {ref for ref in graph[workload.ref] if kind_of(case.by_ref[ref]) or case.by_ref[ref].kind == "StatefulSet"}
-    for other in (w for w in case.workloads if workload.ref in graph[w.ref] or stores & below(graph, w.ref)):
+    for other in (
+        w for w in case.workloads if workload.ref in graph[w.ref] or stores & transitive_callees(graph, w.ref)
+    ):
         if (
             other is not workload
-            and (other_failures := failing(case, other)) is not None
+            and (other_failures := measure_failures(case, other)) is not None
             and other_failures.began_after(since, _MAX_ONSET_DELAY)
         ):
             cited = (failures.said[0], other_failures.said[0])
@@ -214,8 +230,8 @@ def _check_logs(case: Case, workload: Workload, since: datetime) -> _Regression 
 
 def _check_caller_timeouts(case: Case, workload: Workload, since: datetime) -> _Regression | None:
     """Return a regression if callers' logs show timeouts that began only after the rollout."""
-    for service, callers in waited_for(case).values():
-        if behind_service(case, service) is not workload:
+    for service, callers in find_timeouts_by_service(case).values():
+        if find_service_backend(case, service) is not workload:
             continue
         timeouts = [timeout for _, group in callers.values() for timeout in group]
         times = [at for timeout in timeouts if (at := time_in(timeout.line.encode())) is not None]
@@ -254,7 +270,7 @@ def _build_finding(case: Case, workload: Workload, regression: _Regression, fail
     if variables := [name for container_name in names for name in workload.changed_variables(container_name)]:
         changes += f" ({', '.join(variables[:3])})"
     tail = f"; {', '.join(sorted(failing_callees))}, which it calls, is also failing" if failing_callees else ""
-    finding = of_workload(
+    finding = build_workload_finding(
         Cause.CRASH_AFTER_ROLLOUT,
         workload,
         list(workload.ready),
@@ -281,9 +297,9 @@ def _build_finding(case: Case, workload: Workload, regression: _Regression, fail
         and changes
         and "servedRevision" not in facts
     ):
-        return or_undo(finding, f"Revert what its newest revision changed: {changes}.", workload)
+        return add_rollback_advice(finding, f"Revert what its newest revision changed: {changes}.", workload)
     if "servedRevision" not in facts:  # no container has exited, so there is no previous log
         suspect = f"what its newest revision changed ({changes})" if changes else "its newest revision"
         command = f"kubectl logs -n {workload.namespace} {fields.name(pod)} -c {container}"
-        facts.setdefault("remedy", f"Check the log to see whether {suspect} is the cause: {command}"[:LONGEST])
+        facts.setdefault("remedy", f"Check the log to see whether {suspect} is the cause: {command}"[:MAX_FACT_LENGTH])
     return replace(finding, facts=facts)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_object
-from incident_agents.diagnosis.symptoms.callees import is_unchanged, suffers_since
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.symptoms.callees import is_affected_since, is_unchanged
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
-from incident_agents.diagnosis.symptoms.log_matches import said
-from incident_agents.diagnosis.symptoms.planned_work import planned_work
-from incident_agents.diagnosis.symptoms.presumed_callers import naming_callers, presumed_callers
-from incident_agents.diagnosis.topology.calls import above, below, calls
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
+from incident_agents.diagnosis.symptoms.planned_work import describe_maintenance
+from incident_agents.diagnosis.symptoms.presumed_callers import find_callers_by_log, presumed_callers
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
@@ -39,7 +39,7 @@ def rescaled(case: Case) -> Iterator[Finding]:
         affected = [
             candidate
             for candidate in candidates
-            if suffers_since(case, candidate, change.at) and _has_no_other_cause(case, candidate, workload)
+            if is_affected_since(case, candidate, change.at) and _has_no_other_cause(case, candidate, workload)
         ]
         if affected:
             yield _build_finding(case, workload, change, affected)
@@ -47,10 +47,10 @@ def rescaled(case: Case) -> Iterator[Finding]:
 
 def _find_dependents(case: Case, workload: Workload, change: Rescaling) -> list[Workload]:
     """Return the workload and its callers, except callers whose errors are only about other Services."""
-    callers = [w for w in case.workloads if w.ref in above(calls(case), workload.ref)]
+    callers = [w for w in case.workloads if w.ref in transitive_callers(calls(case), workload.ref)]
     with_errors = [w for w in callers if any(case.is_behind(workload, s) for s in _services_in_errors(case, w))]
     without_errors = [w for w in callers if not case.complaints[w.ref]]
-    presumed = presumed_callers(case, workload.namespace, change.at) or naming_callers(case, workload, change.at)
+    presumed = presumed_callers(case, workload.namespace, change.at) or find_callers_by_log(case, workload, change.at)
     return [workload, *with_errors, *without_errors, *presumed]
 
 
@@ -62,13 +62,15 @@ def _find_competing_clients(case: Case, workload: Workload) -> list[Workload]:
     """Return workloads that share a dependency with this one and, if logs were collected, hit a connection limit."""
     graph = calls(case)
     competitors = [w for w in case.workloads if w is not workload and graph[w.ref] & graph[workload.ref]]
-    return [w for w in competitors if not case.evidence.logs or said(case, w, _NO_CONNECTION)]
+    return [w for w in competitors if not case.evidence.logs or find_recent_matches(case, w, _NO_CONNECTION)]
 
 
 def _has_no_other_cause(case: Case, affected: Workload, scaled: Workload) -> bool:
     """Return True if the affected workload is unchanged and its other dependencies are unchanged and healthy."""
-    dependencies = [case.by_ref[ref] for ref in below(calls(case), affected.ref) - {affected.ref, scaled.ref}]
-    upstream = above(calls(case), scaled.ref)
+    dependencies = [
+        case.by_ref[ref] for ref in transitive_callees(calls(case), affected.ref) - {affected.ref, scaled.ref}
+    ]
+    upstream = transitive_callers(calls(case), scaled.ref)
     healthy = all(
         dependency.ref in upstream or (dependency.ready and not case.sick_of(dependency)) for dependency in dependencies
     )
@@ -79,9 +81,13 @@ def _build_finding(case: Case, workload: Workload, change: Rescaling, affected: 
     scaled_down, first = change.after < change.before, affected[0]
     shared = [] if scaled_down else sorted(calls(case)[workload.ref] & calls(case)[first.ref])
     relation = f", which also calls {case.by_ref[shared[0]].name}," if shared else ""
-    facts = {"replicasBefore": str(change.before), "missedBy": first.short, "plannedWork": planned_work(case, workload)}
+    facts = {
+        "replicasBefore": str(change.before),
+        "missedBy": first.short,
+        "plannedWork": describe_maintenance(case, workload),
+    }
     log_lines = [cited for pod in first.living for cited in quote(case, pod, most=1, at_least=COMPLAINT)][:1]
-    return of_object(
+    return build_object_finding(
         Cause.REPLICAS_CHANGED,
         workload.object,
         confidence=_SCALE_DOWN_CONFIDENCE if scaled_down else _SCALE_UP_CONFIDENCE,

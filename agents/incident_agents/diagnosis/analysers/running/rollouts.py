@@ -11,12 +11,12 @@ from dataclasses import replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.analysers.custom.ties import resources
-from incident_agents.diagnosis.analysers.running.ordered import waiting
-from incident_agents.diagnosis.analysers.running.slow_ends import slow_ends
+from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.running.ordered import check_ordered_rollout
+from incident_agents.diagnosis.analysers.running.slow_shutdown import check_slow_shutdown
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Question, of_workload
-from incident_agents.diagnosis.symptoms.alerts import alerted
+from incident_agents.diagnosis.finding import Finding, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -45,7 +45,7 @@ _PAUSED_FIELD_PATHS = (("spec", "updateStrategy", "paused"), ("spec", "updateStr
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield the reason that each workload's rollout is stuck."""
     for workload in case.workloads:
-        findings = list(waiting(case, workload)) if workload.kind == "StatefulSet" else []
+        findings = list(check_ordered_rollout(case, workload)) if workload.kind == "StatefulSet" else []
         if workload.kind in ("StatefulSet", "DaemonSet") and not findings and _has_rollout_alert(case, workload):
             findings = list(_check_update_strategy(workload))
         if workload.kind == "Deployment":
@@ -57,13 +57,15 @@ def analyse(case: Case) -> Iterator[Finding]:
             findings
             or _check_readiness_gates(case, workload)
             or _check_finalizers(case, workload)
-            or slow_ends(case, workload)
+            or check_slow_shutdown(case, workload)
         )
 
 
 def _has_rollout_alert(case: Case, workload: Workload) -> bool:
     """Return True if an alert reports an incomplete rollout of the workload."""
-    return any(about is workload and _ROLLOUT_ALERT_NAME.search(alert.name) for alert, about in alerted(case))
+    return any(
+        about is workload and _ROLLOUT_ALERT_NAME.search(alert.name) for alert, about in find_workload_alerts(case)
+    )
 
 
 def _check_update_strategy(workload: Workload) -> Iterator[Finding]:
@@ -88,7 +90,7 @@ def _check_update_strategy(workload: Workload) -> Iterator[Finding]:
         if old_pod is not None
         else "kubectl delete pod"
     )
-    yield of_workload(
+    yield build_workload_finding(
         Cause.ROLLOUT_STUCK,
         workload,
         [old_pod] if old_pod is not None else [],
@@ -114,7 +116,7 @@ def _check_paused(case: Case, workload: Workload) -> Iterator[Finding]:
     replicas = fields.integer(obj, "spec", "replicas")
     updated = fields.integer(obj, "status", "updatedReplicas") or 0
     if fields.flag(obj, "spec", "paused") and replicas is not None and updated < replicas:
-        yield of_workload(
+        yield build_workload_finding(
             Cause.ROLLOUT_STUCK,
             workload,
             confidence=84 if _has_rollout_alert(case, workload) else 44,
@@ -181,7 +183,7 @@ def _check_readiness_gates(case: Case, workload: Workload) -> list[Finding]:
             remedy = f"Fix the error reported by the gate's controller: {message}"[:256]
         else:
             remedy = advice.get("remedy", _DEFAULT_GATE_ADVICE)
-        finding = of_workload(
+        finding = build_workload_finding(
             Cause.ROLLOUT_STUCK,
             workload,
             [pod],
@@ -221,14 +223,14 @@ def _find_paused_owner(case: Case, pod: Object) -> tuple[Object, str] | None:
 
 def _check_finalizers(case: Case, workload: Workload) -> list[Finding]:
     """Return a finding if a finalizer keeps a deleted pod in Terminating."""
-    overdue = [pod for pod in workload.pods if pods.lingers(pod, case.now)]
+    overdue = [pod for pod in workload.pods if pods.is_stuck_terminating(pod, case.now)]
     blocked = [pod for pod in overdue if fields.words(pod, "metadata", "finalizers")]
     if not blocked:
         return []
     pod, name = blocked[0], fields.name(blocked[0])
     finalizer = fields.words(pod, "metadata", "finalizers")[0]
     return [
-        of_workload(
+        build_workload_finding(
             Cause.ROLLOUT_STUCK,
             workload,
             [pod],
@@ -286,7 +288,7 @@ def _check_progress_deadline(case: Case, workload: Workload) -> Iterator[Finding
         for pod, index in _find_gated_pod(workload):
             reason = fields.text(pod, "status", "conditions", index, "message")
             evidence.append(citing.of_object(pod, f"status.conditions[{index}].message"))
-        yield of_workload(
+        yield build_workload_finding(
             Cause.ROLLOUT_STUCK,
             workload,
             unhealthy,

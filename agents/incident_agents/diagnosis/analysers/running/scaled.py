@@ -4,23 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.analysers.routing.services import runs_instead
+from incident_agents.diagnosis.analysers.routing.services import find_active_version
 from incident_agents.diagnosis.analysers.running.missing_members import missing_members
 from incident_agents.diagnosis.analysers.running.rescaled import rescaled
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
-from incident_agents.diagnosis.symptoms.alerts import alerted, of_scraping
-from incident_agents.diagnosis.symptoms.callees import feeders
+from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_scrape_alert
+from incident_agents.diagnosis.symptoms.callees import find_data_producers
 from incident_agents.diagnosis.symptoms.failure_rate import fails_since
-from incident_agents.diagnosis.symptoms.last_change import SOON
-from incident_agents.diagnosis.symptoms.planned_work import planned_work
-from incident_agents.diagnosis.symptoms.presumed_callers import followed_by, presumed_callers
-from incident_agents.diagnosis.symptoms.suffering import suffers
+from incident_agents.diagnosis.symptoms.impact import is_affected
+from incident_agents.diagnosis.symptoms.last_change import MAX_ALERT_LAG
+from incident_agents.diagnosis.symptoms.planned_work import describe_maintenance
+from incident_agents.diagnosis.symptoms.presumed_callers import describe_presumed_caller, presumed_callers
 from incident_agents.diagnosis.topology import endpoints
-from incident_agents.diagnosis.topology.callers import complaints, configured
+from incident_agents.diagnosis.topology.callers import find_client_errors, find_configured_services
 from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.makers import taken_over
+from incident_agents.diagnosis.topology.custom_owners import find_replica_controllers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -50,7 +50,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             workload.kind in ("Deployment", "StatefulSet") and fields.integer(workload.object, "spec", "replicas") == 0
         )
         # A controller that manages the workload scales it to zero deliberately and reports its own failures.
-        if at_zero and workload.ref not in taken_over(case):
+        if at_zero and workload.ref not in find_replica_controllers(case):
             yield _build_finding(case, workload)
 
 
@@ -58,27 +58,31 @@ def _build_finding(case: Case, workload: Workload) -> Finding:
     # If another version is running, the problem is the Service's outdated selector.
     namespace_services = case.services(workload.namespace)
     selecting = [s for s in namespace_services if selects(fields.strings(s, "spec", "selector"), workload.labels)]
-    services = [s for s in selecting if not endpoints.ready(case, s) and not runs_instead(case, s)]
-    quotes = [(caller, quote) for s in services for caller, quote in complaints(case, s)]
+    services = [s for s in selecting if not endpoints.ready(case, s) and not find_active_version(case, s)]
+    quotes = [(caller, quote) for s in services for caller, quote in find_client_errors(case, s)]
     refs = {reference(s) for s in services}
-    callers = [w for w in case.workloads if w is not workload and refs & configured(case, w).keys()]
+    callers = [w for w in case.workloads if w is not workload and refs & find_configured_services(case, w).keys()]
     events = case.events(workload.object, "ScalingReplicaSet", "SuccessfulDelete")
     # Intent is not observable. Dependents are, and so is a scale-down shortly before the incident.
     recently_serving = bool(services and events) and (bool(case.alerts) or case.evidence.target is not None)
     queues = {ref: backlog for ref, backlog in backlogs(case).items() if ref in calls(case).get(workload.ref, ())}
     # Only Services without endpoints matter, because another workload may back the same Service.
-    alerts = [a.name for a, about in alerted(case) if about is workload and not of_scraping(a)] if services else []
+    alerts = (
+        [a.name for a, about in find_workload_alerts(case) if about is workload and not is_scrape_alert(a)]
+        if services
+        else []
+    )
     needed = bool(queues or alerts) or (bool(callers) and not _is_long_idle(case, workload, callers))
-    affected = [w for w, _ in quotes] or [w for w in callers if needed and suffers(case, w)]
+    affected = [w for w, _ in quotes] or [w for w in callers if needed and is_affected(case, w)]
     stopped_at = fields.parse_moment(event_time(events[0])) if services and events and not affected else None
     presumed = presumed_callers(case, workload.namespace, stopped_at)
     affected += presumed
-    facts = {"missedBy": affected[0].short if affected else "", "plannedWork": planned_work(case, workload)}
+    facts = {"missedBy": affected[0].short if affected else "", "plannedWork": describe_maintenance(case, workload)}
     queue_client = _find_affected_queue_client(case, workload, events)
     minimum = _LIKELY_NEEDED_CONFIDENCE if recently_serving or queue_client else _UNUSED_CONFIDENCE
     confidence = 92 if quotes else 84 if needed else _PRESUMED_CALLER_CONFIDENCE if presumed else minimum
     caller_names = ", ".join(sorted({w.ref for w, _ in quotes} | {w.ref for w in callers})[:3])
-    tail = f"; {caller_names} calls it" if caller_names else followed_by(presumed)
+    tail = f"; {caller_names} calls it" if caller_names else describe_presumed_caller(presumed)
     tail += f"; messages pile up at {', '.join(queues)}, which it consumes from" if queues else ""
     tail += (
         f"; {queue_client.ref}, which shares a queue or database with it, is now failing"
@@ -102,7 +106,7 @@ def _build_finding(case: Case, workload: Workload) -> Finding:
         evidence=(
             citing.of_object(workload.object, "spec.replicas"),
             *(quote for _, quote in quotes[:3]),
-            *(c for s in services[:2] for c in endpoints.cited(case, s)[:1]),
+            *(c for s in services[:2] for c in endpoints.cite_endpoints(case, s)[:1]),
             *(citing.of_event(e) for e in events[:1]),
             *(backlog.citation for backlog in list(queues.values())[:1]),
         ),
@@ -120,7 +124,12 @@ def _find_affected_queue_client(case: Case, worker: Workload, events: Sequence[O
     if stopped_at is None:
         return None
     return next(
-        (w for w in case.workloads if fails_since(case, w, stopped_at, SOON) and worker.ref in feeders(case, w)), None
+        (
+            w
+            for w in case.workloads
+            if fails_since(case, w, stopped_at, MAX_ALERT_LAG) and worker.ref in find_data_producers(case, w)
+        ),
+        None,
     )
 
 

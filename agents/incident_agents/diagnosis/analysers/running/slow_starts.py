@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import islice
 
-from incident_agents.diagnosis.analysers.running.limit_origins import Origin, origin
-from incident_agents.diagnosis.analysers.running.probe_details import Failing, answered_once, listened
+from incident_agents.diagnosis.analysers.running.limit_origins import Origin, find_limit_origin
+from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe, listening_ports, passed_before_kill
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, mere_warning, weightiest
-from incident_agents.diagnosis.symptoms.progress import counting
+from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, is_harmless_warning, rank_log_lines
+from incident_agents.diagnosis.symptoms.progress import find_progress_line
 from incident_agents.diagnosis.topology import stores
 from incident_commander.api.quantity import format_cpu
 from incident_commander.api.statement import Citation
@@ -51,49 +51,49 @@ class SlowStart:
     migrates: bool = False
 
 
-def slow_start(case: Case, failing: Failing) -> SlowStart | None:
+def slow_start(case: Case, failing: FailingProbe) -> SlowStart | None:
     """Explain a probe kill by slow startup.
 
     Return None if the container was serving, logged errors or shows no reason.
     """
     name = failing.container.name
-    if failing.probe == "readiness" or answered_once(failing) or listened(case, failing.pod, name):
+    if failing.probe == "readiness" or passed_before_kill(failing) or listening_ports(case, failing.pod, name):
         return None
     log = next((log for log in case.logs(failing.pod, name) if log.lines), None)
     if log is None or _has_logged_errors(case, failing):
         return None
-    limit_origin = origin(case, failing.workload, failing.pod, failing.container, "cpu")
+    limit_origin = find_limit_origin(case, failing.workload, failing.pod, failing.container, "cpu")
     if limit_origin is not None and limit_origin.before is not None:
         return _describe_throttled_start(failing, limit_origin)
     return _find_interrupted_task(failing, log)
 
 
-def _has_logged_errors(case: Case, failing: Failing) -> bool:
+def _has_logged_errors(case: Case, failing: FailingProbe) -> bool:
     """Return True if the container logged errors other than warnings, progress or "not ready yet" responses."""
-    errors = weightiest(case, failing.pod, failing.container.name, at_least=COMPLAINT)
-    benign_checks = (_STARTUP_TASK.match, _MIGRATION.match, _UNAVAILABLE.match, mere_warning)
+    errors = rank_log_lines(case, failing.pod, failing.container.name, at_least=COMPLAINT)
+    benign_checks = (_STARTUP_TASK.match, _MIGRATION.match, _UNAVAILABLE.match, is_harmless_warning)
     return any(not any(is_benign(line) for is_benign in benign_checks) for _, line in errors)
 
 
-def cut_short(case: Case, failing: Failing) -> bool:
+def was_killed_before_listening(case: Case, failing: FailingProbe) -> bool:
     """Return True if the container was killed before listening and logged no errors, so it hangs or starts slowly."""
     name = failing.container.name
     has_logs = any(log.lines for log in case.logs(failing.pod, name))
     return has_logs and not (
-        answered_once(failing) or listened(case, failing.pod, name) or _has_logged_errors(case, failing)
+        passed_before_kill(failing) or listening_ports(case, failing.pod, name) or _has_logged_errors(case, failing)
     )
 
 
-def busy(case: Case, failing: Failing) -> str:
+def describe_startup_task(case: Case, failing: FailingProbe) -> str:
     """Return the running container's latest startup progress line. Empty if there is none or it logged errors."""
     log = next((log for log in case.logs(failing.pod, failing.container.name) if not log.previous), None)
-    if log is None or pods.killed_for_memory(failing.pod) or _has_logged_errors(case, failing):
+    if log is None or pods.was_oom_killed(failing.pod) or _has_logged_errors(case, failing):
         return ""
     last = next((line for line in reversed(log.lines[-3:]) if _MIGRATION.match(line) or _STARTUP_TASK.match(line)), "")
     return gist(last, 160) if last else ""
 
 
-def _describe_throttled_start(failing: Failing, limit_origin: Origin) -> SlowStart:
+def _describe_throttled_start(failing: FailingProbe, limit_origin: Origin) -> SlowStart:
     limit = fields.quantity(failing.container.spec, "resources", "limits", "cpu")
     current, previous = (format_cpu(amount) for amount in (limit, limit_origin.before) if amount is not None)
     arguments = f"{failing.workload.short} -n {failing.workload.namespace} -c {failing.container.name}"
@@ -108,19 +108,19 @@ def _describe_throttled_start(failing: Failing, limit_origin: Origin) -> SlowSta
     )
 
 
-def _find_interrupted_task(failing: Failing, log: Log) -> SlowStart | None:
+def _find_interrupted_task(failing: FailingProbe, log: Log) -> SlowStart | None:
     tail = log.lines[-_TAIL_LINES:]
     for pattern in (_MIGRATION, _STARTUP_TASK):
         for line in reversed(tail):
             if pattern.match(line):
                 return _describe_interrupted_task(failing, log, line, migrates=pattern is _MIGRATION)
     terminated = log.previous or any(_SHUTDOWN_MESSAGE.search(line[:500]) for line in log.lines[-3:])
-    if (terminated and counting(log.lines)) or _was_making_progress(failing, log):
+    if (terminated and find_progress_line(log.lines)) or _was_making_progress(failing, log):
         return _describe_interrupted_task(failing, log, "", migrates=False)
     return None
 
 
-def _describe_interrupted_task(failing: Failing, log: Log, line: str, *, migrates: bool) -> SlowStart:
+def _describe_interrupted_task(failing: FailingProbe, log: Log, line: str, *, migrates: bool) -> SlowStart:
     detail = (
         f", interrupting a startup task: {gist(line, 160)}" if line else " listening, although it is making progress"
     )
@@ -146,7 +146,7 @@ def _describe_interrupted_task(failing: Failing, log: Log, line: str, *, migrate
     )
 
 
-def _was_making_progress(failing: Failing, log: Log) -> bool:
+def _was_making_progress(failing: FailingProbe, log: Log) -> bool:
     """Return True if the container logged steadily until it was killed."""
     finished_at = fields.moment(failing.container.status, "lastState", "terminated", "finishedAt")
     times = [at for line in islice(reversed(log.lines), _TAIL_LINES) if (at := _parse_timestamp(line)) is not None]

@@ -6,12 +6,12 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.analysers.running.fillers import filler
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
-from incident_agents.diagnosis.metrics.volumes import BYTES, INODES, Fill, fills
+from incident_agents.diagnosis.analysers.running.disk_consumers import find_disk_consumer
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
+from incident_agents.diagnosis.metrics.volumes import BYTES, INODES, VolumeUsage, read_volume_usage
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.alerts import fires
+from incident_agents.diagnosis.symptoms.alerts import is_firing
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import format_memory
@@ -19,7 +19,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.transcript import LATELY
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.owners import claims_of
 from incident_commander.ports import Object
 
@@ -59,17 +59,17 @@ https://github.com/kubernetes-monitoring/kubernetes-mixin/blob/master/alerts/sto
 _VOLUME_ALERT_NAME = re.compile(r"(?:volume|disk|storage|pvc).{0,30}(?:fill|full|usage|space)", re.IGNORECASE)
 
 
-def _usage_from_alerts(case: Case, claim: Object) -> Iterator[Fill]:
+def _usage_from_alerts(case: Case, claim: Object) -> Iterator[VolumeUsage]:
     """Yield the claim's usage as reported by firing alerts."""
     claim_labels = {"persistentvolumeclaim": fields.name(claim), "namespace": fields.namespace(claim)}
     for alert in case.alerts:
-        if not alert.labels.items() >= claim_labels.items() or not fires(case, alert):
+        if not alert.labels.items() >= claim_labels.items() or not is_firing(case, alert):
             continue
         if (match := _FREE_PERCENT.search(" ".join(alert.annotations.values()))) is not None:
             resource = INODES if match["inodes"] or match["free"] else BYTES
-            yield Fill(1 - float(match[1]) / 100, citing.of_alert(alert), resource)
+            yield VolumeUsage(1 - float(match[1]) / 100, citing.of_alert(alert), resource)
         elif _VOLUME_ALERT_NAME.search(alert.name):
-            yield Fill(_NEARLY_FULL_RATIO, citing.of_alert(alert), f"alert {alert.name}", measured=False)
+            yield VolumeUsage(_NEARLY_FULL_RATIO, citing.of_alert(alert), f"alert {alert.name}", measured=False)
 
 
 def _check_claim(case: Case, claim: Object) -> Finding | None:
@@ -81,7 +81,9 @@ def _check_claim(case: Case, claim: Object) -> Finding | None:
         if _may_concern_claim(pod, claim, line)
     ]
     paths = {path for pod in users for path in _mount_paths(pod, claim)}
-    readings = fills(case, claim, paths - _ambiguous_mount_paths(case)) or list(_usage_from_alerts(case, claim))
+    readings = read_volume_usage(case, claim, paths - _ambiguous_mount_paths(case)) or list(
+        _usage_from_alerts(case, claim)
+    )
     fill = max(readings, key=lambda reading: reading.ratio, default=None)
     out_of_inodes = fill is not None and fill.what == INODES
     if fill is None:
@@ -108,14 +110,14 @@ def _check_claim(case: Case, claim: Object) -> Finding | None:
     facts = {"claim": fields.name(claim)}
     if out_of_inodes:
         facts["remedy"] = _INODE_ADVICE
-    elif (consumer := next(filter(None, (filler(line) for _, line in errors)), None)) is not None:
+    elif (consumer := next(filter(None, (find_disk_consumer(line) for _, line in errors)), None)) is not None:
         problem, facts["remedy"] = f"{problem}; it cannot write {consumer.words}", consumer.remedy
     if mounts := list(dict.fromkeys(mount for pod in users for mount in _describe_mounts(pod, fields.name(claim)))):
         facts["usedBy"] = "; ".join(mounts)[:256]
     if fill is not None and fill.measured and fill.ratio >= _NEARLY_FULL_RATIO:
         facts["usedPercent"] = str(round(fill.ratio * 100))
     size, cited = _capacity_facts(case, claim)
-    return of_object(
+    return build_object_finding(
         Cause.VOLUME_FULL,
         claim,
         confidence=confidence,
@@ -176,7 +178,7 @@ def _mount_paths(pod: Object, claim: Object) -> tuple[str, ...]:
     return tuple(fields.text(m, "mountPath").rstrip("/") for m in mounts if fields.text(m, "name") in names)
 
 
-@once
+@cached_per_case
 def _ambiguous_mount_paths(case: Case) -> set[str]:
     """Return the mount paths used for several claims. ``df`` output for them cannot be attributed to one claim."""
     claims = case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM)
@@ -202,10 +204,10 @@ def _find_errors_about_pod(case: Case, pod: Object) -> Iterator[tuple[Log, str]]
                 yield log, line
 
 
-@once
+@cached_per_case
 def _find_disk_full_errors(case: Case, pod: Object) -> Iterator[tuple[Log, str]]:
     for log in case.logs(pod):
         parsed_log = case.listen(log)
         errors = [remark for remark in parsed_log.heard(_NO_SPACE) if _WATCHES.match(remark.line) is None]
-        if errors and (log.previous or parsed_log.recency(errors[-1].last) >= LATELY):
+        if errors and (log.previous or parsed_log.recency(errors[-1].last) >= RECENCY_RECENT):
             yield log, errors[-1].line

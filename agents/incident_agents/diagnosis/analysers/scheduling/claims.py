@@ -10,14 +10,14 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from incident_agents.diagnosis.absence import all_read
+from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import told_by_product
-from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
-from incident_agents.diagnosis.topology.controllers import responsible, title
+from incident_agents.diagnosis.symptoms.known_errors import match_product_error
+from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
+from incident_agents.diagnosis.topology.controllers import find_controllers, title
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -156,9 +156,9 @@ def _check_unbound_claim(case: Case, claim: Object, phase: str) -> Finding | Non
     consumers = consumers or _infer_waiting_pods(case, claim)
     class_name = fields.text(claim, "spec", "storageClassName")
     message = clean_line(fields.text(failures[0], "message"))[:300] if failures else ""
-    provisioner_error, known_error = recognised(message, _PROVISIONER_ERRORS), told_by_product(message)
+    provisioner_error, known_error = match_failure_mode(message, _PROVISIONER_ERRORS), match_product_error(message)
     cloud_remedy = (
-        tools.refused_by_cloud(claim, message).get("remedy", "") if message and provisioner_error is None else ""
+        tools.advise_on_cloud_error(claim, message).get("remedy", "") if message and provisioner_error is None else ""
     )
     explanation = problem or _Explanation(
         fields.text(failures[0], "reason") if failures else phase,
@@ -190,7 +190,7 @@ def _check_unbound_claim(case: Case, claim: Object, phase: str) -> Finding | Non
     facts["remedy"] = explanation.remedy
     if workloads:
         facts["dependent"] = workloads[0].short
-    finding = of_object(
+    finding = build_object_finding(
         Cause.VOLUME_CLAIM_PENDING,
         claim,
         confidence=explanation.confidence,
@@ -228,7 +228,7 @@ def _infer_waiting_pods(case: Case, claim: Object) -> list[Object]:
 def _find_unhealthy_provisioners(case: Case, class_name: str) -> frozenset[str]:
     """Return references to the unhealthy workloads that provision volumes for the StorageClass."""
     classes = (c for c in case.evidence.of(kinds.STORAGE_CLASS) if fields.name(c) == class_name)
-    provisioners = responsible(case, fields.text(next(classes, None), "provisioner"))
+    provisioners = find_controllers(case, fields.text(next(classes, None), "provisioner"))
     return frozenset(workload.ref for workload in provisioners if case.sick_of(workload))
 
 
@@ -298,7 +298,7 @@ def _explain_missing_driver(case: Case, claim: Object) -> _Explanation | None:
     messages = (fields.text(event, "message") for event in case.events(claim, "Provisioning", "ProvisioningFailed"))
     responded = any(map(_DRIVER_ACTIVITY.search, messages))
     # Drivers run in their own namespace or in kube-system.
-    collected = all_read(case.evidence, kinds.DAEMON_SET)
+    collected = is_fully_listed(case.evidence, kinds.DAEMON_SET)
     confirmed = collected and any(workload.namespace != fields.namespace(claim) for workload in case.workloads)
     timed_out = (
         case.evidence.pasted and (fields.integer(events[0], "count") or 0) > _MAX_WAIT_EVENTS if events else False
@@ -322,7 +322,7 @@ def _explain_missing_class(case: Case, claim: Object, class_name: str) -> _Expla
     """Explain a claim whose StorageClass does not exist, according to the collected classes or an event."""
     not_found = f'"{class_name}" not found'
     reported = any(not_found in fields.text(e, "message") for e in case.events(claim, "ProvisioningFailed"))
-    if not class_name or not (reported or all_read(case.evidence, kinds.STORAGE_CLASS)):
+    if not class_name or not (reported or is_fully_listed(case.evidence, kinds.STORAGE_CLASS)):
         return None
     cited = (citing.of_object(claim, "spec.storageClassName"),)
     remedy = Remedy(
@@ -343,7 +343,7 @@ def _explain_missing_default(case: Case, claim: Object) -> _Explanation | None:
     https://kubernetes.io/docs/concepts/storage/persistent-volumes/#retroactive-default-storageclass-assignment
     """
     classes = case.evidence.of(kinds.STORAGE_CLASS)
-    if not (classes and all_read(case.evidence, kinds.STORAGE_CLASS)) or "storageClassName" in fields.mapping(
+    if not (classes and is_fully_listed(case.evidence, kinds.STORAGE_CLASS)) or "storageClassName" in fields.mapping(
         claim, "spec"
     ):
         return None
@@ -362,7 +362,7 @@ def _explain_missing_default(case: Case, claim: Object) -> _Explanation | None:
 
 
 def _explain_missing_volume(case: Case, volume_name: str) -> _Explanation | None:
-    if volume_name and all_read(case.evidence, kinds.PERSISTENT_VOLUME):
+    if volume_name and is_fully_listed(case.evidence, kinds.PERSISTENT_VOLUME):
         return _Explanation("VolumeMissing", f"volume {volume_name} does not exist", 90, volume_name, ())
     return None
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -46,7 +46,7 @@ def _check_excluded_nodes(case: Case, workload: Workload) -> Iterator[Finding]:
         len(excluded) == len(eligible) and fields.integer(workload.object, "status", "desiredNumberScheduled") == 0
     )
     names = ", ".join(fields.name(n) for n, _ in excluded[:4])
-    yield of_workload(
+    yield build_workload_finding(
         Cause.UNSCHEDULABLE_TAINT,
         workload,
         confidence=_NO_PODS_CONFIDENCE if all_excluded else _TARGET_CONFIDENCE if is_target else _DEFAULT_CONFIDENCE,

@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
-from incident_agents.diagnosis.absence import lacks
+from incident_agents.diagnosis.absence import is_known_absent
 from incident_agents.diagnosis.analysers.scheduling.messages import CORDONED, Reason, reason_of
-from incident_agents.diagnosis.case import Case, grouped, once
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, placement, pods
 from incident_commander.evidence.owners import claims_of
@@ -33,7 +33,7 @@ class Filtered:
     passed: tuple[str, ...]
 
 
-def filtered(case: Case, pod: Object) -> Filtered:
+def run_filters(case: Case, pod: Object) -> Filtered:
     """Run the simulated filters for the pod against every node."""
     if (claim := _check_claims(case, pod)) is not None:
         return Filtered((claim,), ())
@@ -51,7 +51,7 @@ def _check_claims(case: Case, pod: Object) -> Reason | None:
     namespace = fields.namespace(pod)
     for name in claims_of(pod):
         claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, name)
-        if lacks(case.evidence, kinds.PERSISTENT_VOLUME_CLAIM, namespace, name):
+        if is_known_absent(case.evidence, kinds.PERSISTENT_VOLUME_CLAIM, namespace, name):
             return reason_of(f'persistentvolumeclaim "{name}" not found', 0)
         class_ = case.find(kinds.STORAGE_CLASS, "", fields.text(claim, "spec", "storageClassName"))
         binds_late = fields.text(class_, "volumeBindingMode") == "WaitForFirstConsumer"
@@ -60,11 +60,11 @@ def _check_claims(case: Case, pod: Object) -> Reason | None:
     return None
 
 
-@once
+@cached_per_case
 def _group_pods_by_node(case: Case) -> Mapping[str, Sequence[Object]]:
     """Return scheduled, non-terminal pods, keyed by node name."""
     placed = (p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.finished(p))
-    return grouped(placed, lambda pod: fields.text(pod, "spec", "nodeName"))
+    return group_by(placed, lambda pod: fields.text(pod, "spec", "nodeName"))
 
 
 def _get_node_pods(case: Case, node: Object) -> Sequence[Object]:
@@ -78,12 +78,12 @@ def _iter_rejections(case: Case, pod: Object, node: Object) -> Iterator[str]:
     for taint in fields.items(node, "spec", "taints"):
         if taint.get("effect") in ("NoSchedule", "NoExecute") and not placement.tolerates(pod, taint):
             yield f"node(s) had untolerated taint {{{fields.text(taint, 'key')}: {fields.text(taint, 'value')}}}"
-    if not (placement.selected(pod, node) and placement.liked(pod, node)):
+    if not (placement.matches_node_selector(pod, node) and placement.matches_node_affinity(pod, node)):
         yield "node(s) didn't match Pod's node affinity/selector"
     if host_ports(pod) & {port for other in _get_node_pods(case, node) for port in host_ports(other)}:
         yield "node(s) didn't have free ports for the requested pod ports"
-    yield from lacking(case, pod, node)
-    if not reachable(case, pod, node):
+    yield from find_insufficient_resources(case, pod, node)
+    if not can_attach_volumes(case, pod, node):
         yield "node(s) had volume node affinity conflict"
     yield from _check_topology_spread(case, pod, node)
     yield from _check_pod_affinity(case, pod, node)
@@ -101,7 +101,7 @@ def host_ports(pod: Object) -> set[tuple[str, int]]:
     return ports
 
 
-def requested(pod: Object, resource: str) -> Decimal:
+def compute_request(pod: Object, resource: str) -> Decimal:
     """Return the pod's effective request: the container sum or the largest init container, plus overhead."""
     pod_level = fields.quantity(pod, "spec", "resources", "requests", resource)
     total = max_init = Decimal(0)
@@ -121,7 +121,7 @@ def requested(pod: Object, resource: str) -> Decimal:
     return (pod_level if pod_level is not None else max(total, max_init)) + overhead
 
 
-@once
+@cached_per_case
 def _compute_free(case: Case, node: Object, resource: str) -> Decimal | None:
     """Return the node's allocatable amount minus the requests of known pods, or None if it reports no capacity."""
     node_pods = _get_node_pods(case, node)
@@ -132,11 +132,11 @@ def _compute_free(case: Case, node: Object, resource: str) -> Decimal | None:
         max_pods = fields.quantity(allocatable, "pods")
         return max_pods - len(node_pods) if max_pods is not None else None
     return (fields.quantity(allocatable, resource) or Decimal(0)) - sum(
-        (requested(p, resource) for p in node_pods), Decimal(0)
+        (compute_request(p, resource) for p in node_pods), Decimal(0)
     )
 
 
-def wanted(pod: Object) -> set[str]:
+def list_requested_resources(pod: Object) -> set[str]:
     """Return the names of the resources for which the pod sets a request or limit."""
     parts = [
         fields.mapping(pod, "spec", "resources"),
@@ -145,30 +145,30 @@ def wanted(pod: Object) -> set[str]:
     return {name for part in parts for key in ("requests", "limits") for name in fields.mapping(part, key)}
 
 
-def tightest(case: Case, pod: Object, nodes: Sequence[Object]) -> str:
+def find_scarcest_resource(case: Case, pod: Object, nodes: Sequence[Object]) -> str:
     """Return the resource with the highest ratio of the pod's request to free node capacity, or "" if unknown."""
     ratios: dict[str, Decimal] = {}
-    for resource in wanted(pod):
+    for resource in list_requested_resources(pod):
         max_free = max(
             (free for n in nodes if (free := _compute_free(case, n, resource)) is not None), default=Decimal(0)
         )
         if max_free > 0:
-            ratios[resource] = requested(pod, resource) / max_free
+            ratios[resource] = compute_request(pod, resource) / max_free
     return max(sorted(ratios), key=lambda r: ratios[r], default="")
 
 
-def lacking(case: Case, pod: Object, node: Object) -> Iterator[str]:
+def find_insufficient_resources(case: Case, pod: Object, node: Object) -> Iterator[str]:
     """Yield the scheduler's message for each resource that the node has too little of for the pod."""
     slots = _compute_free(case, node, "pods")
     if slots is not None and slots < 1:
         yield "Too many pods"
-    for resource in sorted(wanted(pod)):
+    for resource in sorted(list_requested_resources(pod)):
         free = _compute_free(case, node, resource)
-        if free is not None and requested(pod, resource) > max(free, Decimal(0)):
+        if free is not None and compute_request(pod, resource) > max(free, Decimal(0)):
             yield f"Insufficient {resource}"
 
 
-def reachable(case: Case, pod: Object, node: Object) -> bool:
+def can_attach_volumes(case: Case, pod: Object, node: Object) -> bool:
     """Return True if the volumes of the pod's bound claims can be used on the node."""
     for name in claims_of(pod):
         claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), name)
@@ -179,7 +179,7 @@ def reachable(case: Case, pod: Object, node: Object) -> bool:
     return True
 
 
-def tied_to(case: Case, namespace: str, name: str) -> str:
+def describe_volume_location(case: Case, namespace: str, name: str) -> str:
     """Return ``zone Z`` or ``node N`` from the node affinity of the claim's volume, or "" if unknown."""
     claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, name)
     volume = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(claim, "spec", "volumeName"))
@@ -247,7 +247,7 @@ def _check_pod_affinity(case: Case, pod: Object, node: Object) -> Iterator[str]:
             yield "node(s) didn't satisfy existing pods anti-affinity rules"
 
 
-@once
+@cached_per_case
 def _iter_anti_affinity_rules(case: Case) -> Iterator[tuple[Object, Object, dict[str, Any]]]:
     """Yield the pod, node and rule for each required anti-affinity rule of a scheduled pod."""
     for node in case.evidence.of(kinds.NODE):

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -20,7 +20,7 @@ _KUEUE_PREFIX = "kueue.x-k8s.io/"
 """Waiting for hours in Kueue is normal: https://kueue.sigs.k8s.io/docs/tasks/run/plain_pods/"""
 
 
-def gated(case: Case) -> Iterator[Finding]:
+def find_gated_pods(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload with pods blocked by a scheduling gate."""
     for workload in case.workloads:
         blocked = [pod for pod in case.sick_of(workload) if fields.items(pod, "spec", "schedulingGates")]
@@ -38,7 +38,7 @@ def gated(case: Case) -> Iterator[Finding]:
             if queued
             else f"Check that the controller responsible for removing {reason} is running, and what it is waiting for."
         )
-        yield of_workload(
+        yield build_workload_finding(
             Cause.RECONCILIATION_PAUSED,
             workload,
             blocked,

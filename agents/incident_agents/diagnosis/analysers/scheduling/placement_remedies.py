@@ -25,7 +25,7 @@ https://kubernetes.io/docs/reference/labels-annotations-taints/
 """
 
 
-def loosened(case: Case, pod: Object, constraint: str) -> str:
+def advise_on_constraint(case: Case, pod: Object, constraint: str) -> str:
     """Return advice for relaxing the constraint, or "" if there is nothing specific to add.
 
     Also return "" right after a rollout, because rolling back is the quicker fix.
@@ -55,7 +55,7 @@ def loosened(case: Case, pod: Object, constraint: str) -> str:
     return _advise_on_spread(case, pod, workload, target) if constraint == "topologySpreadConstraints" else ""
 
 
-def unlabelled(case: Case, pod: Object) -> str:
+def find_missing_topology_key(case: Case, pod: Object) -> str:
     """Return a required topologyKey that no node has as a label, or "". The scheduler skips nodes without it.
 
     https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/#implicit-conventions
@@ -68,7 +68,7 @@ def unlabelled(case: Case, pod: Object) -> str:
 
 def _advise_on_spread(case: Case, pod: Object, workload: Workload | None, target: str) -> str:
     relaxed_setting = f"whenUnsatisfiable: ScheduleAnyway in topologySpreadConstraints of {target}"
-    if (key := unlabelled(case, pod)) in RENAMED:
+    if (key := find_missing_topology_key(case, pod)) in RENAMED:
         return Remedy(
             f"Set the topologyKey of {target} to {RENAMED[key]}: nodes no longer have the old label.", target=target
         )
@@ -124,7 +124,7 @@ def _advise_on_node_selector(nodes: Sequence[Object], selector: Mapping[str, str
     return ""
 
 
-def tolerated(pod: Object, taint: str) -> str:
+def advise_on_renamed_taint(pod: Object, taint: str) -> str:
     """Return advice if the pod tolerates the taint only under its deprecated name, otherwise ""."""
     former = next((old for old, new in RENAMED.items() if new == taint), "")
     if former and any(toleration.get("key") == former for toleration in fields.items(pod, "spec", "tolerations")):

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.reasons.changes import ago
+from incident_agents.diagnosis.reasons.changes import format_age
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -30,7 +30,7 @@ class Preemption:
     by_default: Object | None = None
 
 
-def preempted(case: Case, workload: Workload) -> Preemption | None:
+def find_preemption(case: Case, workload: Workload) -> Preemption | None:
     """Return the recent preemption of one of the workload's pods, or None."""
     report = _find_in_conditions(case, workload) or _find_in_events(case, workload)
     if report is None:
@@ -60,7 +60,7 @@ def preempted(case: Case, workload: Workload) -> Preemption | None:
             ),
             cited,
         )
-    age_note = f", created {ago(case, created_at)}" if created_at is not None else ""
+    age_note = f", created {format_age(case, created_at)}" if created_at is not None else ""
     return Preemption(
         f"{detail}; that class is the global default{age_note}",
         f"PriorityClass {name} lets every new pod preempt running pods. Recreate it without globalDefault, use it "

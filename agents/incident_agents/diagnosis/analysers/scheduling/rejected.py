@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, of_object, of_workload
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -27,7 +27,7 @@ _REJECTION_REASON = re.compile(r"OutOf(?P<resource>\S+)|UnexpectedAdmissionError
 _DEVICE = re.compile(r"(?:unhealthy devices?|unavailable for) (?P<what>[\w./-]+)")
 
 
-def refused(case: Case) -> Iterator[Finding]:
+def find_kubelet_rejections(case: Case) -> Iterator[Finding]:
     """Yield a finding for each node and rejection reason, or for the workload if it may bypass the scheduler."""
     rejections = []
     for workload in case.workloads:
@@ -36,7 +36,7 @@ def refused(case: Case) -> Iterator[Finding]:
             yield finding
         else:
             rejections += [(workload, pod) for pod in rejected]
-    for pairs in grouped(
+    for pairs in group_by(
         rejections, lambda pair: (_get_node_name(pair[1]), fields.text(pair[1], "status", "reason"))
     ).values():
         name = _get_node_name(pairs[0][1])
@@ -81,7 +81,7 @@ def _check_scheduler_bypass(workload: Workload, rejected: list[Object]) -> Findi
             target=workload.short,
         )
         evidence.insert(0, citing.of_object(workload.object, "spec.template.spec.nodeName"))
-    return of_workload(
+    return build_workload_finding(
         Cause.UNSCHEDULABLE_RESOURCES,
         workload,
         rejected,
@@ -116,7 +116,7 @@ def _build_finding(node: Object, workloads: list[Workload], rejected: list[Objec
         )
     has_impact = any(w.health.healthy is False for w in workloads)
     workload_refs = ", ".join(dict.fromkeys(workload.ref for workload in workloads))
-    return of_object(
+    return build_object_finding(
         cause,
         node,
         confidence=_IMPACT_CONFIDENCE if has_impact else _REPLACED_CONFIDENCE,

@@ -8,7 +8,7 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
+from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.trim import event_time
@@ -92,7 +92,7 @@ def scale_up(case: Case, pod: Object) -> ScaleUp | None:
                 or _check_provision_timeout(case, event)
                 or ScaleUp("", _IN_PROGRESS_TEXT, "Wait for the new node.", citing.of_event(event))
             )
-        match = recognised(fields.text(event, "message"), _FAILURES)
+        match = match_failure_mode(fields.text(event, "message"), _FAILURES)
         # Prefer the cloud provider's error to the backoff that follows it.
         if match is not None and (outcome is None or outcome.reason == "GroupInBackoff"):
             failure, groups = match

@@ -9,20 +9,24 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.scheduling import filters
 from incident_agents.diagnosis.analysers.scheduling.messages import MISSING_CLAIM, TAINT, Reason, parse, reason_of
-from incident_agents.diagnosis.analysers.scheduling.placement_remedies import loosened, tolerated, unlabelled
-from incident_agents.diagnosis.analysers.scheduling.preemption import preempted
-from incident_agents.diagnosis.analysers.scheduling.rejected import refused
+from incident_agents.diagnosis.analysers.scheduling.placement_remedies import (
+    advise_on_constraint,
+    advise_on_renamed_taint,
+    find_missing_topology_key,
+)
+from incident_agents.diagnosis.analysers.scheduling.preemption import find_preemption
+from incident_agents.diagnosis.analysers.scheduling.rejected import find_kubelet_rejections
 from incident_agents.diagnosis.analysers.scheduling.scale_ups import scale_up
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.controllers import (
     AUTOSCALER,
     CLOUD,
-    awaited,
-    goes_by_itself,
-    opener,
-    responsible,
+    find_controllers,
+    find_startup_taint,
+    find_taint_removers,
+    is_startup_taint,
 )
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -78,9 +82,11 @@ _SIMULATED_PENALTY, _INCONCLUSIVE_PENALTY = 4, 26
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for workloads with unschedulable pods, and for nodes that are cordoned or reject pods."""
-    for group in grouped((pair for pair in case.sick if _is_unschedulable(pair[1])), lambda pair: pair[0].ref).values():
+    for group in group_by(
+        (pair for pair in case.sick if _is_unschedulable(pair[1])), lambda pair: pair[0].ref
+    ).values():
         yield from _build_findings(case, group[0][0], [pod for _, pod in group])
-    yield from refused(case)
+    yield from find_kubelet_rejections(case)
 
 
 def _is_unschedulable(pod: Object) -> bool:
@@ -120,7 +126,7 @@ def _build_findings(case: Case, workload: Workload, waiting: list[Object]) -> It
             continue
         note, facts, citations = _explain_reason(case, pod, reason)
         autoscaling = scale_up(case, pod) if rank == 0 else None
-        preemption = preempted(case, workload) if reason.cause is Cause.UNSCHEDULABLE_RESOURCES else None
+        preemption = find_preemption(case, workload) if reason.cause is Cause.UNSCHEDULABLE_RESOURCES else None
         if preemption is not None:
             note, citations = f"{note}; {preemption.words}", [*citations, *preemption.cited]
             facts = {"remedy": preemption.remedy} | facts
@@ -141,7 +147,7 @@ def _build_findings(case: Case, workload: Workload, waiting: list[Object]) -> It
             elif "ReadWriteOncePod" in reason.detail:
                 facts["remedy"] = workload.one_by_one
         scope = f"on {reason.nodes} node{'s' if reason.nodes > 1 else ''}" if reason.nodes else "on all nodes"
-        finding = of_workload(
+        finding = build_workload_finding(
             reason.cause,
             workload,
             waiting,
@@ -160,13 +166,13 @@ def _simulate_filters(case: Case, pod: Object) -> tuple[list[Reason], int]:
 
     If a node passes every filter, assume that uncollected pods use its capacity.
     """
-    result = filters.filtered(case, pod)
+    result = filters.run_filters(case, pod)
     if not result.passed and not result.reasons and scale_up(case, pod) is not None:  # no nodes were collected
         return [Reason(Cause.UNSCHEDULABLE_RESOURCES, 0, "Insufficient room")], _SIMULATED_PENALTY
     if not result.passed:
         return list(result.reasons), _SIMULATED_PENALTY
     nodes = [n for n in case.evidence.of(kinds.NODE) if fields.name(n) in result.passed]
-    scarcest = filters.tightest(case, pod, nodes)
+    scarcest = filters.find_scarcest_resource(case, pod, nodes)
     shortage = [Reason(Cause.UNSCHEDULABLE_RESOURCES, len(nodes), f"Insufficient {scarcest}")] if scarcest else []
     return [*shortage, *result.reasons], _INCONCLUSIVE_PENALTY
 
@@ -217,7 +223,7 @@ def _mark_background(case: Case, pod: Object, reasons: list[Reason]) -> list[Rea
 
 def _find_eligible_nodes(case: Case, pod: Object) -> list[Object]:
     """Return the nodes that satisfy the pod's selector, node affinity and volume topology."""
-    return [n for n in placement.allowed(pod, case.evidence.of(kinds.NODE)) if filters.reachable(case, pod, n)]
+    return [n for n in placement.allowed(pod, case.evidence.of(kinds.NODE)) if filters.can_attach_volumes(case, pod, n)]
 
 
 def _is_dedicated_control_plane(node: Object, nodes: Sequence[Object]) -> bool:
@@ -271,8 +277,8 @@ def _describe_reservations(case: Case, pod: Object, resource: str) -> str:
     """Return a summary suffix if many similar pods, such as previews or CI runs, reserve much of the resource."""
     total = sum(fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.of(kinds.NODE))
     placed = [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.finished(p)]
-    for prefix, group in sorted(grouped(placed, _get_name_prefix).items(), key=lambda item: -len(item[1]))[:1]:
-        reserved = sum(filters.requested(p, resource) for p in group)
+    for prefix, group in sorted(group_by(placed, _get_name_prefix).items(), key=lambda item: -len(item[1]))[:1]:
+        reserved = sum(filters.compute_request(p, resource) for p in group)
         if (
             len(group) >= _MIN_GROUP_PODS
             and total
@@ -311,7 +317,7 @@ def _explain_shortage(case: Case, pod: Object, resource: str) -> tuple[str, dict
             "Add nodes, or allow more pods per node: use larger machines, raise the kubelet's maxPods, and on AWS "
             "set ENABLE_PREFIX_DELEGATION in the VPC CNI."
         )
-    elif any(allocatable) and filters.requested(pod, resource) > max(allocatable):
+    elif any(allocatable) and filters.compute_request(pod, resource) > max(allocatable):
         note = f"{note}, more than any node's allocatable capacity"
         facts["remedy"] = (
             f"Lower the request for {resource}, or add larger nodes: more nodes of the same size will not help."
@@ -325,20 +331,24 @@ def _explain_reason(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[
         return _explain_shortage(case, pod, resource)
     if reason.cause is Cause.UNSCHEDULABLE_TAINT:
         match = TAINT.search(reason.detail)
-        remedy = _advise_on_temporary_taint(case, reason.taint) or tolerated(pod, reason.taint)
+        remedy = _advise_on_temporary_taint(case, reason.taint) or advise_on_renamed_taint(pod, reason.taint)
         return "", {"taint": match["taint"] if match is not None else "", "remedy": remedy}, []
     if reason.cause is Cause.UNSCHEDULABLE_AFFINITY:
         constraint, cited = _identify_constraint(pod, reason.detail, case.evidence.of(kinds.NODE))
-        key = unlabelled(case, pod) if constraint == "topologySpreadConstraints" else ""
+        key = find_missing_topology_key(case, pod) if constraint == "topologySpreadConstraints" else ""
         note = f"; it must spread by the label {key}, which no node has" if key else ""
-        return note, {"constraint": constraint, "remedy": loosened(case, pod, constraint)}, cited
+        return note, {"constraint": constraint, "remedy": advise_on_constraint(case, pod, constraint)}, cited
     if reason.cause is Cause.UNSCHEDULABLE_VOLUME:
         missing = MISSING_CLAIM.search(reason.detail)
         claims = claims_of(pod)
         pending = [c for c in claims if _get_claim_phase(case, pod, c) not in ("Bound", "")]
         claim = missing["claim"] if missing is not None else next(iter(pending or claims), "")
         remedy = _advise_on_volume(reason)
-        location = filters.tied_to(case, fields.namespace(pod), claim) if "node affinity" in reason.detail else ""
+        location = (
+            filters.describe_volume_location(case, fields.namespace(pod), claim)
+            if "node affinity" in reason.detail
+            else ""
+        )
         scope, _, name = location.partition(" ")
         if scope == "zone":
             remedy = f"Add a node in {location}, where its volume is, or restore its data into a new volume elsewhere."
@@ -367,7 +377,7 @@ def _explain_reason(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[
 def _advise_on_temporary_taint(case: Case, taint: str) -> str:
     """Return advice for a taint that a controller should remove, or "" for other taints."""
     remedy = next((advice for key, advice in _TEMPORARY_TAINTS.items() if taint.startswith(key)), "")
-    if taint.startswith(_CLOUD_TAINT_PREFIX) and not responsible(case, CLOUD):
+    if taint.startswith(_CLOUD_TAINT_PREFIX) and not find_controllers(case, CLOUD):
         return f"{remedy} None is running in the cluster: install it unless your cloud provider hosts it."
     return remedy
 
@@ -410,7 +420,7 @@ def _identify_constraint(pod: Object, detail: str, nodes: Sequence[Object]) -> t
     if "pod affinity" in text:
         return "podAffinity", [citing.of_object(pod, "spec.affinity")]
     selector = bool(fields.mapping(pod, "spec", "nodeSelector"))
-    if selector and placement.required_terms(pod) and any(placement.selected(pod, n) for n in nodes):
+    if selector and placement.required_terms(pod) and any(placement.matches_node_selector(pod, n) for n in nodes):
         selector = False  # a node matches the selector, so the affinity is the cause
     if selector:
         return "nodeSelector", [citing.of_object(pod, "spec.nodeSelector")]
@@ -424,10 +434,10 @@ def _get_claim_phase(case: Case, pod: Object, claim: str) -> str:
 
 def _is_startup_taint_overdue(case: Case, pod: Object, reason: Reason) -> bool:
     """Return True if a controller is overdue in removing a startup taint that blocks the pod."""
-    waiting = [n for n in case.evidence.of(kinds.NODE) if awaited(n) == reason.taint] or [pod]
+    waiting = [n for n in case.evidence.of(kinds.NODE) if find_startup_taint(n) == reason.taint] or [pod]
     creation_times = [at for obj in waiting if (at := fields.created(obj)) is not None]
     return (
-        goes_by_itself(reason.taint)
+        is_startup_taint(reason.taint)
         and bool(creation_times)
         and case.now - min(creation_times) > _STARTUP_TAINT_TIMEOUT
     )
@@ -446,15 +456,15 @@ def _list_dependencies(case: Case, pod: Object, reason: Reason) -> list[str]:
 def _iter_capacity_controllers(case: Case) -> Iterator[Workload]:
     """Yield the controllers that provide capacity: those that remove startup taints, and node autoscalers."""
     for node in case.evidence.of(kinds.NODE):
-        yield from opener(case, node)
-    yield from responsible(case, AUTOSCALER)
+        yield from find_taint_removers(case, node)
+    yield from find_controllers(case, AUTOSCALER)
 
 
 def _list_reason_dependencies(case: Case, pod: Object, reason: Reason) -> list[str]:
     if reason.cause is Cause.UNSCHEDULABLE_VOLUME:
         return [f"PersistentVolumeClaim/{fields.namespace(pod)}/{c}" for c in claims_of(pod)]
     if reason.cause is Cause.UNSCHEDULABLE_RESOURCES and "/" in reason.detail:
-        return [w.ref for w in responsible(case, reason.detail.split()[-1])]  # the device plugin
+        return [w.ref for w in find_controllers(case, reason.detail.split()[-1])]  # the device plugin
     if reason.cause is Cause.UNSCHEDULABLE_TAINT and f"{{{_NODE_TAINT_PREFIX}" in reason.detail:
         return [
             f"Node/{fields.name(n)}" for n in case.evidence.of(kinds.NODE) if _is_tainted_or_unready(n, reason.taint)
@@ -470,7 +480,7 @@ def _is_tainted_or_unready(node: Object, taint: str) -> bool:
 
 def _fits_cordoned_node(case: Case, pod: Object) -> bool:
     """Return True if an eligible cordoned node has enough free capacity for the pod."""
-    return any(not any(filters.lacking(case, pod, n)) for n in _find_cordoned_nodes(case, pod))
+    return any(not any(filters.find_insufficient_resources(case, pod, n)) for n in _find_cordoned_nodes(case, pod))
 
 
 def _find_cordoned_nodes(case: Case, pod: Object) -> list[Object]:
@@ -488,7 +498,7 @@ def _report_cordoned_node(
     ready = _find_cordoned_nodes(case, waiting[0])
     objects = [target_of(n) for n in ready]
     names, verb = ", ".join(o.name for o in objects) or "a node", "are" if len(objects) > 1 else "is"
-    finding = of_workload(
+    finding = build_workload_finding(
         Cause.NODE_CORDONED,
         workload,
         waiting,

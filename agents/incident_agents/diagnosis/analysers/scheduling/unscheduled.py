@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 
-from incident_agents.diagnosis.analysers.scheduling.gates import gated
-from incident_agents.diagnosis.case import Case, grouped
+from incident_agents.diagnosis.analysers.scheduling.gates import find_gated_pods
+from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -32,9 +32,9 @@ _DEFAULT_SCHEDULER = "default-scheduler"
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each scheduler that ignores its pods, and for each workload with gated pods."""
-    yield from gated(case)
+    yield from find_gated_pods(case)
     waiting = ((workload, pod) for workload, pod in case.sick if _is_ignored(case, pod))
-    by_scheduler = grouped(waiting, lambda pair: fields.text(pair[1], "spec", "schedulerName") or _DEFAULT_SCHEDULER)
+    by_scheduler = group_by(waiting, lambda pair: fields.text(pair[1], "spec", "schedulerName") or _DEFAULT_SCHEDULER)
     for scheduler, ignored in by_scheduler.items():
         yield _build_finding(case, scheduler, ignored)
 

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from incident_agents.diagnosis.absence import lacks
+from incident_agents.diagnosis.absence import is_known_absent
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -57,7 +57,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         confidence, note = _confidence(case, workload, missing)
         problem = f"has no key {missing.key}" if missing.key else "does not exist"
         fact = "configMap" if missing.kind == kinds.CONFIG_MAP else "secret"
-        yield of_workload(
+        yield build_workload_finding(
             Cause.CONFIG_MISSING,
             workload,
             unhealthy,
@@ -106,7 +106,7 @@ _BUILT_IN_CONFIG_MAPS = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt
 
 
 def _is_required_and_missing(case: Case, pod: Object, use: Use) -> bool:
-    return use.needed and lacks(case.evidence, use.kind, fields.namespace(pod), use.name)
+    return use.needed and is_known_absent(case.evidence, use.kind, fields.namespace(pod), use.name)
 
 
 def absent(evidence: Evidence, namespace: str, spec: dict[str, Any]) -> Iterator[tuple[Kind, str]]:
@@ -115,7 +115,7 @@ def absent(evidence: Evidence, namespace: str, spec: dict[str, Any]) -> Iterator
     for container in all_containers(spec):
         uses += of_environment(container)
     for kind, name in dict.fromkeys((use.kind, use.name) for use in uses if use.needed):
-        if name not in _BUILT_IN_CONFIG_MAPS and lacks(evidence, kind, namespace, name):
+        if name not in _BUILT_IN_CONFIG_MAPS and is_known_absent(evidence, kind, namespace, name):
             yield kind, name
 
 

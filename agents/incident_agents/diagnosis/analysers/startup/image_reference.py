@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.absence import lacks
-from incident_agents.diagnosis.case import Case, once
+from incident_agents.diagnosis.absence import is_known_absent
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology.configuration import secret_holders
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -35,7 +35,7 @@ class Reference:
     tag: str
 
 
-def parsed(image: str) -> Reference:
+def parse_image(image: str) -> Reference:
     """Parse an image reference. As in container runtimes, a host must contain a dot or colon, or be "localhost"."""
     host, slash, name = image.partition("/")
     if not slash or not ("." in host or ":" in host or host == "localhost"):
@@ -45,15 +45,15 @@ def parsed(image: str) -> Reference:
     return Reference(host, repository, at + digest or colon + tag)
 
 
-def guessed(case: Case, pod: Object, image: str, previous: str) -> list[tuple[Cause, int, str]]:
+def infer_pull_causes(case: Case, pod: Object, image: str, previous: str) -> list[tuple[Cause, int, str]]:
     """Return possible causes of an unexplained pull failure with a low confidence and a reason, most likely first."""
-    reference = parsed(image)
+    reference = parse_image(image)
     missing = [
         s for s in pull_secrets(pod) if _is_secret_missing(case, pod, s) and not _is_used_by_running_pod(case, s)
     ]
     if missing:
         return [(Cause.IMAGE_PULL_UNAUTHORIZED, 74, f"its pull secret {missing[0]} does not exist")]
-    pulled = [parsed(i) for i in [*_pulled_images(case), previous] if i]
+    pulled = [parse_image(i) for i in [*_pulled_images(case), previous] if i]
     if any(k == reference for k in pulled):
         reason = "the same image runs elsewhere, so this node cannot reach the registry or is not authorised"
         return [(Cause.IMAGE_REGISTRY_UNREACHABLE, 58, reason), (Cause.IMAGE_PULL_UNAUTHORIZED, 52, reason)]
@@ -81,25 +81,25 @@ def guessed(case: Case, pod: Object, image: str, previous: str) -> list[tuple[Ca
 
 def without_login(case: Case, pod: Object, image: str) -> bool:
     """Return True if the pod has no pull Secret but all running pods that use the same registry have one."""
-    peers = _running_pods_by_registry(case).get(parsed(image).host, [])
+    peers = _running_pods_by_registry(case).get(parse_image(image).host, [])
     return not pull_secrets(pod) and bool(peers) and all(pull_secrets(p) for p in peers)
 
 
 def logged_in_by_node(case: Case, pod: Object, image: str) -> bool:
     """Return True if neither the pod nor the running pods that use its registry have a pull Secret."""
-    peers = _running_pods_by_registry(case).get(parsed(image).host, [])
+    peers = _running_pods_by_registry(case).get(parse_image(image).host, [])
     return not pull_secrets(pod) and bool(peers) and not any(pull_secrets(p) for p in peers)
 
 
 def problem(image: str) -> str:
     """Return the likely ``problem`` fact for an unreachable registry: DNS, unless the registry is well known."""
-    return "Network" if _WELL_KNOWN_REGISTRY.search(parsed(image).host) else "DNS"
+    return "Network" if _WELL_KNOWN_REGISTRY.search(parse_image(image).host) else "DNS"
 
 
-@once
+@cached_per_case
 def registries(case: Case) -> list[str]:
     """Return the registry hosts of all successfully pulled images."""
-    return sorted({parsed(image).host for image in _pulled_images(case)})
+    return sorted({parse_image(image).host for image in _pulled_images(case)})
 
 
 def pull_secrets(pod: Object) -> list[str]:
@@ -121,15 +121,15 @@ def absent_secrets(case: Case, pod: Object, events: Iterable[Object]) -> list[st
     ]
 
 
-@once
-def holders(case: Case, secret: str) -> list[str]:
+@cached_per_case
+def find_secret_namespaces(case: Case, secret: str) -> list[str]:
     """Return the namespaces that contain a Secret of this name, or else whose running pods use it as a pull Secret."""
     used = {fields.namespace(pod) for pod, images in _running_images(case) if images and secret in pull_secrets(pod)}
     return secret_holders(case, secret) or sorted(used)
 
 
 def _is_secret_missing(case: Case, pod: Object, name: str) -> bool:
-    return lacks(case.evidence, kinds.SECRET, fields.namespace(pod), name)
+    return is_known_absent(case.evidence, kinds.SECRET, fields.namespace(pod), name)
 
 
 def _is_used_by_running_pod(case: Case, secret: str) -> bool:
@@ -137,12 +137,12 @@ def _is_used_by_running_pod(case: Case, secret: str) -> bool:
     return any(images and secret in pull_secrets(pod) for pod, images in _running_images(case))
 
 
-@once
+@cached_per_case
 def _running_pods_by_registry(case: Case) -> dict[str, list[Object]]:
     """Map each registry host to the pods running its images."""
     by_host: dict[str, list[Object]] = {}
     for pod, images in _running_images(case):
-        for host in {parsed(image).host for image in images}:
+        for host in {parse_image(image).host for image in images}:
             by_host.setdefault(host, []).append(pod)
     return by_host
 
@@ -153,7 +153,7 @@ def _running_images(case: Case) -> Iterator[tuple[Object, list[str]]]:
         yield pod, [fields.text(c.spec, "image") for c in pods.containers(pod) if c.running]
 
 
-@once
+@cached_per_case
 def _pulled_images(case: Case) -> list[str]:
     """Return the images of running and terminated containers."""
     containers = (c for w in case.workloads for p in w.living for c in pods.containers(p))

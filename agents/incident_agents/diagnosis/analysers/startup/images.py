@@ -17,12 +17,12 @@ from incident_agents.diagnosis.analysers.startup.pull_failures import (
     failure_of,
     mirror,
 )
-from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.case import Case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_agents.diagnosis.topology.names import nearest
-from incident_agents.diagnosis.topology.registries import serving
+from incident_agents.diagnosis.topology.registries import find_registry_workloads
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -61,7 +61,7 @@ _IMAGE_IN_MESSAGE = re.compile(r'\bimage (?:tag )?"(?P<image>[^"\s]{1,512})"')
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for each container that is waiting for its image."""
     waiting = ((w, pod, c) for w, pod in case.sick for c in pods.containers(pod) if c.waiting in _REASONS)
-    for group in grouped(waiting, lambda entry: (entry[0].ref, entry[2].name)).values():
+    for group in group_by(waiting, lambda entry: (entry[0].ref, entry[2].name)).values():
         workload, _, container = group[0]
         yield from _build_findings(case, workload, [pod for _, pod, _ in group], container)
 
@@ -109,7 +109,9 @@ def _build_findings(
             PullFailure("", description, cause=cause, sure=confidence, problem=image_reference.problem(image)),
             f"{_INFERRED_SUMMARIES[cause]}: {description}",
         )
-        for cause, confidence, description in (image_reference.guessed(case, pod, image, previous) if image else ())
+        for cause, confidence, description in (
+            image_reference.infer_pull_causes(case, pod, image, previous) if image else ()
+        )
     ]
     tail = f"; the newest revision changed it from {previous}" if changed else ""
     can_roll_back = workload.recent_rollout and workload.served is not None
@@ -124,7 +126,7 @@ def _build_findings(
                 action=f"Use {new_image[:120]}, a copy in your own registry, or a newer image.",
             )
         advice = advice_about(message)
-        yield of_workload(
+        yield build_workload_finding(
             failure.cause,
             workload,
             unhealthy,
@@ -140,7 +142,9 @@ def _build_findings(
                 "avoid": advice.get("avoid", failure.cause.record.avoid),
                 "problem": failure.problem if failure.cause is Cause.IMAGE_REGISTRY_UNREACHABLE else "",
             },
-            depends_on=serving(case, image) if failure.cause is Cause.IMAGE_REGISTRY_UNREACHABLE else (),
+            depends_on=find_registry_workloads(case, image)
+            if failure.cause is Cause.IMAGE_REGISTRY_UNREACHABLE
+            else (),
         )
 
 
@@ -155,7 +159,7 @@ def _image_from_events(case: Case, pod: Object) -> str:
 
 def _build_disk_full_finding(workload: Workload, unhealthy: list[Object], image: str, events: list[Object]) -> Finding:
     name = fields.name(unhealthy[0])
-    return of_workload(
+    return build_workload_finding(
         Cause.NODE_PRESSURE,
         workload,
         unhealthy,
@@ -211,7 +215,7 @@ def _describe_failure(failure: PullFailure, placeholders: dict[str, str], messag
 
 def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str, absent: list[str]) -> dict[str, str]:
     """Return the placeholder values for advice. ``absent`` lists the pod's missing pull Secrets."""
-    reference = image_reference.parsed(image)
+    reference = image_reference.parse_image(image)
     node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
     secrets = " or ".join(image_reference.pull_secrets(pod))
     login = Remedy(
@@ -225,7 +229,7 @@ def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str,
         )
     if secrets:
         login = f"Correct the credentials for {reference.host} in pull Secret {secrets}."
-    namespaces = image_reference.holders(case, absent[0]) if absent else []
+    namespaces = image_reference.find_secret_namespaces(case, absent[0]) if absent else []
     if absent:
         contents = (
             f"as a copy of the one in {namespaces[0]}" if namespaces else f"with credentials for {reference.host}"

@@ -9,9 +9,9 @@ from difflib import get_close_matches
 from typing import Any
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.log_matches import last_said
+from incident_agents.diagnosis.symptoms.log_matches import find_last_match
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -84,7 +84,7 @@ def _check_subpaths(case: Case, pod: Object, container: pods.Container) -> Itera
     for n, mount in enumerate(fields.items(container.spec, "volumeMounts")):
         sources, sub_path = _mount_sources(case, pod, mount), fields.text(mount, "subPath")
         if sub_path and sources and all(s.names is not None and sub_path not in s.names for s in sources):
-            error = last_said(case, pod, container.name, _FILE_MISSING)
+            error = find_last_match(case, pod, container.name, _FILE_MISSING)
             cited = citing.of_object(pod, f"{container.spec_path}.volumeMounts[{n}].subPath")
             yield _MissingKey(
                 f"file {sub_path}",
@@ -95,7 +95,7 @@ def _check_subpaths(case: Case, pod: Object, container: pods.Container) -> Itera
 
 
 def _check_files(case: Case, pod: Object, container: pods.Container) -> Iterator[_MissingKey]:
-    error = last_said(case, pod, container.name, _FILE_MISSING)
+    error = find_last_match(case, pod, container.name, _FILE_MISSING)
     paths = [match[0] for match in _PATH.finditer(error[1][:SEARCHED])] if error is not None else []
     for n, mount in enumerate(fields.items(container.spec, "volumeMounts")):
         directory = f"{fields.text(mount, 'mountPath').rstrip('/')}/"
@@ -107,7 +107,7 @@ def _check_files(case: Case, pod: Object, container: pods.Container) -> Iterator
 
 
 def _check_variables(case: Case, pod: Object, container: pods.Container) -> Iterator[_MissingKey]:
-    error = last_said(case, pod, container.name, _VARIABLE_MISSING)
+    error = find_last_match(case, pod, container.name, _VARIABLE_MISSING)
     match = _VARIABLE_MISSING.match(error[1]) if error is not None else None
     name = next((text for text in match.groups() if text), "") if match is not None else ""
     env_from = fields.items(container.spec, "envFrom")
@@ -166,7 +166,7 @@ def _build_finding(workload: Workload, pod: Object, container: pods.Container, m
                 target=f"{source.kind}/{source.name}",
             )
         )
-    return of_workload(
+    return build_workload_finding(
         Cause.CONFIG_MISSING,
         workload,
         [pod],

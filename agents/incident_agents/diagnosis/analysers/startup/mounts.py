@@ -8,12 +8,12 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.analysers.startup.startup import waits_for_start
-from incident_agents.diagnosis.case import Case, claim_of, grouped
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.case import Case, claim_of, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
-from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
-from incident_agents.diagnosis.topology.controllers import responsible
+from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
+from incident_agents.diagnosis.topology.controllers import find_controllers
 from incident_agents.diagnosis.topology.file_servers import server_of, server_of_volume
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -192,18 +192,18 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _check_nodes(case: Case) -> Iterator[Finding]:
     """Yield a finding if a single node cannot mount a volume that another node can."""
     waiting = [(pod, e) for _, pod in case.sick if waits_for_start(pod) for e in case.events(pod, "FailedMount")]
-    classified = [(pod, e, recognised(fields.text(e, "message"), _FAILURES)) for pod, e in waiting]
+    classified = [(pod, e, match_failure_mode(fields.text(e, "message"), _FAILURES)) for pod, e in waiting]
     node_failures = [
         (pod, event, f[0]) for pod, event, f in classified if f is not None and f[0].reason in _NODE_SPECIFIC_REASONS
     ]
-    for name, failures in grouped(node_failures, lambda entry: fields.text(entry[0], "spec", "nodeName")).items():
+    for name, failures in group_by(node_failures, lambda entry: fields.text(entry[0], "spec", "nodeName")).items():
         pod, event, failure = failures[0]
         peer = _find_ready_peer(case, pod, name)
         if not name or peer is None or len({fields.text(p, "spec", "nodeName") for p, *_ in node_failures}) > 1:
             continue
         node = case.find(kinds.NODE, "", name) or {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}}
         problem = failure.words.format(node=f"node {name}")
-        yield of_object(
+        yield build_object_finding(
             Cause.NODE_FAULTY,
             node,
             confidence=_NODE_CONFIDENCE,
@@ -255,7 +255,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
     message, volume_match = clean_line(raw_message), _VOLUME.search(raw_message)
     volume = (volume_match["volume"] or volume_match["list"] or "") if volume_match is not None else ""
     claim = _find_claim(case, pod, volume)
-    failure, captures = recognised(raw_message, _FAILURES) or (None, {})
+    failure, captures = match_failure_mode(raw_message, _FAILURES) or (None, {})
     unknown = failure is None or failure.reason == "Timeout"
     pv_name = _persistent_volume_name(case, pod, volume, claim)
     storage_error = _find_storage_error(case, pv_name) if unknown and volume else None
@@ -268,7 +268,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
     host = fields.text(pod, "spec", "nodeName")
     placeholders = {"node": f"node {host}" if host else "its node", "storage": storage_label, **captures}
     advice = advice_about(message)
-    cloud_advice = tools.refused_by_cloud(pod, message) if failure is None or failure.reason == "Timeout" else {}
+    cloud_advice = tools.advise_on_cloud_error(pod, message) if failure is None or failure.reason == "Timeout" else {}
     denied = failure is None and not (cloud_advice or advice) and _DENIED.search(raw_message) is not None
     reason, problem, remedy = fields.text(events[0], "reason"), message, ""
     if failure is not None:
@@ -295,7 +295,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
         facts["avoid"] = advice.get("avoid") or (
             Cause.VOLUME_MOUNT_FAILED.record.avoid if maybe_attached else _AVOID_DEBUGGING_APP
         )
-    return of_workload(
+    return build_workload_finding(
         Cause.VOLUME_PERMISSION_DENIED if denied else Cause.VOLUME_MOUNT_FAILED,
         workload,
         [pod],
@@ -308,7 +308,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
             service,
             *(
                 driver.ref
-                for driver in responsible(case, captures.get("driver", ""))
+                for driver in find_controllers(case, captures.get("driver", ""))
                 if driver is not workload and case.sick_of(driver)
             ),
         ],
@@ -330,7 +330,7 @@ def _find_storage_error(case: Case, name: str) -> tuple[Failure, Citation] | Non
     ]
     lines += [(line, citing.of_note(note, line)) for note in case.evidence.notes for line in note.lines if name in line]
     for line, cited in lines:
-        if (match := recognised(line, _FAILURES)) is not None and not match[1]:
+        if (match := match_failure_mode(line, _FAILURES)) is not None and not match[1]:
             return match[0], cited
     return None
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.analysers.startup.image_reference import parsed
+from incident_agents.diagnosis.analysers.startup.image_reference import parse_image
 
 _MOVED_PREFIXES = {
     # https://github.com/bitnami/containers/issues/83267
@@ -20,7 +20,7 @@ _MOVED_PREFIXES = {
 
 def moved(image: str) -> str:
     """Return the image's new location, or an empty string if it has not moved."""
-    reference = parsed(image)
+    reference = parse_image(image)
     full_name = f"{reference.host}/{reference.repository}{reference.tag}"
     return next(
         (new + full_name.removeprefix(old) for old, new in _MOVED_PREFIXES.items() if full_name.startswith(old)), ""

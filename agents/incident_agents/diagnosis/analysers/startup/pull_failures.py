@@ -11,7 +11,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
+from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
 from incident_commander.api.causes import Cause
 
 
@@ -232,7 +232,7 @@ MISSING = (
 
 def failure_of(said: str) -> PullFailure | None:
     """Return the failure that a pull error message matches, or None."""
-    match = recognised(said, (*FAILURES, AMBIGUOUS, *NETWORK, REFUSED, *MISSING))
+    match = match_failure_mode(said, (*FAILURES, AMBIGUOUS, *NETWORK, REFUSED, *MISSING))
     return match[0] if match is not None else None
 
 

@@ -14,8 +14,8 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.startup.keys import has_variable
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
-from incident_agents.diagnosis.symptoms.log_matches import last_said
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
+from incident_agents.diagnosis.symptoms.log_matches import find_last_match
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -132,7 +132,7 @@ def _intended_port(workload: Workload, container: pods.Container, service: Objec
 def _build_inferred_finding(
     workload: Workload, unhealthy: list[Object], container: pods.Container, service: Object
 ) -> Finding:
-    finding = of_workload(
+    finding = build_workload_finding(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
         unhealthy,
@@ -156,7 +156,7 @@ def _build_inferred_finding(
 
 def _match_by_value(case: Case, workload: Workload, pod: Object, container: pods.Container) -> _Collision | None:
     """Detect a collision from an error that quotes the link's value."""
-    error = last_said(case, pod, container.name, _QUOTED)
+    error = find_last_match(case, pod, container.name, _QUOTED)
     link = _QUOTED.search(error[1]) if error is not None else None
     if error is None or link is None:
         return None
@@ -170,7 +170,9 @@ def _match_by_name(case: Case, workload: Workload, pod: Object, container: pods.
     """Detect a collision from an error that names the variable, or an invalid port with a Service named like the
     app.
     """
-    error = last_said(case, pod, container.name, _REJECTED) or last_said(case, pod, container.name, _UNUSABLE)
+    error = find_last_match(case, pod, container.name, _REJECTED) or find_last_match(
+        case, pod, container.name, _UNUSABLE
+    )
     if error is None:
         return None
     rejected = _REJECTED.search(error[1])
@@ -222,7 +224,7 @@ def _build_finding(
         and new_service is collision.service
         and collision.variable == _link_variable(new_service)
     )
-    return of_workload(
+    return build_workload_finding(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
         unhealthy,

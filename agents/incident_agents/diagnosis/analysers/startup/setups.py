@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -61,7 +61,7 @@ def _attribute_to_release(workload: Workload, pod: Object, container: pods.Conta
     """Attribute an unrecognised creation error to the newest revision if an earlier revision was healthy."""
     is_config_error = _CONFIGURATION.search(container.waiting_message)
     if not is_config_error and workload.only_newest([pod]) and workload.served is not None:
-        yield of_workload(
+        yield build_workload_finding(
             Cause.CRASH_AFTER_ROLLOUT,
             workload,
             [pod],
@@ -110,7 +110,7 @@ def _classify_message(
             facts["remedy"] = _NUMERIC_USER_ADVICE.format(match["user"], workload.short)
     else:
         return None
-    return of_workload(
+    return build_workload_finding(
         cause,
         workload,
         [pod],

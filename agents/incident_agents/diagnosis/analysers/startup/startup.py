@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta
 
-from incident_agents.diagnosis.analysers.infrastructure import node_words
+from incident_agents.diagnosis.analysers.infrastructure import node_signatures
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.symptoms.platform_failures import Failure
 from incident_agents.diagnosis.topology.sandbox_failures import sandbox_failure
 from incident_agents.diagnosis.workload import Workload
@@ -64,12 +64,14 @@ def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | Non
         return None
     message, node = clean_line(errors[0][1]), fields.text(pod, "spec", "nodeName")
     failure = sandbox_failure(errors[0][1], node)
-    node_error = node_words.told(message) if failure is None else None
+    node_error = node_signatures.match_node_error(message) if failure is None else None
     if node_error is not None:
         node_label = f"node {node}" if node else "its node"
-        failure = Failure(node_error.name, f"{node_label} {node_error.words}", node_words.remedy_on(node_error, node))
+        failure = Failure(
+            node_error.name, f"{node_label} {node_error.words}", node_signatures.remedy_on(node_error, node)
+        )
     problem = failure.words if failure is not None else message
-    return of_workload(
+    return build_workload_finding(
         Cause.POD_SANDBOX_FAILED,
         workload,
         [pod],
@@ -127,7 +129,7 @@ def _build_memory_finding(workload: Workload, pod: Object, evidence: list[Citati
         spec = fields.items(pod, "spec", "containers")[smallest[1]]
         name, limit_text = fields.text(spec, "name"), fields.text(spec, "resources", "limits", "memory")
         evidence = [*evidence, citing.of_object(pod, f"spec.containers[{smallest[1]}].resources.limits.memory")]
-    return of_workload(
+    return build_workload_finding(
         Cause.MEMORY_LIMIT_TOO_LOW,
         workload,
         [pod],

@@ -6,11 +6,11 @@ import re
 from dataclasses import replace
 
 from incident_agents.diagnosis.analysers.running.raised_settings import raised_setting
-from incident_agents.diagnosis.analysers.stores.sessions import with_holder
+from incident_agents.diagnosis.analysers.stores.sessions import attribute_to_session_holder
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.scalings import growth
+from incident_agents.diagnosis.symptoms.scalings import list_scale_ups
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
@@ -20,7 +20,7 @@ _POOL_SETTING = re.compile(r"pool|conn", re.IGNORECASE)
 _AVOID = "restarting the refused clients, or adding replicas to any client"
 
 
-def with_taker(case: Case, finding: Finding, store: Workload | None) -> Finding:
+def attribute_connection_usage(case: Case, finding: Finding, store: Workload | None) -> Finding:
     """Attribute a connection exhaustion finding to the client whose usage grew just before it."""
     if finding.cause is not Cause.DATABASE_CONNECTIONS_EXHAUSTED or store is None:
         return finding
@@ -58,12 +58,12 @@ def with_taker(case: Case, finding: Finding, store: Workload | None) -> Finding:
                 about=finding.about | {caller.ref},
             )
     scaled_up = next(filter(None, (_attribute_to_scale_up(case, finding, caller, store) for caller in clients)), None)
-    return scaled_up or with_holder(case, finding, store)
+    return scaled_up or attribute_to_session_holder(case, finding, store)
 
 
 def _attribute_to_scale_up(case: Case, finding: Finding, caller: Workload, database: Workload) -> Finding | None:
     """Add a client's scale-up to the finding. The database remains the object, since the new pods may be needed."""
-    scale_ups = growth(case, caller)
+    scale_ups = list_scale_ups(case, caller)
     if not scale_ups:
         return None
     before, now = scale_ups[-1].before, scale_ups[0].after

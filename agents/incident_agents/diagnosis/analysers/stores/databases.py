@@ -12,24 +12,28 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from functools import partial
 
-from incident_agents.diagnosis.analysers.performance.suspects import slow_ones
-from incident_agents.diagnosis.analysers.stores.connection_takers import with_taker
+from incident_agents.diagnosis.analysers.performance.suspects import find_slow_workloads
+from incident_agents.diagnosis.analysers.stores.connection_takers import attribute_connection_usage
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
-from incident_agents.diagnosis.analysers.stores.nightly_users import with_user
-from incident_agents.diagnosis.analysers.stores.rotated_credentials import read_anew, rotated, unread
-from incident_agents.diagnosis.analysers.stores.sessions import leaked
-from incident_agents.diagnosis.case import Case, grouped, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload, or_undo
+from incident_agents.diagnosis.analysers.stores.nightly_users import attribute_to_job
+from incident_agents.diagnosis.analysers.stores.rotated_credentials import (
+    find_rotation,
+    find_stale_server_credentials,
+    infer_rotation,
+)
+from incident_agents.diagnosis.analysers.stores.sessions import find_session_leaks
+from incident_agents.diagnosis.case import Case, cached_per_case, group_by
+from incident_agents.diagnosis.finding import Finding, Needs, Question, add_rollback_advice, build_workload_finding
 from incident_agents.diagnosis.metrics.movements import movements
 from incident_agents.diagnosis.symptoms import known_errors
-from incident_agents.diagnosis.symptoms.alerts import fires
-from incident_agents.diagnosis.symptoms.dead_threads import cut_off, dead_thread
-from incident_agents.diagnosis.symptoms.failure_rate import failing
-from incident_agents.diagnosis.symptoms.known_errors import first_of
+from incident_agents.diagnosis.symptoms.alerts import is_firing
+from incident_agents.diagnosis.symptoms.dead_threads import find_dead_thread, find_lost_connection
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
+from incident_agents.diagnosis.symptoms.known_errors import match_known_error
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS, POOL, RELATIONAL
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_agents.diagnosis.topology.calls import above, calls
+from incident_agents.diagnosis.topology.calls import calls, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -38,7 +42,7 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.levels import level_of
-from incident_commander.evidence.logs.transcript import LATELY, NOW, OVER
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT, RECENCY_RESOLVED
 from incident_commander.evidence.structured import message_of
 from incident_commander.ports import Object
 
@@ -126,8 +130,8 @@ def analyse(case: Case) -> Iterator[Finding]:
             )
             is_relayed = _RELAYED_ERROR in errors.samples[-1][1]
             finding = replace(finding, confidence=max(1, finding.confidence - _RANK_PENALTY * rank - is_relayed))
-            yield with_user(case, with_taker(case, finding, server), server)
-    yield from leaked(case)
+            yield attribute_to_job(case, attribute_connection_usage(case, finding, server), server)
+    yield from find_session_leaks(case)
     yield from _find_dead_consumers(case)
     yield from _find_disconnected_consumers(case)
 
@@ -135,12 +139,14 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _find_dead_consumers(case: Case) -> Iterator[Finding]:
     """Yield findings for broker clients whose consumer thread has died."""
     for workload in case.workloads:
-        dead = dead_thread(case, workload)
-        brokers = [kind for kind in ("amqp", "kafka") if dead is not None and stores.named(case, workload, kind)]
+        dead = find_dead_thread(case, workload)
+        brokers = [
+            kind for kind in ("amqp", "kafka") if dead is not None and stores.references_datastore(case, workload, kind)
+        ]
         if dead is None or not brokers:
             continue
         server = next((server for _, server in stores.used_by(case, workload, brokers[0]) if server is not None), None)
-        yield of_workload(
+        yield build_workload_finding(
             Cause.MESSAGE_QUEUE_BACKLOG,
             workload,
             list(workload.ready),
@@ -168,18 +174,20 @@ _BACKLOG_ALERT = re.compile(
 def _find_disconnected_consumers(case: Case) -> Iterator[Finding]:
     """Yield findings for consumers that stalled after reconnecting to their broker, while a backlog alert fires."""
     alerts = [
-        a for a in case.alerts if fires(case, a) and _BACKLOG_ALERT.search(" ".join((a.name, *a.annotations.values())))
+        a
+        for a in case.alerts
+        if is_firing(case, a) and _BACKLOG_ALERT.search(" ".join((a.name, *a.annotations.values())))
     ]
     namespaces = {alert.labels.get("namespace") for alert in alerts}
     for workload in case.workloads if alerts else ():
         disconnect = (
-            cut_off(case, workload)
+            find_lost_connection(case, workload)
             if namespaces & {workload.namespace, None} and not stores.kind_of(workload)
             else None
         )
         if disconnect is None:
             continue
-        yield of_workload(
+        yield build_workload_finding(
             Cause.MESSAGE_QUEUE_BACKLOG,
             workload,
             list(workload.ready),
@@ -224,7 +232,7 @@ def _attribute_rejected_logins(case: Case, groups: list[_ErrorGroup]) -> list[_E
     return list(by_client.values())
 
 
-@once
+@cached_per_case
 def _index_by_pod_ip(case: Case) -> dict[str, Workload]:
     return {ip: w for w in case.workloads for p in w.living if (ip := fields.text(p, "status", "podIP"))}
 
@@ -239,7 +247,7 @@ def _list_candidate_servers(case: Case, errors: _ErrorGroup) -> dict[str, _Serve
         return {errors.workload.ref: (None, errors.workload)}
     used: dict[str, _Server] = {}
     possible = RELATIONAL if errors.kind == POOL else (errors.kind,)
-    for kind in [k for k in possible if stores.named(case, errors.workload, k)] or possible:
+    for kind in [k for k in possible if stores.references_datastore(case, errors.workload, k)] or possible:
         for service, server in stores.used_by(case, errors.workload, kind):
             used.setdefault(server.ref if server is not None else reference(service or {}), (service, server))
     mentioned = {
@@ -251,7 +259,7 @@ def _list_candidate_servers(case: Case, errors: _ErrorGroup) -> dict[str, _Serve
 def _find_mentioned_servers(case: Case, errors: _ErrorGroup) -> Iterator[tuple[str, _Server]]:
     """Yield the dependencies that the errors name, since an image or port may not reveal a server's kind."""
     for service in known_services(case, errors.workload).values() if errors.kind != POOL else ():
-        server = stores.behind_service(case, service)
+        server = stores.find_service_backend(case, service)
         if server is not None and any(_mentions_server(line, service, None) for _, line in errors.samples):
             yield server.ref, (service, server)
 
@@ -339,11 +347,13 @@ def _build_finding(
     is_login_error = errors.cause is Cause.DATABASE_CREDENTIALS_INVALID
     target = workload if is_login_error or server is None or is_client_pool else server
     statement = _CLIENT_POOL_SUMMARY.format(name) if is_client_pool else f"{name} {_SUMMARY_VERBS[errors.cause]}"
-    changed = rotated(case, workload, [citation.ref for citation, _ in errors.samples]) if is_login_error else None
+    changed = (
+        find_rotation(case, workload, [citation.ref for citation, _ in errors.samples]) if is_login_error else None
+    )
     detail = f"; {changed.name} was changed after the client started and is read only at startup" if changed else ""
     servers = [server] if server is not None else [case.by_ref[ref] for ref in sorted(calls(case)[workload.ref])]
     rotations = (
-        read_anew(case, workload, candidate)
+        infer_rotation(case, workload, candidate)
         for candidate in servers
         if is_login_error and unhealthy and changed is None
     )
@@ -354,7 +364,11 @@ def _build_finding(
             f"; {inferred.name} was probably changed: the client read it at startup, and {name} read it later",
         )
     evidence += changed.evidence if changed is not None else ()
-    stale = unread(case, server) if is_login_error and changed is None and server is not None else None
+    stale = (
+        find_stale_server_credentials(case, server)
+        if is_login_error and changed is None and server is not None
+        else None
+    )
     if stale is not None and server is not None:
         target, detail = (workload if stale.kept else server), f"; {stale.words}"
     if errors.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED and server is not None and not is_client_pool:
@@ -363,12 +377,12 @@ def _build_finding(
         evidence += [citing.of_object(newest.object, "metadata.creationTimestamp")] if newest is not None else []
     if target is not workload:
         confidence += 2
-    if errors.cause is Cause.DATABASE_LOCK_CONTENTION and errors.last >= LATELY and errors.count >= _MIN_ERRORS:
+    if errors.cause is Cause.DATABASE_LOCK_CONTENTION and errors.last >= RECENCY_RECENT and errors.count >= _MIN_ERRORS:
         confidence = max(
             confidence, _BLOCKING_CONFIDENCE if server is not None and _has_slowed_clients(case, server) else 0
         )
     server_objects = [service, *(p for p in server.living if not pods.ready(p))] if server is target and server else []
-    finding = of_workload(
+    finding = build_workload_finding(
         errors.cause,
         target,
         unhealthy if target is workload else [],
@@ -396,7 +410,9 @@ def _attribute_to_rollout(finding: Finding, workload: Workload) -> Finding:
     if not workload.recent_release or not workload.only_newest(list(workload.living)):
         return finding
     updated = replace(finding, summary=f"{finding.summary}; this began right after its latest rollout")
-    return or_undo(updated, "Find where the latest revision acquires connections without releasing them.", workload)
+    return add_rollback_advice(
+        updated, "Find where the latest revision acquires connections without releasing them.", workload
+    )
 
 
 def _describe_unknown_server(kind: str) -> str:
@@ -406,14 +422,14 @@ def _describe_unknown_server(kind: str) -> str:
 def _look_up_advice(errors: _ErrorGroup) -> dict[str, str]:
     """Return the advice of the latest matching known error, if any."""
     matches = (
-        first_of(_KNOWN_ERRORS_BY_CAUSE[errors.cause], line)
+        match_known_error(_KNOWN_ERRORS_BY_CAUSE[errors.cause], line)
         for _, line in reversed(errors.samples)
         if errors.cause in _KNOWN_ERRORS_BY_CAUSE
     )
     return next((match.advice for match in matches if match is not None), {})
 
 
-_KNOWN_ERRORS_BY_CAUSE = grouped(
+_KNOWN_ERRORS_BY_CAUSE = group_by(
     (error for error in known_errors.ALL if error.cause is not None), lambda error: error.cause
 )
 
@@ -441,10 +457,13 @@ def _find_newest_caller(case: Case, server: Workload) -> Workload | None:
 
 def _has_slowed_clients(case: Case, server: Workload) -> bool:
     """Return True if a client of the server has higher latency, a growing backlog or timeout failures."""
-    slowed = case.once("slow ones", lambda: slow_ones(movements(case)).keys() | backlogs(case).keys())
-    clients = (case.by_ref[ref] for ref in above(calls(case), server.ref))
+    slowed = case.once("slow ones", lambda: find_slow_workloads(movements(case)).keys() | backlogs(case).keys())
+    clients = (case.by_ref[ref] for ref in transitive_callers(calls(case), server.ref))
     timed_out = any(
-        _TIMEOUT.search(citation.value) for w in clients if (failure := failing(case, w)) for citation in failure.said
+        _TIMEOUT.search(citation.value)
+        for w in clients
+        if (failure := measure_failures(case, w))
+        for citation in failure.said
     )
     return timed_out or any(server.ref in called and ref in slowed for ref, called in calls(case).items())
 
@@ -463,8 +482,8 @@ def _rate_confidence(errors: _ErrorGroup, unhealthy: bool, *, has_server: bool, 
     if errors.persists:
         return _PERSISTENT_CONFIDENCE
     confidence = 76 + (6 if errors.count >= _MIN_ERRORS else 0) + (8 if unhealthy else 0)
-    if errors.last < LATELY:
-        confidence -= 30 if unhealthy or errors.last >= OVER else 50
+    if errors.last < RECENCY_RECENT:
+        confidence -= 30 if unhealthy or errors.last >= RECENCY_RESOLVED else 50
     if errors.count < _MIN_ERRORS and not unhealthy:
         is_routine = errors.cause in _TRANSIENT_CAUSES and errors.count < _SIGNIFICANT_RATIO * errors.lines
         confidence -= 50 if is_routine else 30 if errors.cause in _TRANSIENT_CAUSES else 8
@@ -474,7 +493,7 @@ def _rate_confidence(errors: _ErrorGroup, unhealthy: bool, *, has_server: bool, 
         and (errors.count < _SIGNIFICANT_RATIO * errors.lines or not has_server)
     ):
         confidence -= 36
-    if not unhealthy and errors.last < NOW and errors.count < _NOISE_RATIO * errors.lines:
+    if not unhealthy and errors.last < RECENCY_CURRENT and errors.count < _NOISE_RATIO * errors.lines:
         confidence -= 40
     if errors.kind == POOL:
         confidence -= 24 if is_client_pool else 16

@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterator, Sequence
 from statistics import median
 
-from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, movements
 from incident_agents.diagnosis.metrics.subjects import subjects_of
-from incident_agents.diagnosis.symptoms.log_matches import said
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.calls import calls
@@ -114,7 +114,7 @@ def _find_consumer(case: Case, movement: Movement) -> Workload | None:
     return consumers[0] if len(consumers) == 1 else None
 
 
-@once
+@cached_per_case
 def _index_workloads_by_queue(case: Case) -> dict[str, set[str]]:
     by_queue: dict[str, set[str]] = {}
     for group in case.evidence.series.values():
@@ -136,7 +136,7 @@ def _build_finding(case: Case, movement: Movement, subject: Workload) -> Finding
         for error in ERRORS
         if error.cause is cause
         for workload in case.workloads
-        for log, line in said(case, workload, error.phrases)
+        for log, line in find_recent_matches(case, workload, error.phrases)
     ]
     is_consumer = movement.measure is Measure.BACKLOG and stores.kind_of(subject) not in _SERVER_KINDS[movement.measure]
     clients = [subject.ref] if is_consumer else [ref for ref, called in calls(case).items() if subject.ref in called]
@@ -146,7 +146,7 @@ def _build_finding(case: Case, movement: Movement, subject: Workload) -> Finding
     # On a cache miss, clients compute the value themselves or query the database.
     callers = clients if movement.measure is Measure.EVICTIONS else []
     dependencies = {ref for caller in callers for ref in calls(case)[caller]}
-    return of_workload(
+    return build_workload_finding(
         cause,
         rolled_out or subject,
         confidence=(_EVICTION_CONFIDENCE if movement.measure is Measure.EVICTIONS else 70)

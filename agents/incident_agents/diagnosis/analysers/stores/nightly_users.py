@@ -30,7 +30,7 @@ _MIN_RUN_INTERVAL = timedelta(hours=1)
 """A Job that runs more often than this also ran while the database was healthy."""
 
 
-def with_user(case: Case, finding: Finding, store: Workload | None) -> Finding:
+def attribute_to_job(case: Case, finding: Finding, store: Workload | None) -> Finding:
     """Attribute the finding to a Job or its CronJob if exactly one started just before the failure."""
     if finding.cause not in _LOAD_CAUSES or store is None or finding.object != store.target:
         return finding

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from incident_agents.diagnosis.analysers.performance.suspects import slow_ones
-from incident_agents.diagnosis.analysers.routing.slow import waited_for
-from incident_agents.diagnosis.analysers.stores.nightly_users import with_user
+from incident_agents.diagnosis.analysers.performance.suspects import find_slow_workloads
+from incident_agents.diagnosis.analysers.routing.slow import find_timeouts_by_service
+from incident_agents.diagnosis.analysers.stores.nightly_users import attribute_to_job
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.metrics.movements import movements
-from incident_agents.diagnosis.symptoms.log_matches import said
-from incident_agents.diagnosis.symptoms.slow_statements import only_statement, slow_statements
+from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
+from incident_agents.diagnosis.symptoms.slow_statements import make_statement_ref, slow_statements
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS, POOL, RELATIONAL
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.stores import behind_service
+from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
@@ -68,9 +68,9 @@ def analyse(case: Case) -> Iterator[Finding]:
     for caller in case.workloads if databases else ():
         if caller.ref in databases:
             continue
-        timeouts = said(case, caller, _STATEMENT_TIMEOUT, often=_MIN_ERRORS)
+        timeouts = find_recent_matches(case, caller, _STATEMENT_TIMEOUT, often=_MIN_ERRORS)
         client_statements = slow_statements(case, caller)
-        pool_exhausted = bool(said(case, caller, _POOL_ERRORS, often=_MIN_ERRORS))
+        pool_exhausted = bool(find_recent_matches(case, caller, _POOL_ERRORS, often=_MIN_ERRORS))
         if timeouts or client_statements.said or pool_exhausted or caller.ref in slow_clients:
             for service, server in _identify_database(case, caller, with_slow_log):
                 slow = databases[server.ref]
@@ -83,13 +83,13 @@ def analyse(case: Case) -> Iterator[Finding]:
                 slow.late |= {caller.ref} & slow_clients
     for slow in databases.values():
         if slow.logged or slow.timeouts:
-            yield with_user(case, _build_finding(slow), slow.store)
+            yield attribute_to_job(case, _build_finding(slow), slow.store)
 
 
 def _find_slow_workloads(case: Case) -> frozenset[str]:
     """Return the workloads that are slow or time out and that do not depend on another such workload."""
-    timing_out = (behind_service(case, s) for s, callers in waited_for(case).values() if callers)
-    slow = {*slow_ones(movements(case)), *(w.ref for w in timing_out if w is not None)}
+    timing_out = (find_service_backend(case, s) for s, callers in find_timeouts_by_service(case).values() if callers)
+    slow = {*find_slow_workloads(movements(case)), *(w.ref for w in timing_out if w is not None)}
     return frozenset(ref for ref in slow if not calls(case).get(ref, frozenset()) & slow)
 
 
@@ -123,7 +123,7 @@ def _build_finding(slow: _SlowQueries) -> Finding:
         confidence = _SLOW_CLIENT_CONFIDENCE + (6 if len(slow.late) > 1 else 0)
     if slow.logged and slow.single_statement and callers:
         confidence = max(confidence, _SINGLE_STATEMENT_CONFIDENCE)
-    statement_refs = {only_statement(server)} if slow.single_statement else set()
+    statement_refs = {make_statement_ref(server)} if slow.single_statement else set()
     facts = {
         "dependency": server.name,
         "dependent": "/".join(callers[0].split("/")[::2]) if callers else "",

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.config_edits import outdated
+from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
@@ -28,7 +28,7 @@ class Rotated:
     remedy: str
 
 
-def rotated(case: Case, workload: Workload, refused: Sequence[str]) -> Rotated | None:
+def find_rotation(case: Case, workload: Workload, refused: Sequence[str]) -> Rotated | None:
     """Return the latest change to a running container's environment sources since the container started.
 
     ``refused`` holds the references of the logs with login errors. A pod that started after the change already has the
@@ -49,7 +49,7 @@ def rotated(case: Case, workload: Workload, refused: Sequence[str]) -> Rotated |
     return max(rotations, key=lambda pair: pair[0], default=(None, None))[1]
 
 
-def read_anew(case: Case, workload: Workload, store: Workload) -> Rotated | None:
+def infer_rotation(case: Case, workload: Workload, store: Workload) -> Rotated | None:
     """Infer the rotation of an uncollected Secret that the client read at startup and the server read later.
 
     The server either started later or mounts the Secret as a file, which the kubelet keeps up to date.
@@ -81,7 +81,7 @@ def _advise_restart(workload: Workload, source: str) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Unread:
+class StaleServerCredentials:
     """Changed credentials that a database or pooler has not loaded. ``kept`` means its volume has the old password."""
 
     words: str
@@ -96,13 +96,13 @@ _ALTER_USER_REMEDY = (
 )
 
 
-def unread(case: Case, store: Workload) -> Unread | None:
+def find_stale_server_credentials(case: Case, store: Workload) -> StaleServerCredentials | None:
     """Detect a server that still uses old credentials. Database images create users only on an empty volume."""
-    source = outdated(store)
+    source = find_stale_config(store)
     if not source:
         skipped = any(any(indexed_log.holding(("skipping initialization",))) for indexed_log in case.listen_to(store))
         return (
-            Unread(
+            StaleServerCredentials(
                 _OLD_VOLUME_SUMMARY.format(store.short),
                 Remedy(_ALTER_USER_REMEDY.format(store.short), target=store.short),
                 kept=True,
@@ -117,5 +117,5 @@ def unread(case: Case, store: Workload) -> Unread | None:
             "an empty volume.",
             target=store.short,
         )
-        return Unread(summary, remedy, kept=True)
-    return Unread(summary, _advise_restart(store, source), kept=False)
+        return StaleServerCredentials(summary, remedy, kept=True)
+    return StaleServerCredentials(summary, _advise_restart(store, source), kept=False)

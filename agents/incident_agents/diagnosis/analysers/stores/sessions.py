@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.workload import Workload
@@ -19,7 +19,7 @@ _NEARLY_FULL_RATIO, _FULL_RATIO = 0.8, 0.9
 _CONFIDENCE = 84
 
 
-def leaked(case: Case) -> Iterator[Finding]:
+def find_session_leaks(case: Case) -> Iterator[Finding]:
     """Yield findings from exporter metrics alone, which works without logs and before clients are refused."""
     for server in case.workloads if case.evidence.series else ():
         top = _find_top_holder(case, server)
@@ -28,7 +28,7 @@ def leaked(case: Case) -> Iterator[Finding]:
         leaker, holder = top
         unhealthy = (w for w in case.workloads if server.ref in calls(case)[w.ref] and case.sick_of(w))
         refused = list(unhealthy) if holder.fills(_FULL_RATIO) else []
-        finding = of_workload(
+        finding = build_workload_finding(
             Cause.DATABASE_CONNECTIONS_EXHAUSTED,
             leaker,
             [],
@@ -41,7 +41,7 @@ def leaked(case: Case) -> Iterator[Finding]:
         yield _add_holder(finding, leaker, holder)
 
 
-def with_holder(case: Case, finding: Finding, store: Workload) -> Finding:
+def attribute_to_session_holder(case: Case, finding: Finding, store: Workload) -> Finding:
     """Attribute the finding to the client that holds most sessions, if the exporter identifies one."""
     top = _find_top_holder(case, store)
     return _add_holder(finding, *top) if top is not None else finding

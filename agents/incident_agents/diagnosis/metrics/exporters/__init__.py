@@ -9,37 +9,37 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 
-from incident_agents.diagnosis.case import grouped
+from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.metrics.exporters.blackbox import probes
 from incident_agents.diagnosis.metrics.exporters.machines import containers, nodes
-from incident_agents.diagnosis.metrics.exporters.replaced_pods import succeeded
+from incident_agents.diagnosis.metrics.exporters.replaced_pods import join_replaced_pods
 from incident_agents.diagnosis.metrics.exporters.requests import requests
 from incident_agents.diagnosis.metrics.exporters.series import (
     Labels,
     Reading,
     Recorded,
     as_counters,
+    drop_corrupt_points,
     metric_of,
-    plausible,
 )
 from incident_commander.ports import Series
 
-__all__ = ["Reading", "as_counters", "metric_of", "plausible", "readings", "succeeded"]
+__all__ = ["Reading", "as_counters", "drop_corrupt_points", "join_replaced_pods", "metric_of", "readings"]
 
-Of = Callable[[Labels], str]
+SubjectResolver = Callable[[Labels], str]
 """A function from labels to a workload or node reference; empty if unknown."""
 _CONVERTERS = (requests, containers, nodes, probes)
 """Bound here because importing ``exporters.requests`` by its old path rebinds that name to the module."""
 
 
-def readings(recorded: Mapping[str, Sequence[Series]], of: Of) -> tuple[list[Reading], frozenset[str]]:
+def readings(recorded: Mapping[str, Sequence[Series]], of: SubjectResolver) -> tuple[list[Reading], frozenset[str]]:
     """Return the readings derived from recorded series, and the names of the metrics consumed."""
     entries = [
         Recorded(name, metric_of(name, series), series, of(series.labels))
         for name, group in recorded.items()
         for series in group
     ]
-    by_metric = grouped(entries, lambda entry: entry.metric)
+    by_metric = group_by(entries, lambda entry: entry.metric)
     results: list[Reading] = []
     used: set[str] = set()
     for convert in _CONVERTERS:

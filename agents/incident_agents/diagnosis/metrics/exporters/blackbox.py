@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from incident_agents.diagnosis.metrics.exporters.series import ByMetric, Labels, Taken, made_of
+from incident_agents.diagnosis.metrics.exporters.series import ByMetric, Conversions, Labels, build_reading
 from incident_agents.diagnosis.metrics.measures import Measure
 
 
@@ -21,12 +21,12 @@ _METRICS: dict[str, Callable[[Labels], bool]] = {
 }
 
 
-def probes(metrics: ByMetric) -> Taken:
+def probes(metrics: ByMetric) -> Conversions:
     """Yield round-trip time readings for nodes and Service backends."""
     for metric, is_round_trip in _METRICS.items():
         if metric in metrics:
             trips = (s for s in metrics[metric] if s.subject and is_round_trip(s.labels))
             readings = [
-                made_of([s], Measure.ROUND_TRIP, [(t, v * 1e3) for t, v in s.series.points], "ms") for s in trips
+                build_reading([s], Measure.ROUND_TRIP, [(t, v * 1e3) for t, v in s.series.points], "ms") for s in trips
             ]
             yield [metric], readings

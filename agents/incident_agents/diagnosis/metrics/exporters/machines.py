@@ -5,16 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from incident_agents.diagnosis.case import grouped
+from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.metrics.exporters.series import (
     ByMetric,
+    Conversions,
     Recorded,
-    Taken,
+    build_reading,
     by_subject,
-    made_of,
     pod_of,
     ratio,
-    summed,
+    sum_rates,
 )
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_commander.evidence.series import rates
@@ -27,30 +27,30 @@ _PAUSES = re.compile(r"(?:^|_)jvm_gc_(?:pause|duration|collection)_seconds_sum$"
 """Garbage collection time from Micrometer, OpenTelemetry and the Prometheus Java client."""
 
 
-def containers(metrics: ByMetric) -> Taken:
+def containers(metrics: ByMetric) -> Conversions:
     """Yield per-pod readings for CPU cores, throttling ratio and the fraction of time in garbage collection."""
     for metric in _USAGE:
         if metric in metrics:
             used = _group_containers(metrics[metric])
-            yield [metric], [made_of(group, Measure.CPU, summed(group), "cores") for group in used.values()]
+            yield [metric], [build_reading(group, Measure.CPU, sum_rates(group), "cores") for group in used.values()]
     if _THROTTLED in metrics:
         periods = {pod: group for (_, pod), group in _group_containers(metrics.get(_PERIODS, ())).items()}
         readings = []
         for (_, pod), group in _group_containers(metrics[_THROTTLED]).items():
-            throttled = ratio(summed(group), summed(periods.get(pod, ())))
-            points = throttled or [(t, v / _PERIODS_PER_SECOND) for t, v in summed(group)]
-            readings.append(made_of(group, Measure.THROTTLING, points, "ratio"))
+            throttled = ratio(sum_rates(group), sum_rates(periods.get(pod, ())))
+            points = throttled or [(t, v / _PERIODS_PER_SECOND) for t, v in sum_rates(group)]
+            readings.append(build_reading(group, Measure.THROTTLING, points, "ratio"))
         yield [_THROTTLED, _PERIODS], readings
     elif _PERIODS in metrics:
         yield [_PERIODS], []
     for metric in filter(_PAUSES.search, metrics):
         paused = _group_by_pod(metrics[metric]).values()
-        yield [metric], [made_of(group, Measure.COLLECTING, summed(group), "ratio") for group in paused]
+        yield [metric], [build_reading(group, Measure.COLLECTING, sum_rates(group), "ratio") for group in paused]
 
 
 def _group_by_pod(series: Sequence[Recorded]) -> dict[tuple[str, str], list[Recorded]]:
     """Group series by subject and pod."""
-    return grouped((entry for entry in series if entry.subject), lambda entry: (entry.subject, pod_of(entry.labels)))
+    return group_by((entry for entry in series if entry.subject), lambda entry: (entry.subject, pod_of(entry.labels)))
 
 
 def _group_containers(series: Sequence[Recorded]) -> dict[tuple[str, str], list[Recorded]]:
@@ -76,7 +76,7 @@ _PER_SECOND = {
 }
 
 
-def nodes(metrics: ByMetric) -> Taken:
+def nodes(metrics: ByMetric) -> Conversions:
     """Yield per-node readings for CPU percentage, disk utilisation, TCP retransmissions and packet loss.
 
     Retransmissions are a ratio if the number of sent segments is known, otherwise a rate.
@@ -84,23 +84,26 @@ def nodes(metrics: ByMetric) -> Taken:
     if _NODE_CPU in metrics:
         readings = []
         for group in by_subject(metrics[_NODE_CPU]).values():
-            idle = dict(summed(s for s in group if s.labels.get("mode") == "idle"))
+            idle = dict(sum_rates(s for s in group if s.labels.get("mode") == "idle"))
             modes = {s.labels.get("mode") for s in group}
             cores = len({s.labels.get("cpu") for s in group if s.labels.get("mode") == "idle"})
-            total = dict(summed(group)) if len(modes) > 1 else dict.fromkeys(idle, float(cores))
+            total = dict(sum_rates(group)) if len(modes) > 1 else dict.fromkeys(idle, float(cores))
             busy = [(t, 100 * (1 - idle[t] / total[t])) for t in sorted(idle) if total.get(t)]
-            readings.append(made_of(group, Measure.CPU, busy, "percent"))
+            readings.append(build_reading(group, Measure.CPU, busy, "percent"))
         yield [_NODE_CPU], readings
     if _RETRANSMITTED in metrics:
-        sent = {subject: summed(group) for subject, group in by_subject(metrics.get(_SENT, ())).items()}
+        sent = {subject: sum_rates(group) for subject, group in by_subject(metrics.get(_SENT, ())).items()}
         readings = []
         for subject, group in by_subject(metrics[_RETRANSMITTED]).items():
-            fraction = ratio(summed(group), sent.get(subject, ()))
-            points, unit = (fraction, "ratio") if fraction else (summed(group), "per second")
-            readings.append(made_of(group, Measure.RETRANSMISSIONS, points, unit))
+            fraction = ratio(sum_rates(group), sent.get(subject, ()))
+            points, unit = (fraction, "ratio") if fraction else (sum_rates(group), "per second")
+            readings.append(build_reading(group, Measure.RETRANSMISSIONS, points, unit))
         yield [_RETRANSMITTED, _SENT], readings
     for table, unit in ((_RATIOS, "ratio"), (_PER_SECOND, "per second")):
         for metric, measure in table.items():
             if metric in metrics:
                 node_series = (entry for entry in metrics[metric] if entry.subject)
-                yield [metric], [made_of([entry], measure, rates(entry.series.points), unit) for entry in node_series]
+                yield (
+                    [metric],
+                    [build_reading([entry], measure, rates(entry.series.points), unit) for entry in node_series],
+                )

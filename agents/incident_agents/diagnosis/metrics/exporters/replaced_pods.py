@@ -11,7 +11,7 @@ _MAX_HANDOVER_SECONDS = 600.0
 """Maximum gap or overlap between a pod's last sample and its replacement's first."""
 
 
-def succeeded(readings: Iterable[Reading]) -> Iterator[Reading]:
+def join_replaced_pods(readings: Iterable[Reading]) -> Iterator[Reading]:
     """Yield all readings, with each replacement pod's reading prefixed by its predecessor's points."""
     workloads: dict[object, dict[str, list[Reading]]] = {}
     for reading in readings:

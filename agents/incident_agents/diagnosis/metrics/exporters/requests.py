@@ -9,17 +9,17 @@ from itertools import pairwise
 
 import numpy as np
 
-from incident_agents.diagnosis.case import grouped
+from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.metrics.exporters.series import (
     ByMetric,
+    Conversions,
     Labels,
     Reading,
     Recorded,
-    Taken,
+    build_reading,
     by_subject,
-    made_of,
     ratio,
-    summed,
+    sum_rates,
 )
 from incident_agents.diagnosis.metrics.measures import Measure, milliseconds
 
@@ -58,7 +58,7 @@ _Family = defaultdict[str, list[Recorded]]
 """The series of one histogram or summary, keyed by bucket, sum, count or quantile."""
 
 
-def requests(metrics: ByMetric) -> Taken:
+def requests(metrics: ByMetric) -> Conversions:
     """Yield request rate and error ratio readings, plus latency for histograms and summaries."""
     families: dict[str, _Family] = {}
     for metric, series in metrics.items():
@@ -95,7 +95,7 @@ def _derive_latencies(base: str, family: _Family) -> Iterator[Reading]:
         points: list[tuple[float, float]] = []
         source: Recorded | None = None
         if subject in sums and subject in counts:
-            points, source = ratio(summed(sums[subject]), summed(counts[subject])), sums[subject][0]
+            points, source = ratio(sum_rates(sums[subject]), sum_rates(counts[subject])), sums[subject][0]
         elif subject in buckets:
             points, source = _histogram_quantile(buckets[subject]), buckets[subject][-1]
         elif subject in quantiles:
@@ -104,7 +104,7 @@ def _derive_latencies(base: str, family: _Family) -> Iterator[Reading]:
         if source is not None and points:
             factor = unit or (1e3 if _is_in_seconds(buckets.get(subject, ())) else 1.0)
             scaled = [(t, v * factor) for t, v in points]
-            yield made_of([source], Measure.LATENCY, scaled, "ms")
+            yield build_reading([source], Measure.LATENCY, scaled, "ms")
 
 
 def _is_in_seconds(buckets: Sequence[Recorded]) -> bool:
@@ -115,13 +115,13 @@ def _is_in_seconds(buckets: Sequence[Recorded]) -> bool:
 
 def _derive_rates(series: Sequence[Recorded]) -> Iterator[Reading]:
     for group in by_subject(series).values():
-        if not (total := summed(group)):
+        if not (total := sum_rates(group)):
             continue
-        yield made_of(group, Measure.REQUESTS, total, "requests per second")
+        yield build_reading(group, Measure.REQUESTS, total, "requests per second")
         errors = [s for s in group if _is_error(s.labels)]
         if any(key in s.labels for s in group for key in _CODES):
-            failed = dict(summed(errors))
-            yield made_of(
+            failed = dict(sum_rates(errors))
+            yield build_reading(
                 errors or group, Measure.ERRORS, [(t, failed.get(t, 0.0) / v) for t, v in total if v > 0], "ratio"
             )
 
@@ -146,11 +146,11 @@ def _parse_number(text: str | None) -> float:
 
 def _histogram_quantile(series: Sequence[Recorded]) -> list[tuple[float, float]]:
     """Compute p90 per interval by linear interpolation within buckets, like ``histogram_quantile``."""
-    by_bound = grouped(series, _upper_bound)
+    by_bound = group_by(series, _upper_bound)
     bounds = sorted(by_bound)
     if len(bounds) < 2 or bounds[-1] != float("inf"):
         return []
-    bucket_rates = [dict(summed(by_bound[b])) for b in bounds]
+    bucket_rates = [dict(sum_rates(by_bound[b])) for b in bounds]
     points = []
     for at, total in sorted(bucket_rates[-1].items()):
         if total <= 0:

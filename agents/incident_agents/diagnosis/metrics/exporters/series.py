@@ -9,7 +9,7 @@ from functools import lru_cache
 
 import numpy as np
 
-from incident_agents.diagnosis.case import grouped
+from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_commander.evidence.series import Points, rates, samples
 from incident_commander.ports import Series
@@ -46,7 +46,7 @@ class Recorded:
         return self.series.labels
 
 
-def made_of(own: Sequence[Recorded], measure: Measure, points: Points, unit: str) -> Reading:
+def build_reading(own: Sequence[Recorded], measure: Measure, points: Points, unit: str) -> Reading:
     """Build a Reading from one subject's series, using the first as its source."""
     return Reading(measure, own[0].subject, points, unit, own[0].name, own[0].series)
 
@@ -74,7 +74,7 @@ _MAX_MAGNITUDE = 1e18
 """Timestamps and values beyond this are corrupt and would break the arithmetic."""
 
 
-def plausible(series: Series) -> Series:
+def drop_corrupt_points(series: Series) -> Series:
     """Drop corrupt points and round timestamps to milliseconds. A clean series is returned without copying."""
     array = np.asarray(series.points, dtype=np.float64).reshape(-1, 2)
     times = array[:, 0]
@@ -129,14 +129,14 @@ def pod_of(labels: Labels) -> str:
     return next((labels[key] for key in _POD_LABELS if labels.get(key)), "")
 
 
-Taken = Iterator[tuple[Iterable[str], list[Reading]]]
+Conversions = Iterator[tuple[Iterable[str], list[Reading]]]
 """Pairs of consumed metric names and the readings derived from them."""
 ByMetric = Mapping[str, Sequence[Recorded]]
 
 
 def by_subject(series: Iterable[Recorded]) -> dict[str, list[Recorded]]:
     """Group series by subject. If a mesh reports both sides of a call, use only the server side."""
-    groups = grouped((entry for entry in series if entry.subject), lambda entry: entry.subject)
+    groups = group_by((entry for entry in series if entry.subject), lambda entry: entry.subject)
     return {subject: _prefer_server_side(group) for subject, group in groups.items()}
 
 
@@ -147,7 +147,7 @@ def _prefer_server_side(group: list[Recorded]) -> list[Recorded]:
     return group
 
 
-def summed(series: Iterable[Recorded]) -> list[tuple[float, float]]:
+def sum_rates(series: Iterable[Recorded]) -> list[tuple[float, float]]:
     """Return the sum of the counters' per-second rates."""
     totals: dict[float, float] = {}
     for entry in series:

@@ -104,7 +104,7 @@ class KnownError:
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class KnownErrorMatch:
     """A known error and its regular expression match in a line."""
 
     error: KnownError
@@ -153,18 +153,18 @@ def _get_priority(path: Path) -> tuple[int, str]:
 
 ALL = tuple(error for path in sorted(Path(__file__).parent.glob("*.toml"), key=_get_priority) for error in read(path))
 """All entries in priority order: the first match wins."""
-TELLING = tuple(error for error in ALL if not error.everyday)
-EVERYDAY = tuple(error for error in ALL if error.everyday)
+DISTINCTIVE_ERRORS = tuple(error for error in ALL if not error.everyday)
+ROUTINE_ERRORS = tuple(error for error in ALL if error.everyday)
 
 
 @cache
 def _build_prefilter() -> tuple[tuple[str, ...], Sequence[KnownError]]:
     """Return the prefilter substrings of all distinctive errors, and the error that each belongs to."""
-    pairs = [(text, error) for error in TELLING for text in error.phrases.texts]
+    pairs = [(text, error) for error in DISTINCTIVE_ERRORS for text in error.phrases.texts]
     return tuple(text for text, _ in pairs), [error for _, error in pairs]
 
 
-def possible_in(said: str | Sieve) -> list[KnownError]:
+def prefilter_known_errors(said: str | Sieve) -> list[KnownError]:
     """Return the distinctive errors that may match a lower-case text, using a fast substring prefilter."""
     texts, errors = _build_prefilter()
     sieve = Sieve(said) if isinstance(said, str) else said
@@ -172,32 +172,34 @@ def possible_in(said: str | Sieve) -> list[KnownError]:
 
 
 @lru_cache(maxsize=2000)
-def told_by_product(words: str) -> Told | None:
+def match_product_error(words: str) -> KnownErrorMatch | None:
     """Match an event or condition message against the product-specific errors.
 
     Generic application errors are excluded because they usually mean something else in a platform message.
     """
-    return first_of((error for error in possible_in(words.lower()) if error.system not in _GENERIC_CATALOGUES), words)
+    return match_known_error(
+        (error for error in prefilter_known_errors(words.lower()) if error.system not in _GENERIC_CATALOGUES), words
+    )
 
 
 def advice_about(words: str) -> dict[str, str]:
     """Return the advice facts for an event or condition message, or an empty dict if it is not a known error."""
-    match = told_by_product(words)
+    match = match_product_error(words)
     return match.advice if match is not None else {}
 
 
-def first_of(errors: Iterable[KnownError], line: str) -> Told | None:
+def match_known_error(errors: Iterable[KnownError], line: str) -> KnownErrorMatch | None:
     """Return the first of the errors that matches the line, or None."""
     attempts = ((error, error.phrases.match(line)) for error in errors)
-    first = next((Told(error, match) for error, match in attempts if match is not None), None)
+    first = next((KnownErrorMatch(error, match) for error, match in attempts if match is not None), None)
     return None if first is None else (_match_read_only(first) or first)
 
 
 _READ_ONLY = next(error for error in ALL if error.name == "FileSystemReadOnly")
 
 
-def _match_read_only(match: Told) -> Told | None:
+def _match_read_only(match: KnownErrorMatch) -> KnownErrorMatch | None:
     """Return the read-only file system error if it also matches, since changing file ownership would not help."""
     if not match.error.of_owner or "read-only" in match.said[0].lower():
         return None
-    return first_of([_READ_ONLY], match.said.string)
+    return match_known_error([_READ_ONLY], match.said.string)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from incident_commander.adapters.bundle.pasted.times import written
+from incident_commander.adapters.bundle.pasted.times import normalise_timestamp
 from incident_commander.adapters.bundle.pasted.tree import Node, columns, table
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object
@@ -35,7 +35,7 @@ def described(root: Node, lines: Sequence[str]) -> Object | None:
         {
             "type": row["CONDITION"],
             "message": row["MESSAGE"],
-            "lastTransitionTime": written(row.get("LAST TRANSITION", "")),
+            "lastTransitionTime": normalise_timestamp(row.get("LAST TRANSITION", "")),
         }
         for row in table(_find_table(lines, _CONDITIONS))
         if row.keys() >= {"CONDITION", "MESSAGE"}

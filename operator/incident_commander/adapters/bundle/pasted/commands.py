@@ -7,7 +7,7 @@ import shlex
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
-from incident_commander.adapters.bundle.pasted.plain import straight
+from incident_commander.adapters.bundle.pasted.plain import normalise_punctuation
 
 _ARROWS = "\u276f\u279c\u03bb\u2717"
 """Prompt terminators other than ``$``, ``#``, ``%`` and ``>``."""
@@ -130,7 +130,7 @@ def command_in(line: str) -> Command | None:
         return None
     match = _KUBECTL.search(line) if any(name in line for name in _KUBECTL_NAMES) else None
     if match is not None and match.start() < _MAX_PROMPT_LENGTH:
-        arguments, _, piped = straight(match["rest"]).partition("|")
+        arguments, _, piped = normalise_punctuation(match["rest"]).partition("|")
         typed = _SHORTENED.sub("-", arguments)
         command = _parse_arguments(_split_arguments(_JOINED.sub(r"\1 ", typed)))
         if command.verb in _VERBS:
@@ -140,7 +140,7 @@ def command_in(line: str) -> Command | None:
             return Command(visited=command)
     tool = _TOOL.search(line) if any(name in line for name in _TOOLS) else None
     if tool is not None and tool.start() < _MAX_PROMPT_LENGTH:
-        tokens = _resolve_flux_kind(_split_arguments(straight(tool["rest"]).partition("|")[0]))
+        tokens = _resolve_flux_kind(_split_arguments(normalise_punctuation(tool["rest"]).partition("|")[0]))
         home = "flux-system" if tool["asked"].startswith("flux") else ""
         return replace(_parse_arguments([*_KUBECTL_EQUIVALENTS[tool["asked"]].split(), *tokens]), home=home)
     return Command() if _OTHER_PROMPT.match(line) else None

@@ -49,7 +49,7 @@ def count_ready(controllers: Sequence[Object], all_pods: Sequence[Object]) -> No
             workload["status"] |= dict.fromkeys(("readyReplicas", "availableReplicas"), sum(map(pods.ready, members)))
 
 
-def tell_unscheduled(all_pods: Sequence[Object], events: Sequence[Object]) -> None:
+def mark_unscheduled_pods(all_pods: Sequence[Object], events: Sequence[Object]) -> None:
     """Add a missing PodScheduled=False condition to Pending pods with a FailedScheduling event."""
     failures = {
         (fields.namespace(event), fields.text(event, "involvedObject", "name")): fields.text(event, "message")
@@ -67,7 +67,7 @@ def tell_unscheduled(all_pods: Sequence[Object], events: Sequence[Object]) -> No
             pod["status"]["conditions"] = [*others, unscheduled, {"type": "Ready", "status": "False"}]
 
 
-def tell_gated(all_pods: Sequence[Object], events: Sequence[Object]) -> None:
+def mark_gated_pods(all_pods: Sequence[Object], events: Sequence[Object]) -> None:
     """Set the ReadinessGatesNotReady reason, which ``kubectl describe`` omits, on pods blocked by a gate.
 
     The transition time comes from the Started event. See

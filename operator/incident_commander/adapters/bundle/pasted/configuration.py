@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from incident_commander.adapters.bundle.pasted.containers import number
 from incident_commander.adapters.bundle.pasted.networks import selector
-from incident_commander.adapters.bundle.pasted.times import written
+from incident_commander.adapters.bundle.pasted.times import normalise_timestamp
 from incident_commander.adapters.bundle.pasted.tree import Node
 from incident_commander.ports import Object
 
@@ -84,7 +84,10 @@ def namespace(root: Node) -> Object:
 def conditions(rows: Sequence[Mapping[str, str]]) -> list[Object]:
     """Convert the rows of a Conditions table to API format."""
     named = ({key[:1].lower() + key[1:]: value for key, value in row.items()} for row in rows)
-    return [{key: written(value) if key.endswith("Time") else value for key, value in row.items()} for row in named]
+    return [
+        {key: normalise_timestamp(value) if key.endswith("Time") else value for key, value in row.items()}
+        for row in named
+    ]
 
 
 def service_account(root: Node) -> Object:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from incident_commander.adapters.bundle.pasted.times import written
+from incident_commander.adapters.bundle.pasted.times import normalise_timestamp
 from incident_commander.adapters.bundle.pasted.tree import Node
 from incident_commander.ports import Object
 
@@ -82,7 +82,7 @@ def _parse_state(node: Node | None) -> Object:
     if node is None:
         return {}
     details: Object = {"reason": node["Reason"], "message": node["Message"]}
-    times = {"startedAt": written(node["Started"]), "finishedAt": written(node["Finished"])}
+    times = {"startedAt": normalise_timestamp(node["Started"]), "finishedAt": normalise_timestamp(node["Finished"])}
     name = node.value.lower()
     if name == "terminated":
         codes = {"exitCode": node["Exit Code"], "signal": node["Signal"]}

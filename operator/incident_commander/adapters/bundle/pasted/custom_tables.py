@@ -17,7 +17,7 @@ _PARTS = {"SYNC STATUS": "sync", "HEALTH STATUS": "health"}
 _EMPTY_CELLS = frozenset(("", "<none>", "<unknown>"))
 
 
-def states(row: Mapping[str, str]) -> Object:
+def infer_status(row: Mapping[str, str]) -> Object:
     """Infer a custom resource's status from its columns."""
     flags = {name: cell for name, cell in row.items() if cell in _CONDITION_STATUSES}
     texts = {name: cell for name, cell in row.items() if cell not in _CONDITION_STATUSES and cell not in _EMPTY_CELLS}
@@ -41,7 +41,7 @@ def states(row: Mapping[str, str]) -> Object:
     return {key: value for key, value in status.items() if value}
 
 
-def wishes(row: Mapping[str, str]) -> Object:
+def infer_spec(row: Mapping[str, str]) -> Object:
     """Infer a custom resource's spec from the SUSPENDED column and KEDA's scale target columns."""
     spec: Object = {"suspend": True} if row.get("SUSPENDED") == "True" else {}
     if name := row.get("SCALETARGETNAME"):

@@ -30,7 +30,7 @@ from incident_commander.adapters.bundle.pasted.networks import (
     network_policy,
     services_behind,
 )
-from incident_commander.adapters.bundle.pasted.times import written
+from incident_commander.adapters.bundle.pasted.times import normalise_timestamp
 from incident_commander.adapters.bundle.pasted.tree import Node, table, tree
 from incident_commander.adapters.bundle.pasted.unstructured import custom_object
 from incident_commander.api import kinds
@@ -112,7 +112,7 @@ def _parse_built_in(root: Node, requested: Kind | None) -> Object | None:
 
 def _lease(root: Node) -> list[Object]:
     """Return the kubelet's Lease from a Node description."""
-    renewed = written(root.at("Lease")["RenewTime"]) if "Lease" in root else None  # type: ignore[index]
+    renewed = normalise_timestamp(root.at("Lease")["RenewTime"]) if "Lease" in root else None  # type: ignore[index]
     if renewed is None:
         return []
     metadata = {"name": root["Name"], "namespace": "kube-node-lease"}
@@ -186,7 +186,7 @@ def _parse_metadata(root: Node) -> Object:
     first = root.at("Annotations")
     if first is not None and first.value and (match := re.match(r"([\w./-]+): ?(.*)", first.value)):
         metadata["annotations"] = {match[1]: match[2]} | {node.key: node.value for node in notes}
-    if created := written(root["CreationTimestamp"]) or written(root["Start Time"]):
+    if created := normalise_timestamp(root["CreationTimestamp"]) or normalise_timestamp(root["Start Time"]):
         metadata["creationTimestamp"] = created
     if owner := root["Controlled By"]:
         metadata["ownerReferences"] = [_owner(owner)]
@@ -247,7 +247,7 @@ def _parse_pod(root: Node) -> Object:
     if not pod_status["phase"]:
         pod_status["phase"] = _phase(pod_status.get("containerStatuses", []))
     pod_status |= {key: root[title] for key, title in _POD_STATUS.items() if root[title]}
-    if started := written(root["Start Time"]):
+    if started := normalise_timestamp(root["Start Time"]):
         pod_status["startTime"] = started
     spec |= {"nodeName": host} if host else {}
     spec |= {"readinessGates": [{"conditionType": gate} for gate in gates]} if gates else {}
@@ -325,7 +325,10 @@ _DAEMON_STATUS = {
 def _parse_job(root: Node) -> Object:
     counts = {word.lower(): number(n) for n, word in re.findall(r"(\d+) (\w+)", root["Pods Statuses"])}
     observed: Object = {key: counts[key] for key in ("active", "succeeded", "failed") if key in counts}
-    times = {"startTime": written(root["Start Time"]), "completionTime": written(root["Completed At"])}
+    times = {
+        "startTime": normalise_timestamp(root["Start Time"]),
+        "completionTime": normalise_timestamp(root["Completed At"]),
+    }
     observed |= {key: at for key, at in times.items() if at}
     if "completionTime" in observed:
         observed["conditions"] = [{"type": "Complete", "status": "True"}]
@@ -349,7 +352,7 @@ def _parse_cron_job(root: Node) -> Object:
         "suspend": root["Suspend"] == "True",
         "jobTemplate": {"spec": {"template": _template(root)}},
     }
-    last = written(root["Last Schedule Time"])
+    last = normalise_timestamp(root["Last Schedule Time"])
     return {"spec": spec, "status": {"lastScheduleTime": last} if last else {}}
 
 
@@ -363,8 +366,8 @@ def _parse_node(root: Node) -> Object:
                 "status": row.get("Status", ""),
                 "reason": row.get("Reason", ""),
                 "message": row.get("Message", ""),
-                "lastHeartbeatTime": written(row.get("LastHeartbeatTime", "")) or "",
-                "lastTransitionTime": written(row.get("LastTransitionTime", "")) or "",
+                "lastHeartbeatTime": normalise_timestamp(row.get("LastHeartbeatTime", "")) or "",
+                "lastTransitionTime": normalise_timestamp(row.get("LastTransitionTime", "")) or "",
             }
             for row in rows
         ],

@@ -7,10 +7,10 @@ from io import BytesIO
 from pathlib import Path
 from typing import BinaryIO
 
-from incident_commander.adapters.bundle.folder import Broken, Folder
+from incident_commander.adapters.bundle.folder import BundleFileError, Folder
 
 
-class Held(Folder):
+class MemoryFolder(Folder):
     """A ``Folder`` backed by a mapping of paths to content. ``refused`` lists unparsed input."""
 
     def __init__(self, files: Mapping[str, bytes], refused: list[str]) -> None:
@@ -35,7 +35,7 @@ class Held(Folder):
     def open(self, path: str) -> BinaryIO:
         """See ``Folder``."""
         if path not in self._contents:
-            raise Broken(f"{path}: not in the pasted text")
+            raise BundleFileError(f"{path}: not in the pasted text")
         return BytesIO(self._contents[path])
 
     def _take(self, path: str, most: int, *, from_end: bool) -> tuple[bytes, int]:

@@ -12,7 +12,7 @@ from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.logs.heads import Kind, head_of
 from incident_commander.evidence.logs.levels import Level
-from incident_commander.ports import LogPlace, Object
+from incident_commander.ports import LogRef, Object
 from incident_commander.ports.recording import UNNAMED
 
 _MAX_RECORD_LINES = 200
@@ -29,7 +29,7 @@ _WAITING = {
 }
 
 
-def of_logs(logs: Mapping[LogPlace, Sequence[str]], at: datetime) -> Iterator[Object]:
+def of_logs(logs: Mapping[LogRef, Sequence[str]], at: datetime) -> Iterator[Object]:
     """Yield a pod for each log source. A log that ends in a panic or uncaught exception implies a crash loop."""
     by_pod: dict[tuple[str, str], dict[str, Object]] = {}
     for source, lines in logs.items():

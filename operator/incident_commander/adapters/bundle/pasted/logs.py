@@ -15,7 +15,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.logs.heads import Head, Kind, head_of
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.times import time_in
-from incident_commander.ports import LogPlace, Object
+from incident_commander.ports import LogRef, Object
 from incident_commander.ports.recording import UNNAMED
 
 _PREFIX = re.compile(r"^\[pod/(?P<pod>[^/\]]+)/(?P<container>[^\]]+)\] ?")
@@ -45,7 +45,7 @@ def _is_record(head: Head) -> bool:
 
 def logs_of(
     lines: Sequence[str], command: Command | None, namespace: str, pods: Sequence[Object], services: Sequence[Object]
-) -> dict[LogPlace, list[str]]:
+) -> dict[LogRef, list[str]]:
     """Group log lines by container, using the known ``pods`` and ``services`` to resolve the command."""
     if command is not None and lines and (chosen := _CHOSEN.match(lines[0])) is not None:
         command, lines = replace(command, kind="pod", name=chosen["pod"]), lines[1:]
@@ -53,18 +53,18 @@ def logs_of(
     pod = _select_pod(command or Command(), pods, services)
     container = (command.container if command is not None else "") or _select_container(pod)
     name = fields.name(pod) or _find_pod_name(lines) or UNNAMED
-    source = LogPlace(fields.namespace(pod) or namespace, name, container, previous)
-    by_container: dict[LogPlace, list[str]] = defaultdict(list)
+    source = LogRef(fields.namespace(pod) or namespace, name, container, previous)
+    by_container: dict[LogRef, list[str]] = defaultdict(list)
     for line in lines:
         prefix = _PREFIX.match(line)
         if prefix is not None:
-            by_container[LogPlace(namespace, prefix["pod"], prefix["container"], previous)].append(line[prefix.end() :])
+            by_container[LogRef(namespace, prefix["pod"], prefix["container"], previous)].append(line[prefix.end() :])
         else:
             by_container[source].append(line)
     return by_container
 
 
-def asker(lines: Sequence[str], above: Command | None, visited: Sequence[Command]) -> Command | None:
+def find_log_command(lines: Sequence[str], above: Command | None, visited: Sequence[Command]) -> Command | None:
     """Return the command that identifies a log's source. ``visited`` holds the paste's ``exec`` and ``top`` commands.
 
     Users also inspect dependencies. A log without a command is therefore attributed to the only visited pod only if it

@@ -10,7 +10,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.capture_time import end_of, newest_fact
-from incident_commander.adapters.bundle.folder import Broken
+from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.layout import EXTRA, MANIFEST, VERSION, log_path, objects_path
 from incident_commander.adapters.bundle.mixed import objects_by_kind
 from incident_commander.adapters.bundle.pasted import descriptions, implied, logged, reported, selected, tables
@@ -19,19 +19,19 @@ from incident_commander.adapters.bundle.pasted.completing import (
     complete,
     complete_selected,
     count_ready,
+    mark_gated_pods,
+    mark_unscheduled_pods,
     settle_jobs,
     settle_nodes,
     settle_ports,
     settle_selectors,
-    tell_gated,
-    tell_unscheduled,
 )
 from incident_commander.adapters.bundle.pasted.cron_runs import adopt_runs, past_runs
-from incident_commander.adapters.bundle.pasted.held import Held
-from incident_commander.adapters.bundle.pasted.logs import asker, is_log, logs_of
+from incident_commander.adapters.bundle.pasted.held import MemoryFolder
+from incident_commander.adapters.bundle.pasted.logs import find_log_command, is_log, logs_of
 from incident_commander.adapters.bundle.pasted.owners import WORKLOADS, adopt, adopt_asked, named_owners, refused_owners
 from incident_commander.adapters.bundle.pasted.pieces import Form, Piece, pieces
-from incident_commander.adapters.bundle.pasted.plain import plain_lines, straight
+from incident_commander.adapters.bundle.pasted.plain import normalise_punctuation, plain_lines
 from incident_commander.adapters.bundle.pasted.quoted import quoted_in
 from incident_commander.adapters.bundle.pasted.resources import named, resource
 from incident_commander.adapters.bundle.pasted.times import stamp
@@ -42,7 +42,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.listing import SYSTEM
 from incident_commander.evidence.pods import containers as containers_of
-from incident_commander.ports import LogPlace, Object
+from incident_commander.ports import LogRef, Object
 from incident_commander.ports.recording import UNNAMED
 
 MAX_BYTES = 32 * 1024 * 1024
@@ -134,27 +134,29 @@ def pasted(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle:
         for n, piece in enumerate([*texts, *parsed.left], 1)
         if piece not in log_pieces
     }
-    note_files = {name: "\n".join(map(straight, lines)).encode("utf-8", "replace") for name, lines in notes.items()}
-    return Bundle(Held(_build_files(parsed, logs, at, guessed) | note_files, []))
+    note_files = {
+        name: "\n".join(map(normalise_punctuation, lines)).encode("utf-8", "replace") for name, lines in notes.items()
+    }
+    return Bundle(MemoryFolder(_build_files(parsed, logs, at, guessed) | note_files, []))
 
 
 def _collect_logs(
     log_pieces: Sequence[Piece], visited: Sequence[Command], parsed: _ParsedObjects, namespace: str
-) -> dict[LogPlace, list[str]]:
-    logs: dict[LogPlace, list[str]] = {}
+) -> dict[LogRef, list[str]]:
+    logs: dict[LogRef, list[str]] = {}
     pods, services = parsed.of(kinds.POD), parsed.of(kinds.SERVICE)
     for piece in log_pieces:
-        command = asker(piece.lines, piece.command, () if pods else visited)
+        command = find_log_command(piece.lines, piece.command, () if pods else visited)
         log_namespace = (command and command.namespace) or namespace
         for container, lines in logs_of(piece.lines, command, log_namespace, pods, services).items():
-            logs.setdefault(container, []).extend(map(straight, lines))
+            logs.setdefault(container, []).extend(map(normalise_punctuation, lines))
             if command is not None and (kind := named(command.kind)) in WORKLOADS:
                 parsed.workloads[kind, container.namespace, command.name] = None
     return logs
 
 
 def _add_mentioned_objects(
-    parsed: _ParsedObjects, logs: Mapping[LogPlace, Sequence[str]], prose: Iterable[str], namespace: str, at: datetime
+    parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], prose: Iterable[str], namespace: str, at: datetime
 ) -> None:
     """Add Events and Ingresses from controller logs, and Events quoted in prose."""
     events = [event for lines in logs.values() for event in logged.events_in(lines, at)]
@@ -169,7 +171,7 @@ def _add_mentioned_objects(
         parsed.add(kinds.INGRESS, ingresses, whole=False)
 
 
-def _add_implied(parsed: _ParsedObjects, logs: Mapping[LogPlace, Sequence[str]], at: datetime) -> None:
+def _add_implied(parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], at: datetime) -> None:
     """Add objects inferred from logs and events, and the pods' owners."""
     events = parsed.of(kinds.EVENT)
     if not parsed.asked.get(kinds.POD):  # with a complete pod list, pods seen only in events were deleted
@@ -177,8 +179,8 @@ def _add_implied(parsed: _ParsedObjects, logs: Mapping[LogPlace, Sequence[str]],
     parsed.add(kinds.POD, implied.of_logs(logs, at), whole=False)
     for kind, obj in reported.of_events(events):
         _add_reported(parsed, kind, obj, events, at)
-    tell_unscheduled(parsed.of(kinds.POD), events)
-    tell_gated(parsed.of(kinds.POD), events)
+    mark_unscheduled_pods(parsed.of(kinds.POD), events)
+    mark_gated_pods(parsed.of(kinds.POD), events)
     for workload in parsed.workloads:
         adopt_asked(parsed.of(kinds.POD), *workload)
     if runs := list(past_runs(parsed.of(kinds.POD))):
@@ -333,7 +335,7 @@ def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _
             requested = resource(command.kind) if command is not None else None
             name = command.described if command is not None else ""
             objects, unsupported = descriptions.objects_in(
-                [straight(line) for line in piece.lines], requested, name, scope, at
+                [normalise_punctuation(line) for line in piece.lines], requested, name, scope, at
             )
             if unsupported:
                 parsed.gaps[f"cannot parse this description, use -o yaml: {unsupported}"] = None
@@ -367,7 +369,7 @@ def _add_selected(piece: Piece, command: Command, parsed: _ParsedObjects, namesp
     if kind is None:
         parsed.leave(piece)
         return
-    for obj in selected.objects_of([straight(line) for line in piece.lines], command):
+    for obj in selected.objects_of([normalise_punctuation(line) for line in piece.lines], command):
         obj["metadata"] = ({"namespace": namespace} if kind.namespaced else {}) | obj["metadata"]
         known = parsed.objects.get((kind, fields.namespace(obj), fields.name(obj)))
         if known is not None:
@@ -384,10 +386,10 @@ def _add_manifests(piece: Piece, parsed: _ParsedObjects, namespace: str) -> None
     name = f"pasted.{piece.form.value.lower()}"
     # JSON strings contain no raw newlines, so wrapped lines can be rejoined.
     unwrapped = ["".join(piece.lines)] if piece.form is Form.JSON else []
-    for variant in (text, straight(text), *unwrapped):
+    for variant in (text, normalise_punctuation(text), *unwrapped):
         try:
             saved = objects_by_kind(name, variant.encode())
-        except Broken as error:
+        except BundleFileError as error:
             failed = str(error)
             continue
         for kind, objects in saved.of_kinds.items():
@@ -401,7 +403,7 @@ def _add_manifests(piece: Piece, parsed: _ParsedObjects, namespace: str) -> None
 
 
 def _build_files(
-    parsed: _ParsedObjects, logs: Mapping[LogPlace, Sequence[str]], at: datetime, guessed: Sequence[str]
+    parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], at: datetime, guessed: Sequence[str]
 ) -> dict[str, bytes]:
     manifest = {
         "version": VERSION,

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from incident_commander.adapters.bundle.pasted.commands import Command, command_in
 from incident_commander.adapters.bundle.pasted.fragments import fragment_at
 from incident_commander.adapters.bundle.pasted.headless import heading
-from incident_commander.adapters.bundle.pasted.plain import straight
+from incident_commander.adapters.bundle.pasted.plain import normalise_punctuation
 from incident_commander.adapters.bundle.pasted.selected import is_selected
 
 _FENCE = re.compile(r"^\s*(?:```|~~~)[\w-]*$")
@@ -161,8 +161,8 @@ def _detect_format(line: str, lines: Sequence[str], index: int) -> Form | None:
         return Form.DESCRIPTION
     if _YAML.match(line):
         return Form.YAML
-    if line.startswith(("{", "[")) and _JSON.match(straight(line)):
-        return Form.JSON if _OBJECT.search(straight(" ".join([line, *lines[near]]))) else None
+    if line.startswith(("{", "[")) and _JSON.match(normalise_punctuation(line)):
+        return Form.JSON if _OBJECT.search(normalise_punctuation(" ".join([line, *lines[near]]))) else None
     return None
 
 

@@ -46,7 +46,7 @@ def _decode(content: bytes) -> str:
     return content.decode("cp1252", "replace") if "\ufffd" in text and text.replace("\ufffd", "").isascii() else text
 
 
-def straight(text: str) -> str:
+def normalise_punctuation(text: str) -> str:
     """Replace typographic quotes and dashes with ASCII."""
     return text if text.isascii() else text.translate(_TYPED)
 

@@ -14,7 +14,7 @@ from datetime import datetime, timedelta
 from incident_commander.adapters.bundle.pasted import applications, cluster_tables, events, releases, workload_tables
 from incident_commander.adapters.bundle.pasted.commands import Command
 from incident_commander.adapters.bundle.pasted.containers import number
-from incident_commander.adapters.bundle.pasted.custom_tables import states, wishes
+from incident_commander.adapters.bundle.pasted.custom_tables import infer_spec, infer_status
 from incident_commander.adapters.bundle.pasted.resources import resource
 from incident_commander.adapters.bundle.pasted.times import ago, stamp
 from incident_commander.adapters.bundle.pasted.tree import table
@@ -149,8 +149,8 @@ def _parse_row(kind: Kind, row: Row, namespace: str, at: datetime) -> Object:
 
 
 def _parse_custom_row(row: Row) -> Object:
-    status = states(row)
-    return {part: value for part, value in (("spec", wishes(row)), ("status", status)) if value}
+    status = infer_status(row)
+    return {part: value for part, value in (("spec", infer_spec(row)), ("status", status)) if value}
 
 
 def _parse_pod(row: Row, at: datetime) -> Object:

@@ -19,7 +19,7 @@ def ago(text: str) -> timedelta | None:
     return timedelta(seconds=sum(int(n[:6]) * _UNITS[unit] for n, unit in _PART.findall(text)))
 
 
-def written(text: str) -> str | None:
+def normalise_timestamp(text: str) -> str | None:
     """Convert ``Tue, 22 Dec 2026 13:10:29 +0000`` to RFC 3339. Return None for invalid or zero times."""
     at = time_in(text.encode("ascii", "replace"))
     return stamp(at) if at is not None and at.year > 1 else None

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from incident_commander.adapters.bundle.pasted.times import written
+from incident_commander.adapters.bundle.pasted.times import normalise_timestamp
 from incident_commander.adapters.bundle.pasted.tree import Node
 from incident_commander.api import kinds
 from incident_commander.ports import Object
@@ -34,7 +34,7 @@ def custom_object(root: Node, metadata: Object, named: tuple[str, str]) -> Objec
         return None
     extra = _parse_mapping(root.under("Metadata"))
     obj: Object = {"apiVersion": named[0], "kind": named[1], "metadata": {**extra, **metadata}}
-    if created := written(str(extra.get("creationTimestamp", ""))):
+    if created := normalise_timestamp(str(extra.get("creationTimestamp", ""))):
         obj["metadata"]["creationTimestamp"] = created
     return obj | {
         _to_field_name(node.key): _parse_value(node) for node in root.below if node.key and node.key not in _METADATA

@@ -17,7 +17,7 @@ from incident_commander.adapters.memory.imports import exported, incident_io, pa
 from incident_commander.adapters.memory.imports.entry import Unusable
 from incident_commander.api.pattern import Pattern
 
-MOST_BYTES = 64 * 1024 * 1024
+MAX_IMPORT_BYTES = 64 * 1024 * 1024
 """Maximum file size, about 50,000 incidents."""
 
 

@@ -8,7 +8,7 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Any
 
-from incident_commander.api.pattern import MOST_NAMES
+from incident_commander.api.pattern import MAX_PATTERN_NAMES
 from incident_commander.evidence.redaction.redactor import Redactor
 
 _SHORT, _LONG = 256, 1024
@@ -51,7 +51,7 @@ def _sanitise(value: Any, max_length: int) -> str:
 
 def alerts_in(*texts: str) -> list[str]:
     """Return the alert names mentioned in the texts."""
-    return list(dict.fromkeys(name for text in texts for name in _ALERT.findall(text)))[:MOST_NAMES]
+    return list(dict.fromkeys(name for text in texts for name in _ALERT.findall(text)))[:MAX_PATTERN_NAMES]
 
 
 def link(value: Any) -> list[str]:

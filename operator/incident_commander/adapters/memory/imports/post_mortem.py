@@ -24,7 +24,7 @@ from incident_commander.adapters.memory.imports.entry import (
     time_in,
 )
 from incident_commander.api.causes import Cause
-from incident_commander.api.pattern import MOST_LINKS, MOST_NAMES, Pattern, Trial
+from incident_commander.api.pattern import MAX_LINKS, MAX_PATTERN_NAMES, Pattern, Trial
 
 WRITTEN, WRITTEN_BEFORE = "written-", "post-mortem-"
 """The current UID prefix, and the legacy prefix of UIDs derived from title and date."""
@@ -120,7 +120,7 @@ def pattern(name: str, text: str, beside: str = "", known_by: str = "") -> Patte
         story=long(story if story.strip() else body),
         tried=[Trial(action="", change=short(text), helped=helped) for text, helped in tried],
         outcome="Resolved",
-        links=list(dict.fromkeys(links))[:MOST_LINKS],
+        links=list(dict.fromkeys(links))[:MAX_LINKS],
         source="post-mortems",
     )
 
@@ -245,4 +245,4 @@ _MARKS = re.compile(
 def _names(value: Any) -> list[str]:
     """Return the names in a list or comma-separated string."""
     items: Iterator[Any] = iter(value if isinstance(value, list) else str(value or "").split(","))
-    return [name for item in items if (name := short(item))][:MOST_NAMES]
+    return [name for item in items if (name := short(item))][:MAX_PATTERN_NAMES]

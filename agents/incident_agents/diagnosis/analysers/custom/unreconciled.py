@@ -1,0 +1,158 @@
+"""Custom resources that are not reconciled because their controller is missing, stopped or watches elsewhere.
+
+A controller eventually writes a status, so a resource without one has never been reconciled.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from datetime import timedelta
+
+from incident_agents.diagnosis.analysers.custom import tools
+from incident_agents.diagnosis.analysers.custom.relations import find_relations, resources
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.topology.controllers import find_resource_controllers
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.evidence import citing, fields
+from incident_commander.ports import Object
+
+_GRACE_PERIOD, _MAX_AGE = timedelta(minutes=3), timedelta(days=1)
+_EXPLAINED_CONFIDENCE, _LIKELY_CONFIDENCE, _POSSIBLE_CONFIDENCE = 86, 62, 44
+"""Confidence levels: the reason is known; others of the kind have a status; the kind may get one only when used."""
+_WATCH_VARIABLE = re.compile(r"(?:^|_)WATCH(?:ED)?_?NAMESPACES?$|^NAMESPACES?_TO_WATCH$")
+_ACQUIRING_LEASE = re.compile(r"attempting to acquire leader lease (?P<place>[\w-]+)/(?P<name>[\w.-]*[\w-])")
+_WATCH_ARGUMENT = re.compile(r"--?(?:watch-?|target-?)?namespaces?=(?P<places>[\w.,-]+)")
+
+
+def find_unreconciled(case: Case) -> Iterator[Finding]:
+    """Yield a finding for each custom resource that should have a status by now but has none."""
+    reconciled_types = {_get_type(obj) for obj in resources(case).values() if fields.mapping(obj, "status")}
+    for obj in resources(case).values():
+        created_at = fields.created(obj)
+        if created_at is None or case.now - created_at <= _GRACE_PERIOD or fields.mapping(obj, "status"):
+            continue
+        if (conflict := _find_lease_conflict(case, obj)) is not None:
+            yield _build_finding(case, obj, *conflict)
+            continue
+        if case.now - created_at >= _MAX_AGE:
+            continue
+        peers_have_status = _get_type(obj) in reconciled_types
+        explanation = (
+            _explain_missing_status(case, obj, peers_have_status=peers_have_status)
+            if peers_have_status or _expects_status(obj)
+            else None
+        )
+        if explanation is not None:
+            yield _build_finding(case, obj, *explanation)
+
+
+def _find_lease_conflict(case: Case, obj: Object) -> tuple[int, str, str, Workload | None] | None:
+    """Return confidence, reason, remedy and controller if another controller holds this one's leader lease.
+
+    See LeaderElectionID in https://pkg.go.dev/sigs.k8s.io/controller-runtime/pkg/manager#Options
+    """
+    for controller in find_resource_controllers(case, obj):
+        for transcript in case.listen_to(controller):
+            match = next(
+                (m for r in transcript.holding(("leader lease",)) if (m := _ACQUIRING_LEASE.search(r.line))), None
+            )
+            lease = case.find(kinds.LEASE, match["place"], match["name"]) if match is not None else None
+            holder = fields.text(lease, "spec", "holderIdentity")
+            leader = next((w for w in case.workloads if w is not controller and holder.startswith(f"{w.name}-")), None)
+            if leader is None or holder.startswith(f"{controller.name}-"):
+                continue
+            reason = f"{controller.ref} is waiting for lease {fields.name(lease)}, which {leader.ref} holds"
+            remedy = Remedy(
+                f"Give {controller.short} its own lease by setting a different leader election ID or namespace in "
+                f"its chart, or let {leader.short} watch all namespaces.",
+                target=controller.short,
+            )
+            return _EXPLAINED_CONFIDENCE, reason, remedy, controller
+    return None
+
+
+def _get_type(obj: Object) -> tuple[str, str]:
+    return fields.text(obj, "apiVersion"), fields.text(obj, "kind")
+
+
+def _expects_status(obj: Object) -> bool:
+    """Return True if the resource has a spec and its kind is listed in ``tools.toml``."""
+    kind = fields.text(obj, "kind")
+    is_listed = any(name.partition(".")[0] == kind for name in tools.load_tool_entries())
+    return is_listed and bool(fields.mapping(obj, "spec"))
+
+
+def _explain_missing_status(
+    case: Case, obj: Object, *, peers_have_status: bool
+) -> tuple[int, str, str, Workload | None] | None:
+    group, namespace = fields.text(obj, "apiVersion").partition("/")[0], fields.namespace(obj)
+    controllers = find_resource_controllers(case, obj)
+    if not controllers:
+        # The controller may run in a namespace that was not collected.
+        namespaces = {fields.namespace(pod) for pod in case.evidence.of(kinds.POD)}
+        cluster_wide = case.evidence.namespace is None and len(namespaces) > 1
+        remedy = f"Install or start the controller for {group}: only its CRDs are present."
+        return (_EXPLAINED_CONFIDENCE, f"no controller for {group} is running", remedy, None) if cluster_wide else None
+    controller = controllers[0]
+    if all(fields.integer(w.object, "spec", "replicas") == 0 for w in controllers):
+        remedy = f"Scale up the controller: kubectl scale {controller.short} -n {controller.namespace} --replicas=1"
+        return _EXPLAINED_CONFIDENCE, f"its controller {controller.ref} is scaled to zero", remedy, controller
+    watched = [namespaces for w in controllers if (namespaces := _get_watched_namespaces(w))]
+    if namespace and watched and all(namespace not in namespaces for namespaces in watched):
+        remedy = (
+            f"Configure {controller.short} to also watch namespace {namespace} (WATCH_NAMESPACE or its chart value), "
+            "or move the resource."
+        )
+        return (
+            _EXPLAINED_CONFIDENCE,
+            f"{controller.ref} watches only {', '.join(sorted(watched[0]))}",
+            remedy,
+            controller,
+        )
+    remedy = (
+        f"Find out why {controller.short} skips the resource: check its log, leader election (kubectl get lease -n "
+        f"{controller.namespace}) and RBAC permissions."
+    )
+    return (
+        _LIKELY_CONFIDENCE if peers_have_status else _POSSIBLE_CONFIDENCE,
+        f"{controller.ref} has not processed it",
+        remedy,
+        controller,
+    )
+
+
+def _get_watched_namespaces(workload: Workload) -> set[str]:
+    """Return the namespaces that the controller is configured to watch. An empty set means all."""
+    namespaces: set[str] = set()
+    for container in fields.items(workload.object, "spec", "template", "spec", "containers"):
+        values = [
+            fields.text(variable, "value")
+            for variable in fields.items(container, "env")
+            if _WATCH_VARIABLE.search(fields.text(variable, "name"))
+        ]
+        values += [m["places"] for arg in fields.words(container, "args") if (m := _WATCH_ARGUMENT.fullmatch(arg))]
+        namespaces |= {namespace for value in values for namespace in value.split(",") if namespace}
+    return namespaces
+
+
+def _build_finding(
+    case: Case, obj: Object, confidence: int, reason: str, remedy: str, controller: Workload | None
+) -> Finding:
+    kind, name = fields.text(obj, "kind"), fields.name(obj)
+    return build_object_finding(
+        Cause.CUSTOM_RESOURCE_FAILED,
+        obj,
+        confidence=confidence,
+        summary=f"{kind} {name} has no status: it is not being reconciled; {reason}",
+        evidence=[
+            citing.of_object(obj, "metadata.creationTimestamp"),
+            *([citing.of_object(controller.object, "spec.replicas")] if controller is not None else []),
+        ],
+        facts={"reason": reason, "remedy": remedy},
+        about=find_relations(case, obj).workloads,
+    )

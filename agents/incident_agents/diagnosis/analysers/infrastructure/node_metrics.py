@@ -1,0 +1,83 @@
+"""Node faults visible in recorded metrics: full kernel tables and clock skew.
+
+Metric names are those of node_exporter: https://github.com/prometheus/node_exporter
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.metrics.subjects import subjects_of
+from incident_agents.diagnosis.symptoms import known_errors
+from incident_commander.api import kinds
+from incident_commander.api.statement import Citation
+from incident_commander.evidence import citing, fields
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
+from incident_commander.ports import Object, Series
+
+CLOCK, CONNECTIONS, FILES = "ClockWrong", "ConnectionsUsedUp", "FilesUsedUp"
+"""Entries of ``node_errors.toml``."""
+_USAGE_METRICS = {
+    ("node_nf_conntrack_entries", "node_nf_conntrack_entries_limit"): CONNECTIONS,
+    ("node_filefd_allocated", "node_filefd_maximum"): FILES,
+}
+_EXHAUSTED_RATIO = 0.95
+_CLOCK_OFFSET_METRIC = re.compile(r"(?:time|clock|timex|ntp|chrony)\w*_(?:offset|minus|skew|drift)\w*", re.IGNORECASE)
+_MIN_SKEW_SECONDS = 1.0
+"""Skew of this size can cause tokens and certificates to be rejected."""
+_TOKEN_TIME_ERRORS = next(error.phrases for error in known_errors.ALL if error.name == "ClockOff")
+
+
+def find_metric_faults(case: Case) -> Iterator[tuple[Object, str, Citation]]:
+    """Yield the node, the ``node_errors.toml`` entry name and a citation for each fault found."""
+    for (used, limit), error in _USAGE_METRICS.items():
+        limits = {node: value for node, _, value in _iter_latest_values(case, limit)}
+        for node, series, value in _iter_latest_values(case, used):
+            if (capacity := limits.get(node)) and value >= _EXHAUSTED_RATIO * capacity:
+                yield _get_node(case, node), error, citing.of_series(used, series, f"{value:.0f} of {capacity:.0f}")
+    for node, series, value in _iter_latest_values(case, "node_timex_sync_status"):
+        if value == 0:
+            yield (
+                _get_node(case, node),
+                CLOCK,
+                citing.of_series("node_timex_sync_status", series, "0: not synchronised"),
+            )
+    for name in filter(_CLOCK_OFFSET_METRIC.search, case.evidence.series):
+        offsets = list(_iter_latest_values(case, name))
+        baseline = min((value for _, _, value in offsets), key=abs, default=0.0)
+        for node, series, value in offsets:
+            if abs(value - baseline) >= _MIN_SKEW_SECONDS:
+                yield _get_node(case, node), CLOCK, citing.of_series(name, series, f"{value:+.1f} s")
+    yield from _infer_skew_from_logs(case)
+
+
+def _iter_latest_values(case: Case, name: str) -> Iterator[tuple[str, Series, float]]:
+    subjects = subjects_of(case)
+    for series in case.evidence.series.get(name, ()):
+        kind, _, node = subjects.of(series.labels).partition("/")
+        if kind == "Node" and series.points and case.find(kinds.NODE, "", node) is not None:
+            yield node, series, series.points[-1][1]
+
+
+def _get_node(case: Case, name: str) -> Object:
+    return case.find(kinds.NODE, "", name) or {}
+
+
+def _infer_skew_from_logs(case: Case) -> Iterator[tuple[Object, str, Citation]]:
+    """Yield a clock error if a workload rejects tokens as expired or not yet valid on just one of its nodes."""
+    for workload in case.workloads:
+        errors: dict[str, Citation] = {}
+        checked_nodes: set[str] = set()
+        for transcript in case.listen_to(workload):
+            pod = case.find(kinds.POD, transcript.log.namespace, transcript.log.pod)
+            node = fields.text(pod, "spec", "nodeName")
+            checked_nodes.add(node)
+            for entry in transcript.heard(_TOKEN_TIME_ERRORS):
+                if entry.count > 1 and transcript.recency(entry.last) >= RECENCY_RECENT:
+                    errors[node] = citing.of_log(transcript.log, entry.line)
+        suspect = _get_node(case, next(iter(errors), ""))
+        if len(errors) == 1 and len(checked_nodes) > 1 and suspect:
+            yield suspect, CLOCK, errors[fields.name(suspect)]
+            yield suspect, CLOCK, citing.of_object(suspect, "metadata.name")

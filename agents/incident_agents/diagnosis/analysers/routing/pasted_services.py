@@ -1,0 +1,86 @@
+"""Port mismatches between a pasted Service and the pasted log of its application.
+
+On a cluster, ``listeners`` uses the clients' connection errors. Pasted input has none.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from incident_agents.diagnosis.analysers.running.probe_details import listening
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding, build_object_finding, build_workload_finding
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.evidence import citing, fields, pods
+from incident_commander.evidence.evidence import Log
+from incident_commander.ports import Object
+
+LOOPBACK = re.compile(r"127\.0\.0\.1|\blocalhost|\[::1\]")
+_CONFIDENCE = 76
+
+
+def check_pasted_services(case: Case) -> Iterator[Finding]:
+    """Yield a finding per Service whose application listens on a different port or only on loopback."""
+    for service in case.evidence.of(kinds.SERVICE) if case.evidence.pasted else ():
+        ports = fields.items(service, "spec", "ports")
+        target = (
+            (fields.integer(ports[0], "targetPort") or fields.integer(ports[0], "port")) if len(ports) == 1 else None
+        )
+        for workload in _list_backends(case, service)[:1]:
+            listeners = [
+                listener
+                for pod in workload.living
+                for c in pods.containers(pod)
+                for listener in listening(case, pod, c.name)
+            ]
+            if target is not None and listeners:
+                yield from _check_listeners(service, target, workload, listeners)
+
+
+def _check_listeners(
+    service: Object, target: int, workload: Workload, listeners: Sequence[tuple[int, Log, str]]
+) -> Iterator[Finding]:
+    name = fields.name(service)
+    on_target = [(log, line) for port, log, line in listeners if port == target]
+    other_ports = sorted({port for port, _, _ in listeners} - {target})
+    if not on_target:
+        yield build_object_finding(
+            Cause.SERVICE_WRONG_PORT,
+            service,
+            confidence=_CONFIDENCE,
+            summary=(
+                f"Service {name} targets port {target}, but {workload.ref} logs that it listens on {other_ports[0]}"
+            ),
+            evidence=[citing.of_object(service, "spec.ports"), citing.of_log(*listeners[-1][1:])],
+            facts={"service": name, "targetPort": str(target), "containerPorts": ",".join(map(str, other_ports[:4]))},
+            about=[workload],
+        )
+    elif all(LOOPBACK.search(line) for _, line in on_target):
+        yield build_workload_finding(
+            Cause.APPLICATION_ERROR,
+            workload,
+            confidence=_CONFIDENCE,
+            summary=(
+                f"{workload.ref} listens on port {target} only on loopback (localhost), so Service {name} cannot "
+                "reach it"
+            ),
+            evidence=[citing.of_log(*on_target[-1]), citing.of_object(service, "spec.ports")],
+            facts={
+                "remedy": (
+                    "Make the application listen on all interfaces: 0.0.0.0, not 127.0.0.1 or localhost (--host, HOST)."
+                )
+            },
+            about=[service],
+        )
+
+
+def _list_backends(case: Case, service: Object) -> list[Workload]:
+    """Return the workloads that the Service selects or, if labels were not pasted, those with its name."""
+    selected = {w.ref: w for p in case.topology.pods_of(service) if (w := case.workload_of(p)) is not None}
+    same_name = (
+        w for w in case.workloads if w.namespace == fields.namespace(service) and w.name == fields.name(service)
+    )
+    return list(selected.values()) or [w for w in same_name if w.living]

@@ -1,0 +1,123 @@
+"""A mesh breaks database connections because the Service port declares the wrong protocol or none.
+
+https://istio.io/latest/docs/ops/configuration/traffic-management/protocol-selection/
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.topology import stores
+from incident_agents.diagnosis.topology.callers import find_client_errors
+from incident_agents.diagnosis.topology.sidecars import find_undeclared_protocol, has_istio_sidecar
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.statement import Citation
+from incident_commander.evidence import citing, fields
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
+from incident_commander.ports import Object
+
+_HTTP_PROTOCOLS = ("http", "http2", "grpc", "grpc-web")
+_CONFIDENCE = 92
+_DATABASE_UNREACHABLE = phrases("DatabaseNotReached")
+
+
+def find_misdeclared_protocols(case: Case) -> Iterator[Finding]:
+    """Yield a finding per database port that is declared as HTTP and whose meshed clients fail."""
+    for service in case.evidence.of(kinds.SERVICE):
+        for n, port in enumerate(fields.items(service, "spec", "ports")):
+            declared, number = _get_declared_protocol(port), fields.integer(port, "port")
+            kind = stores.kind_at(number) if declared in _HTTP_PROTOCOLS else ""
+            errors = (
+                [error for error in find_client_errors(case, service) if has_istio_sidecar(error[0])] if kind else []
+            )
+            if not errors:
+                continue
+            name = fields.name(service)
+            yield build_object_finding(
+                Cause.SERVICE_PROTOCOL_MISMATCH,
+                service,
+                confidence=_CONFIDENCE,
+                summary=(
+                    f"port {number} of Service {name} is declared as {declared}, so the sidecar of "
+                    f"{errors[0][0].ref} parses {kind} traffic as HTTP and breaks the connection"
+                ),
+                evidence=[citing.of_object(service, f"spec.ports[{n}]"), *(quote for _, quote in errors[:3])],
+                facts={
+                    "service": name,
+                    "port": str(number),
+                    "protocol": declared,
+                    "remedy": Remedy(
+                        f"Rename that port of Service {name} (tcp-{kind}), or give it appProtocol: tcp.",
+                        target=f"Service/{name}",
+                    ),
+                },
+                about=[caller for caller, _ in errors],
+            )
+
+
+def find_undeclared_protocols(case: Case) -> Iterator[Finding]:
+    """Yield a finding per undeclared server-first port, on which the sidecar waits for the client to send data."""
+    reported: set[str] = set()
+    for workload in (w for w in case.workloads if has_istio_sidecar(w)):
+        for service, number, citation in _list_unreachable_services(case, workload):
+            backend = stores.find_service_backend(case, service)
+            port = (
+                find_undeclared_protocol(backend, service, number)
+                if backend and backend.ready and not case.sick_of(backend)
+                else None
+            )
+            if port is None or backend is None or reference(service) in reported:
+                continue
+            reported.add(reference(service))
+            (port_number, kind), name = port, fields.name(service)
+            yield build_object_finding(
+                Cause.SERVICE_PROTOCOL_MISMATCH,
+                service,
+                confidence=_CONFIDENCE,
+                summary=(
+                    f"port {port_number} of Service {name} does not declare its protocol, so the sidecar of "
+                    f"{workload.ref} (istio-proxy) waits for client data, but {backend.name} uses a server-first "
+                    "protocol"
+                ),
+                evidence=[citation, citing.of_object(service, "spec.ports")],
+                facts={
+                    "service": name,
+                    "port": str(port_number),
+                    "protocol": kind,
+                    "remedy": Remedy(
+                        f"Declare the protocol of port {port_number} in Service {name}: appProtocol: {kind}, "
+                        f"or a port name that begins with {kind}-.",
+                        target=f"Service/{name}",
+                    ),
+                    "avoid": "restarting the client or the server: both are healthy",
+                },
+                about=(workload, backend),
+            )
+
+
+def _list_unreachable_services(case: Case, workload: Workload) -> Iterator[tuple[Object, int | None, Citation]]:
+    """Yield each Service and port that the workload cannot reach. The port is None if the driver omits it."""
+    for error in case.complaints[workload.ref]:
+        service = case.service_at(error.address, workload.namespace) if error.at >= RECENCY_RECENT else None
+        if service is not None:
+            yield service, error.address.port, citing.of_log(error.log, error.line)
+    for indexed_log in case.listen_to(workload):
+        for line_group in indexed_log.heard(_DATABASE_UNREACHABLE)[-1:]:
+            if indexed_log.recency(line_group.last) >= RECENCY_RECENT:
+                for service, _ in stores.used_by(case, workload, "mysql"):
+                    if service is not None:
+                        yield service, None, citing.of_log(indexed_log.log, line_group.line)
+
+
+def _get_declared_protocol(port: dict[str, Any]) -> str:
+    """Return the protocol that a mesh reads from a port: its ``appProtocol``, or else its name prefix."""
+    name = fields.text(port, "name")
+    return (fields.text(port, "appProtocol") or (name if name == "grpc-web" else name.partition("-")[0])).lower()

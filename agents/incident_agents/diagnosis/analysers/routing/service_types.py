@@ -1,0 +1,106 @@
+"""Service types and options whose surprising behaviour makes clients fail.
+
+- Headless Services do not map ports: clients connect directly to the pods.
+  https://kubernetes.io/docs/concepts/services-networking/service/#headless-services
+- ``ExternalName`` is always a DNS name, even if it looks like an IP address.
+  https://kubernetes.io/docs/concepts/services-networking/service/#externalname
+- With ``internalTrafficPolicy: Local`` only pods on the caller's own node receive traffic.
+  https://kubernetes.io/docs/concepts/services-networking/service-traffic-policy/
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding, build_object_finding
+from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.evidence import citing, fields
+from incident_commander.evidence.addresses import LoggedConnectionError, is_ip
+from incident_commander.evidence.evidence import reference
+from incident_commander.ports import Object
+
+_CONFIDENCE = 90
+ClientErrors = Sequence[tuple[Workload, LoggedConnectionError]]
+
+
+def check_service_types(case: Case) -> Iterator[Finding]:
+    """Yield a finding per Service whose type or traffic policy explains its clients' errors."""
+    for service in case.evidence.of(kinds.SERVICE):
+        errors = case.complaints_about.get(reference(service), ())
+        if not errors:
+            continue
+        external_name = fields.text(service, "spec", "externalName")
+        if fields.text(service, "spec", "type") == "ExternalName":
+            if is_ip(external_name):
+                yield _report_ip_external_name(service, external_name, errors)
+        elif fields.text(service, "spec", "clusterIP") == "None":
+            yield from _check_headless_ports(service, errors)
+        elif fields.text(service, "spec", "internalTrafficPolicy") == "Local":
+            yield from _check_local_traffic_policy(case, service, errors)
+
+
+def _report_ip_external_name(service: Object, external_name: str, errors: ClientErrors) -> Finding:
+    name = fields.name(service)
+    return _build_finding(
+        service,
+        "spec.externalName",
+        f"has the IP address {external_name} as its externalName: it is treated as a DNS name and does not resolve",
+        Remedy(
+            f"Remove externalName and type from Service {name}, and give it an EndpointSlice with the address "
+            f"{external_name}.",
+            target=f"Service/{name}",
+        ),
+        errors,
+    )
+
+
+def _check_headless_ports(service: Object, errors: ClientErrors) -> Iterator[Finding]:
+    for n, port in enumerate(fields.items(service, "spec", "ports")):
+        number, target = fields.integer(port, "port"), fields.integer(port, "targetPort")
+        callers = [
+            (w, c) for w, c in errors if not c.of_name and not is_ip(c.address.host) and c.address.port == number
+        ]
+        if target is not None and target != number and callers:
+            problem = (
+                f"is headless, so clients of port {number} do not reach port {target}: headless Services do not map "
+                "ports"
+            )
+            remedy = (
+                f"Call port {target} of {fields.name(service)}, or give the Service a cluster IP (remove clusterIP: "
+                "None)."
+            )
+            yield _build_finding(service, f"spec.ports[{n}]", problem, remedy, callers)
+
+
+def _check_local_traffic_policy(case: Case, service: Object, errors: ClientErrors) -> Iterator[Finding]:
+    backend_nodes = {fields.text(pod, "spec", "nodeName") for pod in case.topology.pods_of(service)}
+    callers = [
+        (w, c)
+        for w, c in errors
+        if any(fields.text(p, "spec", "nodeName") not in backend_nodes for p in w.living) and not c.of_name
+    ]
+    if backend_nodes and callers:
+        problem = "is reachable only from nodes that run one of its pods (internalTrafficPolicy: Local)"
+        remedy = Remedy(
+            f"Set internalTrafficPolicy: Cluster in Service {fields.name(service)}, or run a pod "
+            "on every node that calls it.",
+            target=f"Service/{fields.name(service)}",
+        )
+        yield _build_finding(service, "spec.internalTrafficPolicy", problem, remedy, callers)
+
+
+def _build_finding(service: Object, path: str, problem: str, remedy: str, errors: ClientErrors) -> Finding:
+    first = next((p for p in fields.items(service, "spec", "ports")), {})
+    return build_object_finding(
+        Cause.SERVICE_WRONG_PORT,
+        service,
+        confidence=_CONFIDENCE,
+        summary=f"Service {fields.name(service)} {problem}",
+        evidence=(citing.of_object(service, path), *(citing.of_log(c.log, c.line) for _, c in errors[:3])),
+        facts={"service": fields.name(service), "port": str(first.get("port", "")), "remedy": remedy},
+        about=[w for w, _ in errors],
+    )

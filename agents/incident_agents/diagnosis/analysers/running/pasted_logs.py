@@ -1,0 +1,81 @@
+"""Analysis of pasted logs from containers whose state is unknown.
+
+A user pastes a log because something is wrong, so known fatal errors are reported even if the log continues.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from datetime import timedelta
+
+from incident_agents.diagnosis.analysers.custom.reconcile_errors import subject
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding, build_workload_finding
+from incident_agents.diagnosis.symptoms.exit_reason import ExitReason, exit_reason
+from incident_agents.diagnosis.symptoms.known_errors import KnownError
+from incident_agents.diagnosis.symptoms.store_errors import CAUSES
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.causes import Cause
+from incident_commander.api.causes.facts import KNOWN
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.logs import Level
+from incident_commander.evidence.logs.heads import level_in
+from incident_commander.ports import Object
+
+_CONCLUSIVE_CONFIDENCE, _INCONCLUSIVE_CONFIDENCE = 70, 60
+"""Confidence for an error that identifies the problem, and for one that healthy applications also log."""
+_MIN_RECOVERY_TIME = timedelta(hours=1)
+_MAX_QUOTE_LENGTH = 200
+"""Maximum length of the log excerpt in a summary."""
+
+
+def check_pasted_logs(case: Case) -> Iterator[Finding]:
+    """Yield a finding for each pasted log with a known error.
+
+    If a controller's log names the object being reconciled, the finding is about that object.
+    """
+    for workload in case.workloads if case.evidence.pasted else ():
+        for pod in workload.living:
+            for container in pods.containers(pod):
+                if fields.mapping(container.status, "state"):
+                    continue
+                reason = exit_reason(case, pod, container.name, _MAX_QUOTE_LENGTH)
+                error = reason.error if reason is not None else None
+                if reason is None or error is None or _has_recovered(case, workload, error):
+                    continue
+                if error.quiet or not _is_below_warning(reason):
+                    yield _build_finding(workload, pod, container.name, reason, error)
+
+
+def _has_recovered(case: Case, workload: Workload, error: KnownError) -> bool:
+    """Return True if the error is routine and the log continues for a long time without repeating it."""
+    logs = case.listen_to(workload) if error.everyday else ()
+    quiet_periods = [
+        parsed_log.goes_on(remark.last) for parsed_log in logs for remark in parsed_log.heard(error.phrases)
+    ]
+    return min(quiet_periods, default=timedelta(0)) > _MIN_RECOVERY_TIME
+
+
+def _is_below_warning(reason: ExitReason) -> bool:
+    return Level.UNKNOWN < level_in(reason.cited.value) < Level.WARN
+
+
+def _build_finding(workload: Workload, pod: Object, container: str, reason: ExitReason, error: KnownError) -> Finding:
+    is_database_error = error.everyday and error.cause in CAUSES.values()  # covered by the database analysers
+    cause = Cause.APPLICATION_ERROR if error.cause in (None, Cause.BAD_COMMAND) or is_database_error else error.cause
+    facts = {**reason.advice, "resource": error.resource, "key": reason.named}
+    finding = build_workload_finding(
+        cause,
+        workload,
+        [pod],
+        container,
+        confidence=_CONCLUSIVE_CONFIDENCE if reason.settled else _INCONCLUSIVE_CONFIDENCE,
+        summary=f"container {container} logs: {reason.said}{reason.meaning}",
+        evidence=[reason.cited],
+        facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
+        about=[workload, pod],
+    )
+    reconciled = subject(reason.known.said.string) if reason.known is not None else None
+    return replace(finding, object=target_of(reconciled)) if reconciled is not None else finding

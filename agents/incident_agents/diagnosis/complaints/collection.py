@@ -1,0 +1,239 @@
+"""Collect error messages from logs, conditions, Warning events and the output of other tools."""
+
+from __future__ import annotations
+
+import enum
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from incident_agents.diagnosis.analysers.custom.status_problems import find_status_problems
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.symptoms.log_highlights import is_shell_trace, is_uninformative, is_wrapper_error
+from incident_agents.diagnosis.symptoms.platform_failures import CONTAINER_ENDED
+from incident_commander.api import kinds
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.names import GROUP
+from incident_commander.api.statement import Citation
+from incident_commander.evidence import citing, fields, pods
+from incident_commander.evidence.evidence import Note, reference, target_of
+from incident_commander.evidence.lines import clean_line
+from incident_commander.evidence.logs import Level
+from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.levels import level_of
+from incident_commander.evidence.logs.transcript import LineGroup
+from incident_commander.evidence.trim import AUTOSCALER_SILENCE, event_time
+from incident_commander.ports import Object
+
+_ERROR_KEYWORDS = (
+    *("warn", "err", "fail", "fatal", "crit", "panic", "emerg", "severe", "exception", "abort", "denied", "forbidden"),
+    *("refus", "reject", "not ", "n't ", "cannot", "unable", "invalid", "unknown", "missing", "already", "requir"),
+    *("exceed", "exhaust", "limit", "full", "too ", "no longer", "deprecated", "outdated", "unsupported", "incompatib"),
+    *("mismatch", "conflict", "expired", "skipping", "ignoring", "no such", "unexpected", "waiting for", "must "),
+    "never",
+)
+"""Lower-case substrings that mark a line as a possible error."""
+_KLOG = re.compile(r"[EWF]\d{4} ")
+_MIN_WORDS, _MAX_MESSAGE_LENGTH = 3, 300
+_MAX_MESSAGES_PER_LOG, _MAX_MESSAGES = 40, 1500
+_MAX_CONDITIONS_PER_OBJECT = 3
+_MAX_NOTE_LINES = 400
+"""The limit for each file of tool output."""
+
+
+class Source(enum.StrEnum):
+    """Where a message was found."""
+
+    LOG = "log"
+    CONDITION = "condition"
+    EVENT = "event"
+    NOTE = "note"
+
+
+@dataclass(frozen=True, slots=True)
+class Complaint:
+    """An error message. ``about`` is the object that logged it, or that it describes."""
+
+    words: str
+    source: Source
+    cited: Citation
+    about: TargetRef | None
+    refs: frozenset[str]
+    """The object, its workload, and all pods that logged the same message."""
+    level: Level = Level.UNKNOWN
+    count: int = 1
+    recency: float = 1.0
+    """How recently it last occurred, from 0 (long ago) to 1 (now)."""
+    before: float = 0.0
+    """Occurrences per hour before the last 30 minutes."""
+    now: float = 0.0
+    """Occurrences per hour in the last 30 minutes."""
+
+
+@cached_per_case
+def collect_error_messages(case: Case) -> Iterator[Complaint]:
+    """Yield all error messages in the evidence, merging similar ones from pods of the same workload."""
+    merged: dict[tuple[str, str], Complaint] = {}
+    for complaint in (
+        *_collect_from_logs(case),
+        *_collect_from_conditions(case),
+        *_collect_from_events(case),
+        *_collect_from_notes(case),
+    ):
+        key = str(complaint.about), _VARIABLE_PARTS.sub("", complaint.words)[:120]
+        existing = merged.get(key)
+        if existing is None and len(merged) < _MAX_MESSAGES:
+            merged[key] = complaint
+        elif existing is not None:
+            later = max(existing, complaint, key=lambda item: item.recency)
+            merged[key] = replace(later, count=existing.count + complaint.count, refs=existing.refs | complaint.refs)
+    yield from merged.values()
+
+
+_VARIABLE_PARTS = re.compile(r"[\d\s]|\b[0-9a-f]{8,}\b|(?<=-)[a-z0-9]{5}\b")
+
+
+def _collect_from_logs(case: Case) -> Iterator[Complaint]:
+    for log in case.evidence.logs:
+        pod = case.find(kinds.POD, log.namespace, log.pod)
+        workload = case.workload_of(pod) if pod is not None else None
+        about = workload.target if workload is not None else target_of(pod) if pod is not None else None
+        refs = {f"Pod/{log.namespace}/{log.pod}"} | ({workload.ref} if workload is not None else set())
+        parsed = case.listen(log)
+        groups = [group for group in parsed.holding(_ERROR_KEYWORDS) if _is_informative(group)]
+        groups += [group for group in parsed.remarks if _KLOG.match(group.line) and group not in groups]
+        groups.sort(key=lambda group: (-level_of(group.line.encode("utf-8", "replace")), -group.count))
+        for group in groups[:_MAX_MESSAGES_PER_LOG]:
+            before, now = parsed.pace(group.places)
+            yield Complaint(
+                words=gist(group.line, _MAX_MESSAGE_LENGTH),
+                source=Source.LOG,
+                cited=citing.of_log(log, group.line),
+                about=about,
+                refs=frozenset(refs),
+                level=level_of(group.line.encode("utf-8", "replace")),
+                count=group.count,
+                recency=parsed.recency(group.last),
+                before=before,
+                now=now,
+            )
+
+
+def _is_informative(remark: LineGroup) -> bool:
+    line = remark.line
+    return (
+        not (is_uninformative(line) or is_wrapper_error(line) or is_shell_trace(line))
+        and len(line.split()) >= _MIN_WORDS
+    )
+
+
+def _collect_from_conditions(case: Case) -> Iterator[Complaint]:
+    for resource, objects in case.evidence.objects.items():
+        if resource in _SKIPPED_RESOURCES or resource.endswith(f".{GROUP}"):
+            continue
+        for obj in objects:
+            for remark in find_status_problems(obj)[:_MAX_CONDITIONS_PER_OBJECT]:
+                if remark.words and (not remark.works or remark.known):
+                    yield _build_object_warning(obj, remark.words, Source.CONDITION, citing.of_object(obj, remark.path))
+
+
+_SKIPPED_RESOURCES = frozenset({kinds.POD.resource, kinds.EVENT.resource, kinds.REPLICA_SET.resource})
+"""Kinds whose conditions duplicate other sources or are handled separately."""
+
+
+_KUBELET_STARTUP_REASON = "InvalidDiskCapacity"
+"""Emitted at kubelet start, before runtime stats exist: https://github.com/kubernetes/kubernetes/issues/106420."""
+
+
+def _collect_from_events(case: Case) -> Iterator[Complaint]:
+    for event in case.evidence.of(kinds.EVENT):
+        involved = fields.mapping(event, "involvedObject")
+        is_operator_event = fields.text(involved, "apiVersion").startswith(f"{GROUP}/")
+        if (
+            event.get("type") != "Warning"
+            or event.get("reason") == _KUBELET_STARTUP_REASON
+            or is_operator_event
+            or not case.is_fresh(event)
+        ):
+            continue
+        kind, namespace, name = (fields.text(involved, key) for key in ("kind", "namespace", "name"))
+        known_kind = kinds.kind_named(kind)
+        obj = case.find(known_kind, namespace, name) if known_kind is not None else None
+        message = clean_line(fields.text(event, "message"))[:_MAX_MESSAGE_LENGTH]
+        if CONTAINER_ENDED.search(message) or (
+            known_kind is kinds.POD and obj is not None and _is_resolved_startup_event(case, obj, event)
+        ):
+            continue
+        if (
+            known_kind is kinds.HORIZONTAL_POD_AUTOSCALER
+            and obj is not None
+            and _has_autoscaler_recovered(case, obj, event)
+        ):
+            continue
+        count = fields.integer(event, "count") or fields.integer(event, "series", "count") or 1
+        if obj is None:
+            ref = "/".join(filter(None, (kind, namespace, name)))
+            yield Complaint(message, Source.EVENT, citing.of_event(event), None, frozenset({ref}), Level.WARN, count)
+        else:
+            yield replace(
+                _build_object_warning(case.topology.top(obj), message, Source.EVENT, citing.of_event(event)),
+                count=count,
+            )
+
+
+def _is_resolved_startup_event(case: Case, pod: Object, event: Object) -> bool:
+    """Return True if the event predates the successful start of a ready pod that has never restarted."""
+    if fields.condition(pod, "Ready").get("status") != "True" or any(
+        container.restarts for container in pods.containers(pod)
+    ):
+        return False
+    start_times = [fields.parse_moment(event_time(started)) for started in case.events(pod, "Started")]
+    start_times += [
+        fields.moment(container.status, "state", "running", "startedAt") for container in pods.containers(pod)
+    ]
+    at = fields.parse_moment(event_time(event))
+    return at is not None and any(started is not None and started > at for started in start_times)
+
+
+def _has_autoscaler_recovered(case: Case, autoscaler: Object, event: Object) -> bool:
+    """Return True if the warning has not recurred and the autoscaler's conditions are healthy."""
+    fails = any(
+        fields.condition(autoscaler, name).get("status") == "False" for name in ("AbleToScale", "ScalingActive")
+    )
+    at = fields.parse_moment(event_time(event))
+    return not fails and at is not None and case.now - at > AUTOSCALER_SILENCE
+
+
+def _build_object_warning(obj: Object, message: str, source: Source, citation: Citation) -> Complaint:
+    return Complaint(message, source, citation, target_of(obj), frozenset({reference(obj)}), Level.WARN)
+
+
+def _collect_from_notes(case: Case) -> Iterator[Complaint]:
+    for note in case.evidence.notes:
+        for line in note.lines[:_MAX_NOTE_LINES]:
+            low = line.lower()
+            if (
+                len(line.split()) >= _MIN_WORDS
+                and any(stem in low for stem in _ERROR_KEYWORDS)
+                and not line.startswith(_NON_MESSAGE_PREFIXES)
+            ):
+                node = _find_node(case, note, line)
+                about = target_of(node) if node is not None else None
+                refs = frozenset({reference(node)}) if node is not None else frozenset[str]()
+                level = level_of(line.encode("utf-8", "replace"))
+                yield Complaint(
+                    gist(line, _MAX_MESSAGE_LENGTH), Source.NOTE, citing.of_note(note, line), about, refs, level
+                )
+
+
+_NON_MESSAGE_PREFIXES = ("$", "#", "|", "+", "\u276f", ">")
+"""Prefixes of shell prompts, comments and table rows."""
+
+
+def _find_node(case: Case, note: Note, line: str) -> Object | None:
+    """Return the node named in the journal line's prefix or in the file name."""
+    for node in case.evidence.of(kinds.NODE):
+        name = fields.name(node)
+        if name in note.name or f" {name} " in line[:80]:
+            return node
+    return None

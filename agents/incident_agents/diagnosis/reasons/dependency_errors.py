@@ -1,0 +1,40 @@
+"""Explain a dependency that is ready but fails requests, using its own log."""
+
+from __future__ import annotations
+
+import re
+
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.reasons.reason import Reason
+from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.causes import Cause
+from incident_commander.evidence import fields
+from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.levels import Level
+
+_MAX_QUOTE_LENGTH = 220
+
+
+def explain_dependency_error(case: Case, finding: Finding) -> Reason | None:
+    """Return the dependency's most frequent error. If it names a running Job, attribute the failure to that Job."""
+    callee = case.by_ref.get(str(finding.object)) if finding.cause is Cause.DEPENDENCY_DOWN else None
+    failures = measure_failures(case, callee) if callee is not None and callee.ready else None
+    citation = next((line for line in failures.said if level_in(line.value) >= Level.ERROR), None) if failures else None
+    if callee is None or citation is None:
+        return None
+    summary = f"{callee.name} reports: {gist(citation.value, _MAX_QUOTE_LENGTH)}"
+    jobs = (w for w in case.workloads if w.kind in ("Job", "CronJob") and w.namespace == callee.namespace)
+    job = next((w for w in jobs if w.ready and _mentions_job(citation.value, w)), None)
+    if job is None:
+        return Reason(summary, (citation,), sure=False)
+    remedy = f"Let {job.short} finish, or stop it if it can be rerun later. It is blocking {callee.name}."
+    return Reason(summary, (citation,), remedy, job)
+
+
+def _mentions_job(line: str, job: Workload) -> bool:
+    """Return True if the line names one of the Job's pods, or the Job if its name is hyphenated (not a plain word)."""
+    has_job_name = "-" in job.name and re.search(rf"(?<![\w-]){re.escape(job.name)}(?![\w-])", line) is not None
+    return has_job_name or any(fields.name(pod) in line for pod in job.ready)

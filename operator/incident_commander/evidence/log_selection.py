@@ -1,0 +1,126 @@
+"""Select the container logs to fetch, unhealthy pods first."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from incident_commander.api import kinds
+from incident_commander.evidence import fields, ingress_controllers, pods
+from incident_commander.evidence.dependencies import calls
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.migrators import migrators
+from incident_commander.evidence.owners import Objects, controller
+from incident_commander.evidence.platform import is_platform_controller, waits_for_platform
+from incident_commander.evidence.scope import Limits
+from incident_commander.evidence.topology import Topology
+from incident_commander.ports import LogRef, Object
+
+_MAX_READY_PODS = 3
+"""Several ready pods are read, because only one of them may be failing requests."""
+_MAX_MIGRATIONS = 2
+
+
+def select_logs(
+    everything: Sequence[Object],
+    own: Sequence[Object],
+    targeted: bool,
+    limits: Limits,
+    namespace: str | None = None,
+    called: Sequence[Object] = (),
+) -> tuple[list[LogRef], list[str]]:
+    """Return the logs to fetch in priority order, and gap messages for skipped pods.
+
+    The order is: the target's (``own``) unhealthy pods; one healthy pod for comparison, or several if all are healthy;
+    other unhealthy pods; platform controllers that pending pods wait for; dependencies (``called``), which can fail
+    while ready; recent migrations.
+
+    If no target pod is unhealthy or there is no target, the fault could be anywhere. One healthy pod per controller in
+    the ``namespace`` or on the target node is then added, followed by ingress controllers.
+    """
+    names = {(fields.namespace(p), fields.name(p)) for p in own}
+    unhealthy = sorted((p for p in own if _failure_score(p)), key=_failure_score, reverse=True)
+    healthy = [p for p in own if not _failure_score(p) and pods.phase(p) == "Running"]
+    others = [p for p in everything if (fields.namespace(p), fields.name(p)) not in names and _failure_score(p)]
+    others.sort(key=_failure_score, reverse=True)
+    chosen = (
+        unhealthy[: limits.sick_pods] + healthy[: 1 if unhealthy else _MAX_READY_PODS] + others[: limits.other_pods]
+    )
+    if targeted and waits_for_platform(own):
+        chosen += _one_per_controller([p for p in everything if is_platform_controller(p) and p not in chosen])[
+            : limits.other_pods
+        ]
+    serving = _one_per_controller(
+        [p for p in called if not _failure_score(p) and pods.phase(p) == "Running" and p not in chosen]
+    )
+    chosen += serving[: limits.other_pods]
+    migrations = (
+        p for p in everything if fields.namespace(p) == namespace and pods.phase(p) == "Succeeded" and migrators(p)
+    )
+    chosen += sorted(migrations, key=lambda p: fields.text(p, "metadata", "creationTimestamp"))[-_MAX_MIGRATIONS:]
+    gaps = []
+    if len(unhealthy) > limits.sick_pods:
+        gaps.append(f"{limits.sick_pods} of {len(unhealthy)} unhealthy pods of the target were read")
+    if not unhealthy:
+        local_pods = [*own, *(p for p in everything if namespace is None or fields.namespace(p) == namespace)]
+        running = _one_per_controller(
+            [p for p in (*chosen, *local_pods) if not _failure_score(p) and pods.phase(p) == "Running"]
+        )
+        chosen += [p for p in running if p not in chosen][: limits.well_pods]
+        chosen += [p for p in ingress_controllers.serving(everything, namespace) if p not in chosen]
+    if not targeted and len(others) > limits.other_pods:
+        gaps.append(f"{limits.other_pods} of {len(others)} unhealthy pods were read")
+    return [
+        LogRef(fields.namespace(pod), fields.name(pod), c.name, previous)
+        for pod in chosen
+        for c in pods.containers(pod)
+        for previous in _available_logs(c)
+    ], gaps
+
+
+def called_by(own: Sequence[Object], objects: Objects) -> list[Object]:
+    """Return the pods that ``own`` pods call, directly or transitively, nearest first.
+
+    StatefulSet pods in the same namespace follow, since database addresses are often in Secrets, which are not read.
+    """
+    if not own:
+        return []
+    topology = Topology(objects)
+    links = list(calls(objects, topology))
+    reached = list(dict.fromkeys(reference(topology.top(pod)) for pod in own))
+    first = len(reached)
+    for caller in reached:
+        reached += {link.cause: None for link in links if link.effect == caller and link.cause not in reached}
+    namespaces = {fields.namespace(pod) for pod in own}
+    stateful_sets = (
+        reference(obj) for obj in objects.get(kinds.STATEFUL_SET.resource, ()) if fields.namespace(obj) in namespaces
+    )
+    reached += [ref for ref in stateful_sets if ref not in reached]
+    tops = [(reference(topology.top(pod)), pod) for pod in objects.get(kinds.POD.resource, ())]
+    return [pod for ref in reached[first:] for top, pod in tops if top == ref]
+
+
+def _one_per_controller(running: Sequence[Object]) -> list[Object]:
+    """Return one pod per controller."""
+    by_owner: dict[str, Object] = {}
+    for pod in running:
+        owner = controller(pod)
+        by_owner.setdefault(owner.name if owner is not None else fields.name(pod), pod)
+    return list(by_owner.values())
+
+
+def _failure_score(pod: Object) -> int:
+    """Score how likely a pod's logs are to explain a failure; 0 for a healthy pod."""
+    if pods.phase(pod) == "Succeeded" or pods.terminating(pod):
+        return 0
+    problems = pods.find_container_problems(pod)
+    restarts = sum(c.restarts for c in pods.containers(pod))
+    crashed = any(t.exit_code not in (None, 0) for t in problems)
+    return 4 * crashed + 2 * bool(problems) + (restarts > 0) + (not pods.ready(pod))
+
+
+def _available_logs(container: pods.Container) -> tuple[bool, ...]:
+    """Return the ``previous`` flag of each available log: current once started, previous after a restart."""
+    ended = container.termination()
+    if not container.running and ended is None:
+        return ()
+    return (False, True) if container.restarts else (False,)
