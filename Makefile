@@ -80,6 +80,9 @@ bench-diagnosis: $(STAMP) ## diagnose the bundles in BUNDLES=DIR and write OUT=F
 bench-reliability: $(STAMP) ## report accuracy by confidence (PREDICTIONS=FILE from bench-diagnosis, TRUTH=FILE)
 	@$(BIN)/python -m bench.reliability $(PREDICTIONS) $(TRUTH)
 
+test-api: $(STAMP) ## check the REST API against its OpenAPI document with schemathesis
+	@$(BIN)/python -m tests.unit.gateway.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
+
 bench-cases: $(STAMP) ## score the diagnosis on the labelled cases in DIR (ARGS="-o json")
 	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/public-reports-1.tar.xz) $(ARGS)
 
@@ -137,6 +140,6 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
 
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
-.PHONY: docs generate dashboards picture
+.PHONY: docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes

@@ -84,6 +84,7 @@ nav:
       - glossary.md
       - benchmarks.md
       - stability.md
+      - api.md
       - reference/actions.md
       - reference/agents.md
       - reference/built-in-runbooks.md

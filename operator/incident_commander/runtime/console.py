@@ -1,0 +1,49 @@
+"""Assembly of the console process."""
+
+from __future__ import annotations
+
+import os
+import signal
+import socket
+from collections.abc import AsyncIterator, Callable
+from contextlib import AsyncExitStack, asynccontextmanager
+
+from fastapi import FastAPI
+
+from incident_commander.adapters.clock import SystemClock
+from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
+from incident_commander.gateway.identity.connect import connect_console
+from incident_commander.gateway.identity.settings import ConsoleSettings
+from incident_commander.gateway.rest.app import create_app
+from incident_commander.gateway.rest.backend import Backend, Recordings
+from incident_commander.gateway.rest.server import build_server
+from incident_commander.settings import Settings
+
+
+@asynccontextmanager
+async def open_cluster_console(
+    settings: Settings, host: str, announce: Callable[[str], None], recordings: Recordings
+) -> AsyncIterator[FastAPI]:
+    """Connect to the cluster and yield the app. ``announce`` receives the path of each link for the user to open."""
+    async with AsyncExitStack() as stack:
+        metrics = None
+        if settings.prometheus_url:
+            metrics = PrometheusMetrics.of(settings, settings.prometheus_url)
+            stack.push_async_callback(metrics.close)
+        login = ConsoleSettings.from_environment(os.environ)
+        connection = await stack.enter_async_context(connect_console(settings, login, host, announce))
+        if connection.access.mode != "kubeconfig":
+            announce("/")
+        backend = Backend(
+            connection.access, connection.index, SystemClock().now, metrics, settings.namespace, recordings
+        )
+        yield create_app(backend, connection.routers)
+
+
+async def serve_console(app: FastAPI, listener: socket.socket) -> None:
+    """Serve until SIGINT or SIGTERM, then return so that the caller can clean up."""
+    server = build_server(app)
+    for number in (signal.SIGINT, signal.SIGTERM):
+        # uvicorn re-raises the signal after shutdown, which would otherwise kill the process.
+        signal.signal(number, server.handle_exit)
+    await server.serve([listener])

@@ -1,0 +1,54 @@
+"""Run schemathesis against the REST API on the simulator (`make test-api`). Arguments are its command line."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+from incident_commander.api.policy import Mode
+from incident_commander.gateway.rest.app import create_app
+from incident_commander.gateway.rest.backend import Backend
+from incident_commander.gateway.rest.limits import ApiLimits
+from incident_commander.gateway.rest.server import build_server, open_listener
+from incident_commander.log_level import LogLevel
+from incident_commander.runtime.log_setup import configure
+from incident_commander.views.summary import build_summary
+from incident_rehearsal.scenarios.catalogue import SCENARIOS
+from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.world import World
+from tests.unit.gateway.rest.harness import Identity
+
+
+async def main() -> int:
+    configure(LogLevel.ERROR)
+    world = World(3)
+    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    SCENARIOS["crashing-release"].prepare(world)
+    await system.engine.run(seconds=3600, until=lambda: any(item.status.outcome for item in system.incidents()))
+    summary = build_summary(system.incidents()[0])
+    identity = Identity(world.cluster("ann"), namespaces=[summary.namespace], summaries=[summary])
+    limits = ApiLimits(reads_per_minute=10**6, writes_per_minute=10**6)
+    server = build_server(create_app(Backend(identity, identity, world.clock.now, world.metrics(), limits=limits)))
+    with open_listener("127.0.0.1", 0) as listener, TemporaryDirectory() as directory:
+        url = f"http://127.0.0.1:{listener.getsockname()[1]}/openapi.json"
+        serving = asyncio.create_task(server.serve([listener]))
+        # The identity is fixed here; test_http.py checks that every route authenticates.
+        config = f"""
+            checks.ignored_auth.enabled = false
+            checks.missing_required_header.enabled = false
+            [parameters]
+            "path.namespace" = "{summary.namespace}"
+            "path.name" = "{summary.name}"
+        """
+        await asyncio.to_thread(Path(directory, "schemathesis.toml").write_text, config)
+        process = await asyncio.create_subprocess_exec(*sys.argv[1:], url, cwd=directory)
+        code = await process.wait()
+        server.should_exit = True
+        await serving
+    return code
+
+
+if __name__ == "__main__":
+    sys.exit(asyncio.run(main()))

@@ -1,0 +1,122 @@
+"""Statistics, agents, status and the link from notifications."""
+
+from __future__ import annotations
+
+import asyncio
+from datetime import datetime, timedelta
+from decimal import Decimal
+from unittest.mock import AsyncMock
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.meta import format_time
+from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.errors import ConfigurationError
+from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander.history.record import Record
+from incident_commander.history.records import Records, month_of
+from incident_commander.llm.budget import Amount, Limits, Period
+from incident_commander.llm.ledger import Ledger
+from incident_commander.notifier.links import links_of
+from incident_commander.ports import Query, Series
+from incident_commander.settings import Settings
+from incident_rehearsal.world import World
+from tests.unit.cli.stage import COUNCIL, Stage, incident
+from tests.unit.consensus.council import NOW
+from tests.unit.gateway.rest.harness import Identity, connect, fetch, store
+
+
+async def test_statistics_equal_the_monthly_report_of_the_cli() -> None:
+    stage = Stage()
+    cost = {"money": "100", "money_low": "80", "money_high": "130", "currency": "EUR"}
+    for minutes, outcome, namespace in (
+        (2, "Remediated", "shop"),
+        (4, "Remediated", "shop"),
+        (9, "RolledBack", "shop"),
+        (50, "Escalated", "bank"),
+    ):
+        times = {"began": NOW - timedelta(minutes=minutes), "over": NOW, "ended": NOW}
+        record = Record(
+            uid=str(minutes),
+            name="web",
+            namespace=namespace,
+            outcome=outcome,
+            by_hand={"minutes": "30", "basis": "estimate"},
+            **times,
+            **cost,
+        )
+        await Records(stage.cluster, OPERATOR_NAMESPACE).add(record)
+    client = connect(Identity(stage.cluster))
+    printed = await asyncio.to_thread(stage.run, "report", "month", "--month", month_of(NOW), "-n", "shop")
+    assert (await client.get("/api/v1/statistics/report?namespace=shop&format=markdown")).text == printed.out, (
+        printed.err
+    )
+    statistics = await fetch(client, "/api/v1/statistics", namespace="shop")
+    totals = statistics["totals"]
+    assert [totals[key] for key in ("incidents", "automatic", "failedFixes", "medianRecoverySeconds")] == [3, 2, 1, 240]
+    assert [totals["costs"][0][key] for key in ("low", "value", "high")] == [240, 300, 390]
+    assert (statistics["avoidedMinutes"], statistics["trend"]) == (54, [totals])
+    assert [figure["value"] for figure in statistics["report"]["figures"]] == ["3", "4 min", "300 EUR", "54 min"]
+
+
+async def test_agents_show_heartbeat_and_quarantine_without_naming_the_incident() -> None:
+    cluster = store(incident())
+    for agent, age in zip(COUNCIL.agents, (5, 60), strict=False):
+        spec = {
+            "holderIdentity": "pod",
+            "leaseDurationSeconds": 15,
+            "renewTime": format_time(NOW - timedelta(seconds=age)),
+        }
+        cluster.put(
+            kinds.LEASE,
+            {"metadata": {"name": f"agent-{agent.metadata.name}", "namespace": OPERATOR_NAMESPACE}, "spec": spec},
+        )
+    quarantine = {"offence": "Equivocation", "incident": "bank/ledger", "message": "bank", "since": format_time(NOW)}
+    cluster.put(kinds.AGENT, COUNCIL.agents[2].to_json() | {"status": {"quarantine": quarantine}})
+    agents = await fetch(connect(Identity(cluster)), "/api/v1/agents")
+    assert [agent["state"] for agent in agents["items"][:4]] == ["Ready", "Unavailable", "Quarantined", "Unavailable"]
+    assert "bank" not in str(agents)
+
+
+async def test_status_shows_cluster_wide_data_only_to_cluster_wide_readers() -> None:
+    def query(query: Query, at: datetime) -> list[Series]:
+        value = {"status_destination_succeeded": 0, "status_sink_failed": 0, "status_model_seconds": 6}.get(
+            query.name, 2
+        )
+        return [Series({"instance": "a:1", "destination": "chat", "sink": "s3", "model": "small"}, [(0, value)])]
+
+    world = World(1)
+    data = {"shop.state": "Tripped", "bank.state": "Tripped"}
+    world.apply(
+        kinds.CONFIG_MAP, OPERATOR_NAMESPACE, kinds.CONFIG_MAP.body(metadata={"name": BREAKER_CONFIG_MAP}, data=data)
+    )
+    ledger = Ledger(world.cluster(), world.clock, OPERATOR_NAMESPACE, Limits({Period.DAY: Amount(Decimal(5), 100)}, 0))
+    await ledger.set_aside(Amount(Decimal("0.25"), 1), critical=False)
+    client = connect(
+        identity := Identity(world.cluster()), world.clock.now, metrics=AsyncMock(**{"query.side_effect": query})
+    )
+    status = await fetch(client, "/api/v1/status")
+    assert [status[key][0]["state"] for key in ("destinations", "sinks", "models")] == [
+        "Failing",
+        "Healthy",
+        "Degraded",
+    ]
+    assert (status["processes"][0]["name"], status["models"][0]["meanLatencySeconds"]) == ("a:1", 3)
+    assert {"period": "day", "spentUsd": 0.25, "capUsd": 5} in status["budgets"]
+    identity.namespaces = ["shop"]
+    status = await fetch(client, "/api/v1/status")
+    assert (status["breaker"]["trippedNamespaces"], status["destinations"], len(status["gaps"])) == (["shop"], [], 1)
+
+
+def test_notifications_link_to_the_incident_page() -> None:
+    settings = Settings.from_environment({"INCIDENT_COMMANDER_CONSOLE_URL": "https://ic.example/"})
+    assert links_of(incident(), settings.notify_links) == (("Console", "https://ic.example/incidents/shop/web-crash"),)
+
+
+@pytest.mark.parametrize(
+    "url", ["ic.example", "javascript:alert(1)", "https://a:b@ic.example", "https://ic.example/ops"]
+)
+def test_the_console_url_must_be_an_origin(url: str) -> None:
+    with pytest.raises(ConfigurationError, match="CONSOLE_URL"):
+        Settings.from_environment({"INCIDENT_COMMANDER_CONSOLE_URL": url})
