@@ -144,6 +144,17 @@ async def diagnose_live(
     desk: CommandContext, target: str | None, addresses: Addresses, form: Form | Drawing
 ) -> ExitCode:
     """Diagnose a live namespace, or one object in it, and print the report."""
+    subject, workup = await examine_live(desk, target, addresses)
+    code = _print_report(subject, workup, form)
+    evidence = workup.case.evidence
+    forbidden = not evidence.asked(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
+    return ExitCode.FORBIDDEN if code is ExitCode.NO and forbidden else code
+
+
+async def examine_live(
+    desk: CommandContext, target: str | None, addresses: Addresses, operator_namespace: str = OPERATOR_NAMESPACE
+) -> tuple[str, Workup]:
+    """Gather and diagnose live evidence. Return the report's subject and the diagnosis."""
     ref = None
     desk.trying(f"diagnose namespace {desk.namespace}")
     await desk.namespace_must_exist(
@@ -168,13 +179,11 @@ async def diagnose_live(
                 namespace=desk.namespace,
                 limits=ON_DEMAND_LIMITS,
                 alerts=active.alerts,
-                history=Memory(desk.cluster, desk.now, OPERATOR_NAMESPACE),
+                history=Memory(desk.cluster, desk.now, operator_namespace),
             )
         evidence = replace(evidence, gaps=(*evidence.gaps, *active.gaps))
         workup = work_up(evidence, None, evidence.captured_at)
-    code = _print_report(str(ref) if ref is not None else f"namespace {desk.namespace}", workup, form)
-    forbidden = not evidence.asked(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
-    return ExitCode.FORBIDDEN if code is ExitCode.NO and forbidden else code
+    return str(ref) if ref is not None else f"namespace {desk.namespace}", workup
 
 
 def _print_report(subject: str, workup: Workup, form: Form | Drawing) -> ExitCode:

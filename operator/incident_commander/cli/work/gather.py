@@ -29,20 +29,23 @@ class Addresses:
     @classmethod
     def given(cls, context: typer.Context, prometheus: str | None, alertmanager: str | None) -> Addresses:
         """Validate the URL options. Raises ``BadParameter`` naming the option or environment variable."""
-        for name, url in (("prometheus_url", prometheus), ("alertmanager_url", alertmanager)):
-            if url and not _is_http_url(url):
-                source = context.get_parameter_source(name)
-                of_environment = source is not None and source.name == "ENVIRONMENT"
-                hint = f"INCIDENT_COMMANDER_{name.upper()}" if of_environment else f"--{name.replace('_', '-')}"
-                raise typer.BadParameter(
-                    f"{url!r} is not a valid URL; expected for example http://host:9090", param_hint=hint
-                )
+        validate_url(context, "prometheus_url", prometheus)
+        validate_url(context, "alertmanager_url", alertmanager)
         return cls(prometheus, alertmanager)
 
     def named(self) -> str:
         """List the data sources for a progress message."""
         others = [name for name, url in (("Prometheus", self.prometheus), ("Alertmanager", self.alertmanager)) if url]
         return " and ".join(["the API server", *others])
+
+
+def validate_url(context: typer.Context, name: str, url: str | None) -> None:
+    """Raise ``BadParameter`` if the option ``name`` is set to anything but an HTTP(S) URL."""
+    if url and not _is_http_url(url):
+        source = context.get_parameter_source(name)
+        of_environment = source is not None and source.name == "ENVIRONMENT"
+        hint = f"INCIDENT_COMMANDER_{name.upper()}" if of_environment else f"--{name.replace('_', '-')}"
+        raise typer.BadParameter(f"{url!r} is not a valid URL; expected for example http://host:9090", param_hint=hint)
 
 
 def _is_http_url(url: str) -> bool:
