@@ -1,4 +1,4 @@
-# One image for all processes; the command picks one: gateway, coordinator, executor, agent ROLE, keys, crds, ...
+# One image for all processes; the command picks one: gateway, coordinator, executor, agent ROLE, console, keys, crds, ...
 #
 #     docker build --tag incident-commander:dev .
 #
@@ -15,14 +15,19 @@ RUN python -m venv /tools \
     && /tools/bin/python -m pip install --quiet --no-deps --require-hashes --requirement requirements/image.txt \
     && python -m venv --without-pip /app \
     && /tools/bin/python -m pip --python /app/bin/python install --quiet --no-compile --no-deps --require-hashes --requirement requirements/base.txt
+# The console's pages have their own layer, so that a change to the Python code does not rebuild them.
+COPY release/ release/
+COPY console/ console/
+RUN PATH=/tools/bin:${PATH} NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt python -m release.pages
 COPY . .
 # Precompile bytecode, except for the Kubernetes client's models, which are never imported. The SBOM (CycloneDX) lists the
-# installed packages.
-RUN /tools/bin/python -m pip wheel --quiet --no-deps --no-build-isolation --wheel-dir /wheels . \
+# installed Python packages and the npm packages in the pages.
+RUN INCIDENT_COMMANDER_REQUIRE_PAGES=1 /tools/bin/python -m pip wheel --quiet --no-deps --no-build-isolation --wheel-dir /wheels . \
     && /tools/bin/python -m pip --python /app/bin/python install --quiet --no-compile --no-deps --no-index /wheels/*.whl \
     && find /app -type d -name tests -prune -exec rm -r {} + \
     && /app/bin/python -m compileall -q -x '/kubernetes/(aio/)?client/(api|models)/[a-z]' /app/lib \
-    && /tools/bin/cyclonedx-py environment --pyproject pyproject.toml --output-reproducible --output-file /app/sbom.cdx.json /app/bin/python
+    && /tools/bin/cyclonedx-py environment --pyproject pyproject.toml --output-reproducible --output-file /app/sbom.cdx.json /app/bin/python \
+    && /tools/bin/python -m release.npm_sbom /app/sbom.cdx.json console/package-lock.json
 
 FROM ${PYTHON_IMAGE}
 ARG PYTHON_IMAGE
@@ -39,6 +44,6 @@ COPY --from=build /app /app
 ENV PATH=/app/bin:${PATH} PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 USER 65532:65532
 WORKDIR /tmp
-EXPOSE 8080 8081
+EXPOSE 8080 8081 8090
 ENTRYPOINT ["/app/bin/incident-commander"]
 CMD ["--help"]

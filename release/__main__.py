@@ -21,6 +21,7 @@ def _write_notes(_source: Source, to: Path) -> Path:
 
 PARTS: dict[str, Callable[[Source, Path], Path]] = {
     "wheel": artefacts.wheel,
+    "sdist": artefacts.sdist,
     "chart": artefacts.chart,
     "sbom": artefacts.sbom,
     "image": artefacts.image,

@@ -14,6 +14,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from charts.helm import HelmError, helm
+from release.npm_sbom import add_npm_packages
+from release.pages import REQUIRE_PAGES
 from release.source import ReleaseError, Source
 
 NAME = "incident-commander"
@@ -22,9 +24,19 @@ CHECKSUMS = "SHA256SUMS"
 
 def wheel(source: Source, to: Path) -> Path:
     """Build the Python wheel."""
-    epoch = {"SOURCE_DATE_EPOCH": str(source.seconds)}
-    _run([sys.executable, "-m", "hatchling", "build", "--target=wheel", f"--directory={to}"], source.folder, epoch)
+    _build_package("wheel", source, to)
     return to / f"{NAME.replace('-', '_')}-{source.version}-py3-none-any.whl"
+
+
+def sdist(source: Source, to: Path) -> Path:
+    """Build the source distribution. It includes the built pages, so installing it needs no Node.js."""
+    _build_package("sdist", source, to)
+    return to / f"{NAME.replace('-', '_')}-{source.version}.tar.gz"
+
+
+def _build_package(target: str, source: Source, to: Path) -> None:
+    env = {"SOURCE_DATE_EPOCH": str(source.seconds), REQUIRE_PAGES: "1"}
+    _run([sys.executable, "-m", "hatchling", "build", f"--target={target}", f"--directory={to}"], source.folder, env)
 
 
 def chart(source: Source, to: Path) -> Path:
@@ -53,7 +65,7 @@ def without_times(packed: Path, to: Path, seconds: int) -> None:
 
 
 def sbom(source: Source, to: Path) -> Path:
-    """Generate a CycloneDX SBOM of the wheel and its locked dependencies."""
+    """Generate a CycloneDX SBOM of the wheel and its locked Python and npm dependencies."""
     path = to / f"{NAME}-{source.version}.cdx.json"
     wheel_path = wheel(source, to)
     uv = Path(sys.executable).with_name("uv")
@@ -68,6 +80,7 @@ def sbom(source: Source, to: Path) -> Path:
         pyproject = f"--pyproject={source.folder / 'pyproject.toml'}"
         output = ["--output-reproducible", f"--output-file={path}"]
         _run([tools / "bin" / "cyclonedx-py", "environment", pyproject, *output, application / "bin" / "python"])
+    add_npm_packages(path, source.folder / "console" / "package-lock.json")
     return path
 
 
