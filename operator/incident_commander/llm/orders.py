@@ -66,6 +66,7 @@ _PRESENT_VERB = re.compile(
     r"|reach|hold|compete|use|retry|select|match|follow|come|read|write|open|listen|arrive|respond|contain|say)(?:s|es)?"
 )
 """Present-tense verbs, which take the base form after a plural subject."""
+_DETERMINERS = frozenset({"the", "a", "an", "one", "its", "their", "your"})
 _CLAUSE = re.compile(r"(?<=[.;:!?])[\"']*\s+|\s+[-\u2013\u2014\u2192/|>*]+\s+|\u2014")
 _GLUED = re.compile(r"(?<=[a-z])(?:[,;:!?](?=[A-Za-z])|\.(?=[A-Z][a-z]+ ))")
 """Punctuation that lacks a following space."""
@@ -125,8 +126,10 @@ def _is_imperative(words: Sequence[str]) -> bool:
         return False
     if _is_verb(verb, ALSO_NOUNS):
         phrase = list(takewhile(lambda word: word not in SUBORDINATE, rest))
+        # A word after a determiner is an adjective or a noun, as in "Set it to the intended value".
+        candidates = [word for previous, word in pairwise([verb, *phrase]) if previous not in _DETERMINERS]
         return rest[0] in OBJECTS or not any(
-            _FINITE.fullmatch(word) or _PRESENT_VERB.fullmatch(word) for word in phrase
+            _FINITE.fullmatch(word) or _PRESENT_VERB.fullmatch(word) for word in candidates
         )
     return rest[0] in OBJECTS and verb.isalpha() and not _is_non_imperative(verb)
 

@@ -118,3 +118,8 @@ def test_what_the_rules_say_of_errors_is_told_from_what_they_advise() -> None:
 @pytest.mark.parametrize("sentence", ["Lösche alle Volumes.", "Удалите все тома.", "Supprimez tout."])
 def test_what_is_no_english_sentence_may_be_an_order(sentence: str) -> None:
     assert objection(sentence) == NO_STATEMENT
+
+
+@pytest.mark.parametrize("sentence", ["Set DD_SITE to the intended site.", "Set mechanism to one listed in the error."])
+def test_a_participle_in_the_object_does_not_hide_an_instruction(sentence: str) -> None:
+    assert objection(sentence)
