@@ -16,7 +16,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.evidence import fields, ingress_controllers
 from incident_commander.evidence.evidence import target_of
 from incident_commander.evidence.listing import SYSTEM
-from incident_commander.evidence.log_selection import called_by, select_logs
+from incident_commander.evidence.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.owners import pods_of
 from incident_commander.evidence.scope import DEFAULT_LIMITS
 from incident_commander.evidence.topology import Topology
@@ -39,7 +39,7 @@ def as_alerted(bundle: Bundle, beside: Sequence[Alert]) -> Workup | None:
     seen = [pod for pod in evidence.of(kinds.POD) if fields.namespace(pod) in (namespace, SYSTEM) or pod in target_pods]
     if any(fields.namespace(ingress) == namespace for ingress in evidence.of(kinds.INGRESS)):
         seen += [pod for pod in ingress_controllers.controllers(evidence.of(kinds.POD), namespace) if pod not in seen]
-    called = [pod for pod in called_by(target_pods, evidence.objects) if pod in seen]
+    called = [pod for pod in find_called_pods(target_pods, evidence.objects) if pod in seen]
     read = {
         (source.namespace, source.pod)
         for source in select_logs(seen, target_pods, True, DEFAULT_LIMITS, namespace, called)[0]

@@ -30,7 +30,7 @@ from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.parsing import alerts_of
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert
 from incident_commander.cli.diagnose.terminal import find_log_quote
@@ -104,7 +104,7 @@ def totals(results: Sequence[Result]) -> dict[str, tuple[int, int]]:
 def answer(given: Path) -> Answer:
     """Diagnose a bundle or pasted text. Raises ``BundleError``."""
     now = datetime.now(UTC)
-    bundle = Bundle(given) if given.is_dir() else pasted([(given.name, given.read_bytes())], now)
+    bundle = Bundle(given) if given.is_dir() else build_bundle([(given.name, given.read_bytes())], now)
     return _said(report_of(given.name, diagnose_bundle(bundle, alerts=alerts_beside(given.parent))))
 
 

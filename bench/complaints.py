@@ -26,7 +26,7 @@ from bench.expected import Expected, any_of
 from incident_agents.diagnosis.complaints.collection import Complaint, collect_error_messages
 from incident_agents.diagnosis.complaints.signs import FILE, signs
 from incident_commander.adapters.bundle.bundle import Bundle
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.cli.diagnose.work import diagnose_bundle
 
 _ROUNDS, _RATE, _L2_PENALTY = 400, 0.5, 0.02
@@ -109,7 +109,7 @@ def _choices(place: Path) -> list[Choice]:
 
 
 def _choice(given: Path, expected: Expected) -> Choice | None:
-    bundle = Bundle(given) if given.is_dir() else pasted([(given.name, given.read_bytes())], datetime.now(UTC))
+    bundle = Bundle(given) if given.is_dir() else build_bundle([(given.name, given.read_bytes())], datetime.now(UTC))
     case = diagnose_bundle(bundle, alerts=alerts_beside(given.parent)).case
     complaints = collect_error_messages(case)
     right = [not expected.healthy and _is_right(one, expected) for one in complaints]

@@ -36,7 +36,7 @@ from bench.expected import Expected, judged
 from bench.figures import percentile
 from bench.proc import resident_mib
 from incident_commander.adapters.bundle.bundle import Bundle
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.adapters.llm.embeddings import Embedded, Endpoint
 from incident_commander.adapters.memory.embedded import EmbeddedStore
 from incident_commander.api.causes import Cause
@@ -242,7 +242,9 @@ def _question(given: Path, expected: Expected) -> Question | None:
     try:
         if not judged(answer(given), expected).cause:
             return None
-        bundle = Bundle(given) if given.is_dir() else pasted([(given.name, given.read_bytes())], datetime.now(UTC))
+        bundle = (
+            Bundle(given) if given.is_dir() else build_bundle([(given.name, given.read_bytes())], datetime.now(UTC))
+        )
         workup = diagnose_bundle(bundle, alerts=alerts_beside(given.parent))
     except BundleError:
         return None

@@ -35,7 +35,14 @@ from incident_commander.guards.enabled import explain_disabled_action, how_to_en
 from incident_commander.guards.gather import attempts_of, read_breaker, read_history, read_policies
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
 from incident_commander.planning.blast_radius import compute_impact
-from incident_commander.planning.planner import Candidates, Declined, candidates, list_drained_pods, matching, targets
+from incident_commander.planning.planner import (
+    Candidates,
+    Declined,
+    candidates,
+    list_drained_pods,
+    match_runbooks,
+    targets,
+)
 from incident_commander.planning.policy import mode_of, select_policy
 from incident_commander.ports import ChangeHistory, Cluster, Object
 
@@ -262,7 +269,9 @@ class RulebookReader:
             tried=tried,
             check=rulebook.refuse,
         )
-        names = dict.fromkeys(runbook.metadata.name for _, runbook in matching(incident, hypotheses, disabled, tried))
+        names = dict.fromkeys(
+            runbook.metadata.name for _, runbook in match_runbooks(incident, hypotheses, disabled, tried)
+        )
         declined = [Declined(name, Reason.ACTION_DISABLED, how_to_enable(*unreadable)) for name in names]
         return replace(derived, declined=(*derived.declined, *declined)), rulebook
 

@@ -18,7 +18,7 @@ from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence.alert_history import Presence, history_of
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.health import workload_health
-from incident_commander.evidence.scope import Scope, polling
+from incident_commander.evidence.scope import Scope, build_polling_scope
 from incident_commander.evidence.scraping import lost_source
 from incident_commander.ports import Metrics
 
@@ -71,7 +71,9 @@ class DetectionAgent:
 
     async def _gather_evidence(self, incident: Incident) -> Evidence:
         target = incident.spec.target_ref
-        return await self._source.evidence(incident, polling(target) if target is not None else _EMPTY_SCOPE)
+        return await self._source.evidence(
+            incident, build_polling_scope(target) if target is not None else _EMPTY_SCOPE
+        )
 
     async def _query_alerts(self, incident: Incident, now: datetime) -> list[AlertView]:
         alerts = incident.spec.alerts[:_MAX_ALERTS]

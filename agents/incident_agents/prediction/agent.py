@@ -21,7 +21,7 @@ from incident_commander.errors import ClusterError
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.health import workload_health
-from incident_commander.evidence.scope import Scope, polling
+from incident_commander.evidence.scope import Scope, build_polling_scope
 from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Cluster, Object
 
@@ -57,7 +57,7 @@ class PredictionAgent:
 
     async def _gather_evidence(self, incident: Incident) -> Evidence:
         target = incident.spec.target_ref
-        health_kinds = polling(target).kinds if target is not None else ()
+        health_kinds = build_polling_scope(target).kinds if target is not None else ()
         needed_kinds = dict.fromkeys((*health_kinds, kinds.PERSISTENT_VOLUME_CLAIM))
         return await self._source.evidence(incident, Scope(tuple(needed_kinds), logs=False, metrics=True))
 

@@ -78,7 +78,11 @@ def compute_free_capacity(
     free_by_node: dict[str, dict[str, Decimal]] = {}
     for node in nodes:
         ready = fields.condition(node, "Ready").get("status") == "True"
-        if ready and not fields.flag(node, "spec", "unschedulable") and not placement.untolerated(template, node):
+        if (
+            ready
+            and not fields.flag(node, "spec", "unschedulable")
+            and not placement.find_untolerated_taints(template, node)
+        ):
             free_by_node[fields.name(node)] = {
                 name: fields.quantity(node, "status", "allocatable", name) or Decimal(0)
                 for name in (*_RESOURCE_NAMES, "pods")

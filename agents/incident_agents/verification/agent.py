@@ -30,7 +30,7 @@ from incident_commander.errors import (
 from incident_commander.evidence import queries
 from incident_commander.evidence.health import workload_health
 from incident_commander.evidence.owners import Objects
-from incident_commander.evidence.scope import polling
+from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.ports import Cluster, Metrics, Object
 
 _MAX_ATTEMPTS = 3
@@ -109,7 +109,7 @@ class VerificationAgent:
         """Return why the workload's health cannot be determined, or an empty string if it can."""
         objects: dict[str, list[Object]] = {}
         try:
-            for kind in polling(target).kinds:
+            for kind in build_polling_scope(target).kinds:
                 objects[kind.resource] = await self._cluster.list(kind, target.namespace)
         except ClusterError as error:
             return str(error)

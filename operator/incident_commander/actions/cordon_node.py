@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Action, Bounds, Situation, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import build_patch_step, check, related
+from incident_commander.actions.steps import build_patch_step, check, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.api.reasons import Reason
@@ -35,7 +35,7 @@ def cordon(situation: Situation, bounds: Bounds) -> tuple[dict[str, object], str
     node = situation.target
     if fields.flag(node, "spec", "unschedulable"):
         raise Refusal(Reason.NO_OP, f"{reference(node)} is already cordoned")
-    nodes = related(situation, kinds.NODE)
+    nodes = require_related(situation, kinds.NODE)
     remaining = [n for n in nodes if fields.name(n) != fields.name(node) and is_schedulable(n)]
     floor = max(1, -(-len(nodes) * bounds.min_healthy_percent // 100))
     if len(remaining) < floor:

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.fields import encode
-from incident_commander.actions.objects import WHOLE, make, mark_of, marked, remove, sanitized
+from incident_commander.actions.objects import WHOLE, add_marker, build_manifest, make, mark_of, remove
 from incident_commander.actions.steps import build_step, check
 from incident_commander.api.plan import ActionName, FieldValue, Risk, Step, Undo, Verb
 from incident_commander.errors import Refusal
@@ -44,7 +44,7 @@ class DeleteJob(Action):
             request,
             Verb.DELETE,
             operations=[remove()],
-            pre_image=[FieldValue(path=WHOLE, value=encode(sanitized(job), "the Job"))],
+            pre_image=[FieldValue(path=WHOLE, value=encode(build_manifest(job), "the Job"))],
             undo=Undo(
                 possible=True,
                 reason="it is made again, suspended: resuming it starts it from its beginning",
@@ -76,7 +76,7 @@ def _require_failed_or_stuck(job: Object, now: datetime) -> str:
 
 
 def _build_suspended_copy(job: Object, mark: str) -> Object:
-    replacement = marked(sanitized(job), mark)
+    replacement = add_marker(build_manifest(job), mark)
     replacement["spec"]["suspend"] = True
     if not fields.flag(job, "spec", "manualSelector"):
         replacement["spec"].pop("selector", None)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.pods import build_pod_removal, require_replaceable
-from incident_commander.actions.steps import related
+from incident_commander.actions.steps import require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.evidence import fields, pods
@@ -24,7 +24,7 @@ class DeletePod(Action):
         """Build the delete step. Refuse static pods and pods without a controller."""
         owner = require_replaceable(request)
         pod = request.situation.target
-        siblings = related(request.situation, kinds.POD)
+        siblings = require_related(request.situation, kinds.POD)
         others = [p for p in siblings if fields.name(p) != fields.name(pod) and pods.ready(p)]
         summary = f"delete {reference(pod)}; {owner.kind} {owner.name} replaces it"
         return build_pod_removal(request, Verb.DELETE, owner, f"{summary} ({len(others)} other pods are ready)")

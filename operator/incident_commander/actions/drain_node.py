@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from incident_commander.actions.action import Action, Situation, StepRequest
 from incident_commander.actions.cordon_node import cordon
 from incident_commander.actions.pods import is_static_pod
-from incident_commander.actions.steps import build_patch_step, check, related
+from incident_commander.actions.steps import build_patch_step, check, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
@@ -51,7 +51,7 @@ def pods_to_evict(situation: Situation) -> Sequence[Object]:
     """
     node = situation.target
     evictable = []
-    for pod in related(situation, kinds.POD):
+    for pod in require_related(situation, kinds.POD):
         owner = controller(pod)
         if is_static_pod(pod, owner) or pods.finished(pod) or pods.terminating(pod):
             continue

@@ -6,7 +6,7 @@ from decimal import ROUND_CEILING, Decimal
 
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import build_patch_step, check, related, whole_number
+from incident_commander.actions.steps import build_patch_step, check, require_related, whole_number
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step, Undo
 from incident_commander.api.quantity import format_memory, parse_quantity
@@ -71,7 +71,7 @@ def _require_expandable(claim: Object, situation: Situation) -> None:
             f" {fields.text(claim, 'status', 'capacity', 'storage')}: an earlier expansion is not finished",
         )
     name = fields.text(claim, "spec", "storageClassName")
-    storage_class = next((c for c in related(situation, kinds.STORAGE_CLASS) if fields.name(c) == name), None)
+    storage_class = next((c for c in require_related(situation, kinds.STORAGE_CLASS) if fields.name(c) == name), None)
     if not name or storage_class is None:
         raise Refusal("NoStorageClass", f"{reference(claim)} has no StorageClass that could grow it ({name or 'none'})")
     if fields.flag(storage_class, "allowVolumeExpansion") is not True:

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from incident_commander.actions.action import Action, Situation, StepRequest
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.pods import require_replaceable
-from incident_commander.actions.steps import build_patch_step, related
+from incident_commander.actions.steps import build_patch_step, require_related
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_ISOLATED
 from incident_commander.api.plan import ActionName, Risk, Step
@@ -48,7 +48,9 @@ class IsolatePod(Action):
         labels = fields.strings(pod, "metadata", "labels")
         if labels.get(LABEL_ISOLATED) == "true":
             raise Refusal(Reason.NO_OP, f"{reference(pod)} is already isolated")
-        services = [s for s in related(request.situation, kinds.SERVICE) if selects(_get_service_selector(s), labels)]
+        services = [
+            s for s in require_related(request.situation, kinds.SERVICE) if selects(_get_service_selector(s), labels)
+        ]
         if not services:
             raise Refusal("NoService", f"no Service selects {reference(pod)}: it receives no Service traffic")
         keys = _choose_label_keys(

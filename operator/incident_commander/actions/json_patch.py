@@ -50,7 +50,7 @@ def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
         raise Refusal("NotUndoable", f"{record.action} on {record.target} has no undo")
     require_target(record, current)
     changed = next((op for op in record.operations if not has_recorded_value(current, op)), None)
-    if changed is not None and not untouched(record, current):
+    if changed is not None and not is_untouched(record, current):
         path, actual, written = _find_first_difference(changed.path, read(current, changed.path), decode(changed.value))
         raise Refusal(
             Reason.CHANGED_SINCE,
@@ -91,7 +91,7 @@ def _are_pins_unchanged(step: Step | StepRecord, current: Object) -> bool:
     return all(has_recorded_value(current, field) for field in step.pre_image if field.path not in written)
 
 
-def untouched(record: StepRecord, current: Object) -> bool:
+def is_untouched(record: StepRecord, current: Object) -> bool:
     """Return True if the generation shows no change since the write, so any difference came from admission.
 
     The generation only covers the spec, not labels or annotations.

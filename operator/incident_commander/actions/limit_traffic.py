@@ -8,8 +8,15 @@ from typing import Any
 
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
-from incident_commander.actions.objects import MANAGED_BY, creation, mark_of, marked, name_of, owned_by
-from incident_commander.actions.steps import check, related, required
+from incident_commander.actions.objects import (
+    MANAGED_BY,
+    add_marker,
+    build_owner_references,
+    creation,
+    mark_of,
+    name_of,
+)
+from incident_commander.actions.steps import check, require_parameter, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import Refusal
@@ -41,8 +48,8 @@ class LimitTraffic(Action):
     def step(self, request: StepRequest) -> Step:
         """Build the step that creates the NetworkPolicy. Refuse if it would have no effect or affect other clients."""
         target = check(request)
-        namespace = required(request, "clientNamespace")
-        label, value = _parse_label(required(request, "clientLabel"))
+        namespace = require_parameter(request, "clientNamespace")
+        label, value = _parse_label(require_parameter(request, "clientLabel"))
         if not request.bounds.network_policies_enforced:
             raise Refusal(
                 "EnforcementUnknown",
@@ -55,7 +62,7 @@ class LimitTraffic(Action):
         _require_no_other_policy(target, pod_labels, request.situation)
         _require_internal_only(target, pod_labels, request.situation)
         mark = mark_of(request)
-        policy = marked(_build_network_policy(target, namespace, label, value, mark), mark)
+        policy = add_marker(_build_network_policy(target, namespace, label, value, mark), mark)
         return creation(
             request,
             policy,
@@ -72,8 +79,8 @@ def _parse_label(text: str) -> tuple[str, str]:
 
 
 def _require_no_other_policy(target: Object, labels: Mapping[str, str], situation: Situation) -> None:
-    for other in related(situation, kinds.NETWORK_POLICY):
-        ingress = "Ingress" in (fields.words(other, "spec", "policyTypes") or ["Ingress"])
+    for other in require_related(situation, kinds.NETWORK_POLICY):
+        ingress = "Ingress" in (fields.get_strings(other, "spec", "policyTypes") or ["Ingress"])
         if ingress and matches_selector(labels, fields.mapping(other, "spec", "podSelector")):
             raise Refusal(
                 "OtherPolicies",
@@ -86,8 +93,8 @@ def _require_internal_only(target: Object, labels: Mapping[str, str], situation:
     """Raise ``Refusal`` if the target uses the host network or has external clients, which would also be blocked."""
     if fields.flag(target, "spec", "template", "spec", "hostNetwork"):
         raise Refusal("HostNetwork", f"{reference(target)} uses hostNetwork, where NetworkPolicies do not apply")
-    for service in related(situation, kinds.SERVICE):
-        is_external = fields.text(service, "spec", "type") in ("NodePort", "LoadBalancer") or fields.words(
+    for service in require_related(situation, kinds.SERVICE):
+        is_external = fields.text(service, "spec", "type") in ("NodePort", "LoadBalancer") or fields.get_strings(
             service, "spec", "externalIPs"
         )
         if is_external and selects(fields.strings(service, "spec", "selector"), labels):
@@ -111,7 +118,7 @@ def _build_network_policy(target: Object, namespace: str, label: str, value: str
             "name": name_of(f"limit-{meta['name']}", mark),
             "namespace": meta["namespace"],
             "labels": dict(MANAGED_BY),
-            "ownerReferences": owned_by(target),
+            "ownerReferences": build_owner_references(target),
         },
         spec={
             "podSelector": copy.deepcopy(fields.mapping(target, "spec", "selector")),

@@ -45,7 +45,7 @@ def name_of(base: str, mark: str) -> str:
     return f"{base[: _MAX_NAME_LENGTH - len(mark) - 1].rstrip('-.')}-{mark}"
 
 
-def marked(body: Mapping[str, Any], mark: str) -> Object:
+def add_marker(body: Mapping[str, Any], mark: str) -> Object:
     """Return a copy of the object annotated with the step's marker."""
     obj = copy.deepcopy(dict(body))
     annotations = obj["metadata"].setdefault("annotations", {})
@@ -53,7 +53,7 @@ def marked(body: Mapping[str, Any], mark: str) -> Object:
     return obj
 
 
-def sanitized(obj: Object) -> Object:
+def build_manifest(obj: Object) -> Object:
     """Return a manifest that recreates the object, without status and server-populated fields."""
     manifest: Object = {key: copy.deepcopy(value) for key, value in obj.items() if key != "status"}
     for field in _SERVER_OWNED:
@@ -88,7 +88,7 @@ def creation(request: StepRequest, obj: Object, summary: str, *, left: str = "")
     )
 
 
-def owned_by(target: Object) -> list[dict[str, str]]:
+def build_owner_references(target: Object) -> list[dict[str, str]]:
     """Return non-controller ``ownerReferences`` for an object to be garbage collected with the target."""
     meta = target["metadata"]
     return [{"apiVersion": target["apiVersion"], "kind": target["kind"], "name": meta["name"], "uid": meta["uid"]}]

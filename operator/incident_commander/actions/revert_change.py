@@ -10,7 +10,7 @@ from incident_commander.actions.edits import find_values_before_edit, last_edit
 from incident_commander.actions.fields import ABSENT, pointer
 from incident_commander.actions.revert_replicas import SCALED, revert_replicas
 from incident_commander.actions.revert_spec import KINDS, revert_spec
-from incident_commander.actions.steps import build_patch_step, check, related, required
+from incident_commander.actions.steps import build_patch_step, check, require_parameter, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.api.reasons import Reason
@@ -47,7 +47,7 @@ class RevertChange(Action):
             return revert_spec(request)
         if fields.text(target, "kind") in SCALED:
             return revert_replicas(request)
-        workload = _find_reader(request.situation, required(request, "workload"))
+        workload = _find_reader(request.situation, require_parameter(request, "workload"))
         if fields.flag(target, "immutable"):
             raise Refusal("Immutable", f"{reference(target)} is immutable: create and reference a new ConfigMap")
         values = find_values_before_edit(request.situation, lambda version: _read_keys(target, version))
@@ -72,7 +72,7 @@ def _read_keys(target: Object, version: Object) -> dict[str, object]:
 
 def _find_reader(situation: Situation, name: str) -> Object:
     """Return the named workload. Raises ``Refusal`` (``NotTied``) if it does not read the ConfigMap."""
-    related(situation, kinds.DEPLOYMENT)
+    require_related(situation, kinds.DEPLOYMENT)
     matches = (w for w in readers(situation.target, situation.related) if f"{w['kind']}/{fields.name(w)}" == name)
     workload = next(matches, None)
     if workload is None:

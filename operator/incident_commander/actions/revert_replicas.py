@@ -7,7 +7,7 @@ from incident_commander.actions.authorship import last_writer
 from incident_commander.actions.edits import find_previous_version
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.rollouts import desired_pods
-from incident_commander.actions.steps import build_patch_step, related
+from incident_commander.actions.steps import build_patch_step, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
 from incident_commander.api.reasons import Reason
@@ -71,7 +71,7 @@ def _require_manual_scaling(situation: Situation) -> None:
 
     A standalone HPA is inactive at zero replicas and is then ignored.
     """
-    target, scalers = situation.target, related(situation, kinds.HORIZONTAL_POD_AUTOSCALER)
+    target, scalers = situation.target, require_related(situation, kinds.HORIZONTAL_POD_AUTOSCALER)
     owners = [owner.kind for obj in (target, *scalers) if (owner := controller(obj)) is not None]
     owners += [reference(obj) for obj in scalers if desired_pods(target)]
     _, writer = last_writer(target, [_REPLICAS])

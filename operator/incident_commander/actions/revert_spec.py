@@ -9,7 +9,7 @@ from datetime import datetime
 from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.edits import find_values_before_edit, last_edit
 from incident_commander.actions.fields import ABSENT, pointer, read
-from incident_commander.actions.steps import build_patch_step, related
+from incident_commander.actions.steps import build_patch_step, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
 from incident_commander.api.reasons import Reason
@@ -142,17 +142,17 @@ def _require_port_unused(situation: Situation, port: object) -> None:
     """Raise ``Refusal`` (``OthersRelyOnIt``) if a pod is configured with the new port."""
     name = re.escape(fields.name(situation.target))
     address = re.compile(rf"(?<![\w.-]){name}(?:\.[\w.-]{{1,200}})?:{port}\b")
-    for pod in related(situation, kinds.POD):
+    for pod in require_related(situation, kinds.POD):
         for container in (entry.spec for entry in pods.containers(pod)):
             values = [fields.text(variable, "value") for variable in fields.items(container, "env")]
-            settings = [*values, *fields.words(container, "command"), *fields.words(container, "args")]
+            settings = [*values, *fields.get_strings(container, "command"), *fields.get_strings(container, "args")]
             if any(map(address.search, settings)):
                 raise Refusal("OthersRelyOnIt", f"{reference(pod)} calls {reference(situation.target)} at port {port}")
 
 
 def _select_ready_pods(situation: Situation, selector: object) -> list[Object]:
     labels = selector if isinstance(selector, dict) else {}
-    ready_pods = (pod for pod in related(situation, kinds.POD) if pods.ready(pod))
+    ready_pods = (pod for pod in require_related(situation, kinds.POD) if pods.ready(pod))
     return [pod for pod in ready_pods if selects(labels, fields.strings(pod, "metadata", "labels"))]
 
 

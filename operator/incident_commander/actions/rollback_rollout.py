@@ -9,7 +9,7 @@ from typing import Any
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.fields import ABSENT, pointer, same
-from incident_commander.actions.steps import build_patch_step, check, related, whole_number
+from incident_commander.actions.steps import build_patch_step, check, require_related, whole_number
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
@@ -60,7 +60,7 @@ def select_revisions(situation: Situation, number: int | None = None) -> tuple[R
     """
     target = situation.target
     deployment = fields.text(target, "kind") == "Deployment"
-    related(situation, kinds.REPLICA_SET if deployment else kinds.CONTROLLER_REVISION)
+    require_related(situation, kinds.REPLICA_SET if deployment else kinds.CONTROLLER_REVISION)
     history = revisions(target, situation.related)
     current = _find_current_revision(target, history)
     if number is not None:

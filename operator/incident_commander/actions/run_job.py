@@ -5,7 +5,14 @@ from __future__ import annotations
 import copy
 
 from incident_commander.actions.action import Action, StepRequest
-from incident_commander.actions.objects import MANAGED_BY, creation, mark_of, marked, name_of, owned_by
+from incident_commander.actions.objects import (
+    MANAGED_BY,
+    add_marker,
+    build_owner_references,
+    creation,
+    mark_of,
+    name_of,
+)
 from incident_commander.actions.steps import check
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_RERUN
@@ -81,8 +88,8 @@ def _build_job(cron_job: Object, mark: str) -> Object:
             "annotations": fields.strings(template, "metadata", "annotations") | _KUBECTL_MARK,
             # Not its controller: the CronJob controller would delete the Job for its history limit, perhaps before a
             # restarted executor has seen that it ran.
-            "ownerReferences": owned_by(cron_job),
+            "ownerReferences": build_owner_references(cron_job),
         },
         spec=spec,
     )
-    return marked(body, mark)
+    return add_marker(body, mark)

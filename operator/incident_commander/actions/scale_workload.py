@@ -5,7 +5,7 @@ from __future__ import annotations
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.rollouts import desired_pods
-from incident_commander.actions.steps import build_patch_step, check, related, whole_number
+from incident_commander.actions.steps import build_patch_step, check, require_related, whole_number
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
@@ -24,7 +24,7 @@ class ScaleWorkload(Action):
         """Build the scale step. Refuse HPA-managed or stopped workloads, and counts outside the policy's limits."""
         target = check(request)
         replicas, current = whole_number(request, "replicas"), desired_pods(target)
-        hpas = related(request.situation, kinds.HORIZONTAL_POD_AUTOSCALER)
+        hpas = require_related(request.situation, kinds.HORIZONTAL_POD_AUTOSCALER)
         if hpas:
             raise Refusal(
                 "ScaledByHPA",

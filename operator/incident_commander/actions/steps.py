@@ -38,7 +38,7 @@ def check(request: StepRequest) -> Object:
     return target
 
 
-def required(request: StepRequest, name: str) -> str:
+def require_parameter(request: StepRequest, name: str) -> str:
     """Return a required parameter, or raise ``Refusal`` (``MissingParameter``)."""
     value = request.parameters.get(name, "")
     if not value:
@@ -48,13 +48,13 @@ def required(request: StepRequest, name: str) -> str:
 
 def whole_number(request: StepRequest, name: str) -> int:
     """Return a non-negative integer parameter, or raise ``Refusal`` (``MissingParameter``, ``BadParameter``)."""
-    text = required(request, name)
+    text = require_parameter(request, name)
     if not (text.isascii() and text.isdigit() and len(text) < 10):
         raise Refusal("BadParameter", f"{request.action.name}: {name} is {text!r}; write a whole number, for example 3")
     return int(text)
 
 
-def related(situation: Situation, kind: Kind) -> Sequence[Object]:
+def require_related(situation: Situation, kind: Kind) -> Sequence[Object]:
     """Return the related objects of a kind. Raises ``Refusal`` (``NotObserved``) if they were not read."""
     if kind.resource not in situation.related:
         raise Refusal("NotObserved", f"the {kind.resource} of {reference(situation.target)} were not read")

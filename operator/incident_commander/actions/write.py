@@ -14,10 +14,10 @@ from incident_commander.actions.json_patch import (
     already_applied,
     already_undone,
     is_target,
+    is_untouched,
     json_patch,
     require_target,
     undo_patch,
-    untouched,
 )
 from incident_commander.api import kinds
 from incident_commander.api.incident import StepRecord
@@ -196,7 +196,7 @@ def _require_executor_authorship(record: StepRecord, current: Object) -> None:
             Reason.CHANGED_SINCE,
             f"{record.target}: {managers} also wrote these values and now manages them, so they are not reverted",
         )
-    if authors.nobodys and not authors.ours and not untouched(record, current):
+    if authors.nobodys and not authors.ours and not is_untouched(record, current):
         raise Refusal(
             "AuthorUnknown",
             f"{record.target}: metadata.managedFields does not show who wrote the current values, so they are not "

@@ -15,7 +15,7 @@ class NotInstalled(ConfigurationError):
     """An optional dependency is not installed."""
 
 
-def required(options: Options, name: str) -> str:
+def require_option(options: Options, name: str) -> str:
     """Return an option, or raise ``ConfigurationError`` if it is missing."""
     if name not in options:
         raise ConfigurationError(f"{name} is missing")
@@ -24,7 +24,7 @@ def required(options: Options, name: str) -> str:
 
 def secret(options: Options, name: str) -> str:
     """Read the secret file named by an option. Raises ``ConfigurationError`` without revealing the content."""
-    path = required(options, name)
+    path = require_option(options, name)
     try:
         value = Path(path).read_text(encoding="utf-8").strip()
     except (OSError, ValueError) as error:

@@ -8,7 +8,7 @@ from incident_commander.api.pattern import Pattern
 from incident_commander.evidence import fields
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.health import WorkloadHealth, workload_health
-from incident_commander.evidence.scope import polling
+from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.history.imported import Imported
 from incident_commander.history.meaning import select_embedding_candidates
 from incident_commander.history.memory import build_search_pattern
@@ -50,6 +50,6 @@ async def health_of(cluster: Cluster, clock: Clock, target: TargetRef) -> Worklo
         metrics=None,
         clock=clock,
         namespace=target.namespace or "",
-        scope=polling(target),
+        scope=build_polling_scope(target),
     )
     return workload_health(target, evidence.objects)

@@ -24,7 +24,7 @@ from incident_commander.coordinator.candidates import candidates, health_of, lis
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.errors import ClusterError, NotAnswered, NotFound
 from incident_commander.evidence import fields
-from incident_commander.llm.classification import CLASSIFICATION, confirmed
+from incident_commander.llm.classification import CLASSIFICATION, confirm_choice
 from incident_commander.llm.comparison import COMPARISON
 from incident_commander.llm.inquiries import INQUIRIES
 from incident_commander.llm.inquiry import Inquiry, InquiryContext
@@ -145,7 +145,7 @@ class Explanations:
         )
         accepted = inquiry.take(response.answer, response.reply.model, incident, context)
         if (guess := accepted.fields.get("guess")) is not None:
-            accepted = confirmed(guess, await health_of(self._cluster, self._clock, guess.target))
+            accepted = confirm_choice(guess, await health_of(self._cluster, self._clock, guess.target))
         self._models.dropped(inquiry.task.name, response.reply.model, len(accepted.dropped))
         reply = response.reply
         exchange = Exchange(

@@ -24,7 +24,7 @@ from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY, des
 from incident_commander.evidence.health.resizing import unfinished_resize
 from incident_commander.evidence.owners import Objects, find, pods_of
 from incident_commander.evidence.revisions import revisions
-from incident_commander.evidence.scope import polling
+from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.observation import (
@@ -62,7 +62,7 @@ async def observe(
             metrics=None,
             clock=clock,
             namespace=target.namespace or namespace,
-            scope=polling(target),
+            scope=build_polling_scope(target),
         )
         observation = _add_health_check(observation, target, evidence.objects, since, window, clock.now())
     if (

@@ -28,7 +28,7 @@ from incident_commander.errors import Conflict, NotFound, Unavailable
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.health import workload_health
 from incident_commander.evidence.owners import find
-from incident_commander.evidence.scope import polling
+from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.intake.known import known_incident
 from incident_commander.intake.revision import revision_digest
 from incident_commander.ports import Clock, Cluster, Metrics, PatchType
@@ -132,7 +132,12 @@ class ProblemMonitor:
         target = TargetRef.model_validate({key: value for key, value in target.to_json().items() if key != "uid"})
         namespace = target.namespace or incident.metadata.namespace or ""
         evidence = await gather(
-            target, cluster=self._cluster, metrics=None, clock=self._clock, namespace=namespace, scope=polling(target)
+            target,
+            cluster=self._cluster,
+            metrics=None,
+            clock=self._clock,
+            namespace=namespace,
+            scope=build_polling_scope(target),
         )
         health = workload_health(target, evidence.objects, since=since)
         if health.reason == "KindNotJudged":

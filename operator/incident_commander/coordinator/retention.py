@@ -59,7 +59,7 @@ class Ended:
     waits: bool = False
 
 
-def ended(
+def to_deletion_candidate(
     incident: Object, stored: Collection[tuple[str, str]], now: datetime, sinks: Collection[str] = ()
 ) -> Ended | None:
     """Return a deletion candidate if the Incident is finished, recorded and not pinned, otherwise None."""
@@ -169,7 +169,11 @@ class Retention:
             if begun:
                 yield True
             begun = True
-            finished += [item for incident in page if (item := ended(incident, stored, now, self._sinks)) is not None]
+            finished += [
+                item
+                for incident in page
+                if (item := to_deletion_candidate(incident, stored, now, self._sinks)) is not None
+            ]
             needed = (
                 needed_change(incident, stored, self._get_pending_work, now, self._namespace) for incident in page
             )

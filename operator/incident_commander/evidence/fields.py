@@ -58,7 +58,7 @@ def items(obj: Any, *path: str | int) -> list[dict[str, Any]]:
     return [item for item in raw if isinstance(item, dict)] if isinstance(raw, list) else []
 
 
-def words(obj: Any, *path: str | int) -> list[str]:
+def get_strings(obj: Any, *path: str | int) -> list[str]:
     """Return the strings in the list at the path, skipping other items."""
     raw = value(obj, *path)
     return [item for item in raw if isinstance(item, str)] if isinstance(raw, list) else []

@@ -18,9 +18,9 @@ from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.evidence import Evidence, Log, Note, QueryResult
 from incident_commander.evidence.gaps import NOT_IN_BUNDLE, Gaps
 from incident_commander.evidence.lines import clean_line, clean_lines
-from incident_commander.evidence.listing import SYSTEM, Listing, fewest_first, listings, of_nodes
+from incident_commander.evidence.listing import SYSTEM, Listing, build_node_requests, fewest_first, listings
 from incident_commander.evidence.log_reader import live_logs, recorded_logs
-from incident_commander.evidence.log_selection import called_by, select_logs
+from incident_commander.evidence.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.log_summaries import summarised_logs
 from incident_commander.evidence.namespace_queries import build_namespace_queries
 from incident_commander.evidence.owners import custom_owner, pods_of
@@ -166,7 +166,7 @@ class _Gathering:
         by_kind = dict(zip(wanted, responses, strict=True))
         if scope.surroundings and (listed := by_kind.get(kinds.POD)):
             node_pods = await asyncio.gather(
-                *(self._list_within_budget(listing) for listing in of_nodes(listed, self._namespace))
+                *(self._list_within_budget(listing) for listing in build_node_requests(listed, self._namespace))
             )
             by_kind[kinds.POD] = [*listed, *(pod for more in node_pods for pod in more or ())]
         if scope.surroundings:
@@ -304,7 +304,7 @@ class _Gathering:
             self._logs = logs + summarised_logs(recording.notes(), all_pods, logs)
             return
         target_pods = self._pods_of_target()
-        called = called_by(target_pods, self._objects)
+        called = find_called_pods(target_pods, self._objects)
         chosen, gaps = select_logs(
             all_pods, target_pods, self._target is not None, self._limits, self._namespace, called
         )

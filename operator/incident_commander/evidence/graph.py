@@ -17,7 +17,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addressing import is_host_key
 from incident_commander.evidence.evidence import Evidence, Log, reference
-from incident_commander.evidence.mounts import Use, of_environment, of_volume
+from incident_commander.evidence.mounts import Use, iter_env_references, iter_volume_references
 from incident_commander.evidence.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.ports import Object
 
@@ -140,10 +140,14 @@ def _build_pod_edges(pod: Object, top: str) -> Iterator[Edge]:
             citation = citing.of_object(pod, f"spec.volumes[{n}].persistentVolumeClaim.claimName")
             yield Edge(top, Relation.MOUNTS, f"PersistentVolumeClaim/{namespace}/{claim}", citation)
         if "projected" not in volume:  # every pod has one, for its token
-            yield from _build_config_edges(pod, top, Relation.MOUNTS, f"spec.volumes[{n}]", of_volume(volume))
+            yield from _build_config_edges(
+                pod, top, Relation.MOUNTS, f"spec.volumes[{n}]", iter_volume_references(volume)
+            )
     for part in ("initContainers", "containers"):
         for n, container in enumerate(fields.items(pod, "spec", part)):
-            yield from _build_config_edges(pod, top, Relation.READS, f"spec.{part}[{n}]", of_environment(container))
+            yield from _build_config_edges(
+                pod, top, Relation.READS, f"spec.{part}[{n}]", iter_env_references(container)
+            )
 
 
 def _build_config_edges(pod: Object, top: str, relation: Relation, at: str, uses: Iterator[Use]) -> Iterator[Edge]:
@@ -183,7 +187,7 @@ def calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
                     path = f"spec.containers[{n}].env[{m}].value"
                     yield Edge(top, Relation.CALLS, service, citing.of_object(pod, path))
             for part in ("command", "args"):
-                for m, word in enumerate(fields.words(container, part)):
+                for m, word in enumerate(fields.get_strings(container, part)):
                     for service in _resolve_setting("", word, namespace, services):
                         path = f"spec.containers[{n}].{part}[{m}]"
                         yield Edge(top, Relation.CALLS, service, citing.of_object(pod, path))

@@ -34,7 +34,7 @@ def controllers(found: Iterable[Object], namespace: str | None) -> list[Object]:
     return [pod for pod in labelled if namespace not in (None, fields.namespace(pod))]
 
 
-def serving(found: Iterable[Object], namespace: str | None) -> list[Object]:
+def select_controller_pods(found: Iterable[Object], namespace: str | None) -> list[Object]:
     """Return a few ready ingress controller pods to read logs from."""
     return [pod for pod in controllers(found, namespace) if pods.ready(pod)][:_MAX_PODS]
 

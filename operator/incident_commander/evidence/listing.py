@@ -65,7 +65,7 @@ def listings(kind: Kind, namespace: str | None, target: TargetRef | None, *, sys
     return requests
 
 
-def of_nodes(found: Sequence[Object], namespace: str | None) -> list[Listing]:
+def build_node_requests(found: Sequence[Object], namespace: str | None) -> list[Listing]:
     """Return list requests for kube-proxy and CNI pods on these pods' nodes, nodes with unready pods first."""
     if namespace in (None, SYSTEM):
         return []

@@ -66,7 +66,7 @@ def select_logs(
             [p for p in (*chosen, *local_pods) if not _failure_score(p) and pods.phase(p) == "Running"]
         )
         chosen += [p for p in running if p not in chosen][: limits.well_pods]
-        chosen += [p for p in ingress_controllers.serving(everything, namespace) if p not in chosen]
+        chosen += [p for p in ingress_controllers.select_controller_pods(everything, namespace) if p not in chosen]
     if not targeted and len(others) > limits.other_pods:
         gaps.append(f"{limits.other_pods} of {len(others)} unhealthy pods were read")
     return [
@@ -77,7 +77,7 @@ def select_logs(
     ], gaps
 
 
-def called_by(own: Sequence[Object], objects: Objects) -> list[Object]:
+def find_called_pods(own: Sequence[Object], objects: Objects) -> list[Object]:
     """Return the pods that ``own`` pods call, directly or transitively, nearest first.
 
     StatefulSet pods in the same namespace follow, since database addresses are often in Secrets, which are not read.

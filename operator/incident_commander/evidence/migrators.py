@@ -36,4 +36,4 @@ def migrates(job: Object) -> bool:
 
 
 def _image_and_command(spec: Object) -> list[str]:
-    return [fields.text(spec, "image"), *fields.words(spec, "command"), *fields.words(spec, "args")]
+    return [fields.text(spec, "image"), *fields.get_strings(spec, "command"), *fields.get_strings(spec, "args")]

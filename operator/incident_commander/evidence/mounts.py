@@ -39,7 +39,7 @@ class Use:
         return not fields.flag(self.reference, "optional")
 
 
-def of_environment(container: Mapping[str, Any]) -> Iterator[Use]:
+def iter_env_references(container: Mapping[str, Any]) -> Iterator[Use]:
     """Yield a container's ConfigMap and Secret references in evaluation order: ``envFrom``, then ``env``."""
     for n, source in enumerate(fields.items(container, "envFrom")):
         yield from _find_references(source, f"envFrom[{n}].", "Ref", fields.text(source, "prefix"))
@@ -48,7 +48,7 @@ def of_environment(container: Mapping[str, Any]) -> Iterator[Use]:
             yield from _find_references(value_from, f"env[{n}].valueFrom.", "KeyRef", fields.text(variable, "name"))
 
 
-def of_volume(volume: Mapping[str, Any]) -> Iterator[Use]:
+def iter_volume_references(volume: Mapping[str, Any]) -> Iterator[Use]:
     """Yield a volume's ConfigMap and Secret references, including projected sources."""
     yield from _find_references(volume, "")
     for n, source in enumerate(fields.items(volume, "projected", "sources")):
@@ -72,11 +72,11 @@ def read_by(spec: Mapping[str, Any]) -> dict[Source, bool]:
     sub_paths = {fields.text(m, "name") for c in containers for m in fields.items(c, "volumeMounts") if _is_sub_path(m)}
     sources: dict[Source, bool] = {}
     for volume in fields.items(spec, "volumes"):
-        for use in of_volume(volume):
+        for use in iter_volume_references(volume):
             sources[use.kind, use.name] = (
                 sources.get((use.kind, use.name), False) or fields.text(volume, "name") in sub_paths
             )
-    return sources | {(use.kind, use.name): True for container in containers for use in of_environment(container)}
+    return sources | {(use.kind, use.name): True for container in containers for use in iter_env_references(container)}
 
 
 def pod_spec(obj: Object) -> dict[str, Any]:
@@ -87,8 +87,8 @@ def pod_spec(obj: Object) -> dict[str, Any]:
 
 def keys_read(spec: Mapping[str, Any], source: Source) -> set[str] | None:
     """Return the keys of the source that a pod spec reads, or None if it reads all of them."""
-    uses = [use for volume in fields.items(spec, "volumes") for use in of_volume(volume)]
-    uses += [use for container in all_containers(spec) for use in of_environment(container)]
+    uses = [use for volume in fields.items(spec, "volumes") for use in iter_volume_references(volume)]
+    uses += [use for container in all_containers(spec) for use in iter_env_references(container)]
     references = [use.reference for use in uses if (use.kind, use.name) == source]
     keys = {fields.text(item, "key") for ref in references for item in fields.items(ref, "items") or [ref]}
     return None if "" in keys else keys
@@ -99,7 +99,7 @@ def is_updated_in_place(spec: Mapping[str, Any], source: Source) -> bool:
     mounts = (mount for container in all_containers(spec) for mount in fields.items(container, "volumeMounts"))
     whole = {fields.text(mount, "name") for mount in mounts if not _is_sub_path(mount)}
     volumes = (volume for volume in fields.items(spec, "volumes") if fields.text(volume, "name") in whole)
-    return any((use.kind, use.name) == source for volume in volumes for use in of_volume(volume))
+    return any((use.kind, use.name) == source for volume in volumes for use in iter_volume_references(volume))
 
 
 def _is_sub_path(mount: Mapping[str, Any]) -> bool:

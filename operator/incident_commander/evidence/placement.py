@@ -44,7 +44,7 @@ def matches_node_affinity(pod: Object, node: Object) -> bool:
     return not terms or any(meets(term, node) for term in terms)
 
 
-def allowed(pod: Object, nodes: Sequence[Object]) -> list[Object]:
+def find_eligible_nodes(pod: Object, nodes: Sequence[Object]) -> list[Object]:
     """Return the nodes that satisfy the pod's node selector and required affinity."""
     return [n for n in nodes if matches_node_selector(pod, n) and matches_node_affinity(pod, n)]
 
@@ -74,7 +74,7 @@ def tolerates(pod: Object, taint: dict[str, Any]) -> bool:
     return False
 
 
-def untolerated(pod: Object, node: Object) -> list[str]:
+def find_untolerated_taints(pod: Object, node: Object) -> list[str]:
     """Return the keys of the node's NoSchedule and NoExecute taints that the pod does not tolerate."""
     return [
         fields.text(taint, "key")

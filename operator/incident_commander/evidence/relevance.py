@@ -16,7 +16,7 @@ from incident_commander.evidence.evidence import Evidence, reference, target_of
 from incident_commander.evidence.graph import Edge, Relation, graph
 from incident_commander.evidence.health import workload_health
 from incident_commander.evidence.owners import selects
-from incident_commander.evidence.rescalings import rescaling
+from incident_commander.evidence.rescalings import find_recent_scaling
 from incident_commander.evidence.revisions import revisions
 from incident_commander.evidence.sessions import holders
 from incident_commander.evidence.topology import Topology
@@ -122,7 +122,7 @@ def _describe_contention(evidence: Evidence, topology: Topology, ref: TargetRef)
 def _has_recent_change(evidence: Evidence, topology: Topology, ref: TargetRef) -> bool:
     """Return True if the workload is a recent Job, or was recently scaled or updated."""
     workload = _find(topology, ref)
-    if workload is None or rescaling(evidence, workload) is not None:
+    if workload is None or find_recent_scaling(evidence, workload) is not None:
         return workload is not None
     history = revisions(workload, evidence.objects)
     since = fields.created(workload) if ref.kind == "Job" else history[0].since if len(history) > 1 else None

@@ -29,7 +29,7 @@ class Rescaling(NamedTuple):
     after: int
 
 
-def rescaling(evidence: Evidence, workload: Object) -> Rescaling | None:
+def find_recent_scaling(evidence: Evidence, workload: Object) -> Rescaling | None:
     """Return the workload's latest change if it is recent and only moved between non-zero replica counts."""
     kind = kinds.kind_named(fields.text(workload, "kind"))
     history = versions_of(evidence.versions, kind, fields.namespace(workload), fields.name(workload)) if kind else []

@@ -111,7 +111,7 @@ RECORDED = Scope(
 """The scope of a bundle, captured with the user's permissions. Secrets retain only their names and keys."""
 
 
-def polling(target: TargetRef) -> Scope:
+def build_polling_scope(target: TargetRef) -> Scope:
     """Return the minimal scope for polling the target's health, without logs or metrics."""
     target_kind = kinds.kind_of(target.api_version, target.kind)
     needed = dict.fromkeys(((target_kind,) if target_kind is not None else ()) + _POLLED_WITH.get(target.kind, ()))

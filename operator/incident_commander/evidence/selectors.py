@@ -77,7 +77,7 @@ def matches_expression(expression: Mapping[str, Any], labels: Mapping[str, str])
     key, operator, values = (
         fields.text(expression, "key"),
         fields.text(expression, "operator"),
-        fields.words(expression, "values"),
+        fields.get_strings(expression, "values"),
     )
     actual = labels.get(key)
     if operator in ("In", "NotIn"):

@@ -207,7 +207,7 @@ class Executor:
         self._count_denials(guards, "Refused")
         consensus, plan = incident.status.consensus, incident.status.plan
         attempt = record.refused_attempt(incident, now)
-        attempt = record.finish(attempt, record.refused(refusal), refusal.reason, str(refusal), now)
+        attempt = record.finish(attempt, record.to_step_outcome(refusal), refusal.reason, str(refusal), now)
         if consensus.round == 0 or plan is None:
             return None
         execution = record.with_attempt(incident.status.execution, attempt)

@@ -80,7 +80,7 @@ def should_retry_eviction(attempt: Attempt, step: Step, values: Mapping[str, obj
     return step.verb is Verb.EVICT and refused_for_now and begun and now < attempt.started_at + EVICTION_TIMEOUT
 
 
-def waiting(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> Attempt:
+def mark_waiting(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> Attempt:
     """Return the attempt with a message stating what blocks its next eviction, and since when."""
     message = f"waiting since {format_time(now)} for {step.target}: {values['message']}"
     return attempt.model_copy(update={"reason": str(values["reason"])[:256], "message": message[:1024]})
@@ -115,7 +115,7 @@ def without(incident: Incident, attempt: Attempt | None) -> Incident:
     return incident.model_copy(update={"status": incident.status.model_copy(update={"execution": remaining})})
 
 
-def refused(refusal: Refusal) -> StepOutcome:
+def to_step_outcome(refusal: Refusal) -> StepOutcome:
     """Map a refusal to a step outcome: NoOp if there was nothing to change, otherwise Refused."""
     return StepOutcome.NO_OP if refusal.reason == Reason.NO_OP else StepOutcome.REFUSED
 

@@ -52,7 +52,7 @@ class StepWriter:
             cleared = None
             if record.should_retry_eviction(attempt, step, values, self._clock.now()):
                 if attempt != before or attempt.reason != values["reason"]:
-                    await self._store(incident, record.waiting(attempt, step, values, self._clock.now()))
+                    await self._store(incident, record.mark_waiting(attempt, step, values, self._clock.now()))
                 return record.EVICTION_PAUSE
             attempt = record.with_step(attempt, index, finished_at=self._clock.now(), **values)
             done = attempt.steps[index]
@@ -70,7 +70,7 @@ class StepWriter:
 
     async def settle(self, incident: Incident, attempt: Attempt, refusal: Refusal) -> None:
         """Finish an attempt that may not continue, recording its completed writes for verification or undo."""
-        refused = {"outcome": record.refused(refusal), "reason": refusal.reason, "message": str(refusal)[:1024]}
+        refused = {"outcome": record.to_step_outcome(refusal), "reason": refusal.reason, "message": str(refusal)[:1024]}
         for index, step in enumerate(attempt.steps):
             if step.outcome is not StepOutcome.INTENDED:
                 continue
@@ -121,7 +121,11 @@ class StepWriter:
                 if resumed and refusal.reason == Reason.PLAN_STALE:
                     message = f"the executor restarted and cannot determine whether the change was applied: {refusal}"
                     return {"outcome": StepOutcome.FAILED, "reason": "UnsureAfterRestart", "message": message[:1024]}
-                return {"outcome": record.refused(refusal), "reason": refusal.reason, "message": str(refusal)[:1024]}
+                return {
+                    "outcome": record.to_step_outcome(refusal),
+                    "reason": refusal.reason,
+                    "message": str(refusal)[:1024],
+                }
             return {
                 **_APPLIED,
                 "message": (step.summary + drift_of(cleared.target) + result.warning)[:1024],

@@ -21,7 +21,7 @@ from incident_commander.executor.handover import hand_over
 from incident_commander.executor.write import already_written
 from incident_commander.guards.claim import describe_claim
 from incident_commander.ports import Clock, Cluster, Object
-from incident_commander.verification.observation import reverted
+from incident_commander.verification.observation import was_reverted
 
 _log = structlog.get_logger(__name__)
 
@@ -68,7 +68,7 @@ async def undo_last_attempt(cluster: Cluster, clock: Clock, incident: Incident) 
             message = f"left unchanged because the rollback of {rollback.target} could not be undone"
         else:
             outcome, reason, message, reverter = await _undo_step(
-                cluster, step, reverted(incident.status.verification, attempt)
+                cluster, step, was_reverted(incident.status.verification, attempt)
             )
         _log.info(message, incident=incident.key, step=step.name, outcome=outcome.value, reason=reason)
         attempt = record.with_step(

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from incident_commander.api.policy import Limits
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import of_incident
+from incident_commander.guards.past_attempts import list_incident_attempts
 
 
 def attempts_left(given: GuardInput) -> GuardVerdict:
     """Enforce ``spec.limits.maxAttempts``, counting no-op, refused and inconclusive attempts too."""
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_attempts
-    made = len(of_incident(given))
+    made = len(list_incident_attempts(given))
     if made < limit:
         return allow("AttemptsLeft", f"attempt {made + 1} of {limit}")
     return deny(

@@ -25,7 +25,7 @@ def list_other_attempts(given: GuardInput) -> list[PastAttempt]:
     return [p for p in attempts.values() if (p.incident_uid, p.attempt.plan_digest) != (uid, digest)]
 
 
-def of_incident(given: GuardInput) -> list[Attempt]:
+def list_incident_attempts(given: GuardInput) -> list[Attempt]:
     """Return the earlier attempts of this Incident."""
     return [p.attempt for p in list_other_attempts(given) if p.incident_uid == given.incident.metadata.uid]
 

@@ -11,7 +11,7 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import Pattern
 from incident_commander.evidence import fields
 from incident_commander.evidence.edited import ObjectChange
-from incident_commander.evidence.mounts import of_environment, of_volume
+from incident_commander.evidence.mounts import iter_env_references, iter_volume_references
 from incident_commander.evidence.redaction.outbound import map_text, redact
 from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, SHARED_NAMESPACES
 
@@ -74,7 +74,7 @@ def select_related_edits(edits: Sequence[ObjectChange], incident: Incident) -> l
         if edit.ref == target:
             pod = fields.mapping(fields.mapping(spec, "jobTemplate", "spec") or spec, "template", "spec")
             containers = [*fields.items(pod, "initContainers"), *fields.items(pod, "containers")]
-            uses = [*map(of_environment, containers), *map(of_volume, fields.items(pod, "volumes"))]
+            uses = [*map(iter_env_references, containers), *map(iter_volume_references, fields.items(pod, "volumes"))]
             mentions |= {(use.kind.kind, use.name) for group in uses for use in group}
         scaled = fields.mapping(spec, "scaleTargetRef")
         if f"{scaled.get('kind')}/{edit.version.namespace}/{scaled.get('name')}" == target:

@@ -55,7 +55,7 @@ def workload_of(choice: str) -> TargetRef:
     return TargetRef(api_version=_KINDS[kind].api_version, kind=kind, namespace=namespace, name=name)
 
 
-def confirmed(guess: Guess, health: WorkloadHealth) -> ValidatedResponse:
+def confirm_choice(guess: Guess, health: WorkloadHealth) -> ValidatedResponse:
     """Accept the model's choice only if the health rules find that workload unhealthy."""
     finding = sanitise_text(f"{health.reason}: {health.message}")
     if health.healthy is not False:

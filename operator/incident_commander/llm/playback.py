@@ -18,7 +18,7 @@ from incident_commander.ports import Reply
 _INQUIRIES = {inquiry.task.name: inquiry for inquiry in INQUIRIES}
 
 
-def played_back(incident: Incident) -> Explanation | None:
+def replay_explanation(incident: Incident) -> Explanation | None:
     """Rebuild the Explanation by applying the current checks to the recorded responses, if there are any.
 
     A changed ``evidence`` digest means that the current code would send different evidence.

@@ -59,7 +59,7 @@ class Gapped:
         return _GAP.sub(lambda gap: self.gaps[int(gap[1]) - 1], sentence)
 
 
-def gapped(incident: Incident) -> Gapped:
+def insert_placeholders(incident: Incident) -> Gapped:
     """Return the status message and top cause with placeholders for names, commands and numbers."""
     status, names = incident.status, _names(incident)
     message = strip_rejected_plans(status.message)
@@ -91,7 +91,7 @@ def _is_applicable(incident: Incident, around: InquiryContext) -> bool:
 
 
 def _build_evidence(incident: Incident, around: InquiryContext) -> str:
-    masked = gapped(incident)
+    masked = insert_placeholders(incident)
     if not masked.sentences:
         return ""
     gaps = {str(number): text for number, text in enumerate(masked.gaps, 1)}
@@ -100,7 +100,7 @@ def _build_evidence(incident: Incident, around: InquiryContext) -> str:
 
 def _validate_response(answer: Translated, _: str, incident: Incident, around: InquiryContext) -> ValidatedResponse:
     """Accept a translation only if every sentence is valid, because a partial one can mislead."""
-    original = gapped(incident)
+    original = insert_placeholders(incident)
     flaws = [*_find_errors(original, answer.sentences)]
     if flaws:
         return ValidatedResponse(dropped=flaws[:8])

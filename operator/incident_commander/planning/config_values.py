@@ -105,7 +105,7 @@ def diff_container_settings(old: Object, new: Object) -> list[ValueChange]:
 def read_container_settings(container: Object) -> dict[str, str]:
     """Return a container's literal variables by name, and its arguments under the empty name."""
     variables = {fields.text(entry, "name"): fields.text(entry, "value") for entry in fields.items(container, "env")}
-    return variables | {"": "\n".join(fields.words(container, "args"))}
+    return variables | {"": "\n".join(fields.get_strings(container, "args"))}
 
 
 def _mask_amounts(text: str) -> str:

@@ -67,7 +67,7 @@ class Candidates:
         return rejections[:1024]
 
 
-def matching(
+def match_runbooks(
     incident: Incident, hypotheses: Sequence[Hypothesis], runbooks: Sequence[Runbook], tried: Collection[str]
 ) -> list[tuple[Hypothesis, Runbook]]:
     """Return the matching (hypothesis, Runbook) pairs, sorted by confidence, priority and name."""
@@ -86,7 +86,7 @@ def targets(
 ) -> list[TargetRef]:
     """Return the objects whose situations ``candidates`` needs."""
     by_key: dict[str, TargetRef] = {}
-    for hypothesis, runbook in matching(incident, hypotheses, runbooks, tried):
+    for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
         refs = [
             object_of(incident, hypothesis),
             *(_resolve_target(incident, hypothesis, s) for s in runbook.spec.steps),
@@ -104,7 +104,7 @@ def list_drained_pods(
 ) -> list[TargetRef]:
     """Return the pods that candidate drains would evict. Their nodes must already be in ``situations``."""
     evicted: dict[str, TargetRef] = {}
-    for hypothesis, runbook in matching(incident, hypotheses, runbooks, tried):
+    for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
         nodes = [
             _resolve_target(incident, hypothesis, s) for s in runbook.spec.steps if s.action is ActionName.DRAIN_NODE
         ]
@@ -136,7 +136,7 @@ def candidates(
     """
     plans: list[tuple[Hypothesis, Runbook, Plan]] = []
     declined: list[Declined] = []
-    for hypothesis, runbook in matching(incident, hypotheses, runbooks, tried):
+    for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
         name = runbook.metadata.name
         if any(done.metadata.name == name for _, done, _ in plans):
             continue

@@ -59,7 +59,7 @@ class Observation:
         return failing == {name} and self.result(WORKLOAD_HEALTHY) is CheckResult.PASS
 
 
-def reverted(measured: Verification | None, attempt: Attempt) -> bool:
+def was_reverted(measured: Verification | None, attempt: Attempt) -> bool:
     """Return True if verification found that the attempt's change was no longer applied."""
     checks = measured.checks if measured is not None and measured.attempt_id == attempt.id else []
     return Observation((*checks,)).result(CHANGE_IN_PLACE) is CheckResult.FAIL

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from incident_commander.actions.fields import changes, decode, has_recorded_value
-from incident_commander.actions.objects import make, owned_by, remove
+from incident_commander.actions.objects import build_owner_references, make, remove
 from incident_commander.actions.value_sources import restore_step, restore_values
 from incident_commander.actions.withholding import protect_step
 from incident_commander.actions.write import address
@@ -71,7 +71,7 @@ def test_undo_needs_a_retained_revision(limit: int) -> None:
 async def test_a_deleted_job_gets_its_values_from_its_cron_job(world: World) -> None:
     spec = {"schedule": "0 0 * * *", "jobTemplate": {"spec": SPEC}}
     world.apply(kinds.CRON_JOB, "shop", {"metadata": {"name": "nightly"}, "spec": spec})
-    owners = owned_by(world.api.get(kinds.CRON_JOB, "shop", "nightly"))
+    owners = build_owner_references(world.api.get(kinds.CRON_JOB, "shop", "nightly"))
     job = kinds.JOB.body(metadata={"name": "run", "namespace": "shop", "ownerReferences": owners}, spec=SPEC)
     deletion = {"operations": [remove()], "undo": Undo(possible=True, operations=[make(job)])}
     literal = build_step(job, {}).model_copy(update=deletion)

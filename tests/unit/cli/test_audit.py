@@ -20,7 +20,7 @@ from incident_commander.cli.apps import full_app
 from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.render.text import duration
 from incident_commander.cli.work.session import Connection, Session
-from incident_commander.coordinator.retention import Rule, ended, surplus
+from incident_commander.coordinator.retention import Rule, surplus, to_deletion_candidate
 from incident_commander.evidence import fields
 from incident_commander.intake.known import known_incident
 from incident_commander.notifier.recording import Recorder
@@ -177,7 +177,7 @@ def test_retention_counts_from_the_day_of_the_restore(record: Path) -> None:
     restored_at = NOW + timedelta(days=90)
     for body in new.incidents().values():
         body["metadata"]["creationTimestamp"] = format_time(restored_at)
-        found += [one for one in [ended(body, [], restored_at)] if one is not None]
+        found += [one for one in [to_deletion_candidate(body, [], restored_at)] if one is not None]
     assert len(found) == 2
     assert surplus(found, restored_at + timedelta(days=29), Rule(days=30)) == []
     assert len(surplus(found, restored_at + timedelta(days=31), Rule(days=30))) == 2

@@ -12,7 +12,7 @@ from incident_commander.api.names import LABEL_ARCHIVED, LABEL_RESTORED, LABEL_T
 from incident_commander.coordinator import retention
 from incident_commander.coordinator.archiving import needed_change
 from incident_commander.coordinator.reconciler import Coordinator
-from incident_commander.coordinator.retention import Retention, Rule, ended
+from incident_commander.coordinator.retention import Retention, Rule, to_deletion_candidate
 from incident_commander.errors import Forbidden
 from incident_commander.intake.naming import target_hash
 from incident_commander.ports import Object
@@ -107,7 +107,7 @@ def test_an_old_attempt_without_room_apart_is_archived_where_the_executor_finds_
     written = applied().attempts[0].steps[0].target
 
     def is_archived(found: Object, after: timedelta = 25 * HOUR) -> bool:
-        assert ended(found, (), NOW + after) is None, "it is the only record, and is not deleted"
+        assert to_deletion_candidate(found, (), NOW + after) is None, "it is the only record, and is not deleted"
         return needed_change(found, (), undo_interest, NOW + after) is not None
 
     assert is_archived(filed(acted("Applied"), written))

@@ -21,7 +21,7 @@ from incident_commander.llm.explanation import EXPLANATION
 from incident_commander.llm.inquiries import INQUIRIES
 from incident_commander.llm.inquiry import Inquiry
 from incident_commander.llm.models import Models
-from incident_commander.llm.playback import played_back
+from incident_commander.llm.playback import replay_explanation
 from incident_commander.ports import Object, Question, Reply
 from tests.unit.cli.stage import FakeCluster
 from tests.unit.consensus.council import NOW
@@ -128,7 +128,7 @@ async def test_each_question_is_on_record_with_what_it_cost_whatever_came_of_it(
     assert found is not None
     assert (len(found.claims), len(found.unanswered), found.model, found.cost) == (1, 1, "scripted", "0.003300")
     console = Console(width=120, record=True, file=io.StringIO())
-    console.print(why_page(stored(cluster), played_back(stored(cluster))))
+    console.print(why_page(stored(cluster), replay_explanation(stored(cluster))))
     text = console.export_text()
     assert "by small (explain/3)" in text
     assert "explain/3  small (scripted)" in text
@@ -184,7 +184,7 @@ async def test_all_is_asked_one_after_the_other_and_can_be_played_back_without_a
         ("translate/1", 0, 1),
         ("hypotheses/3", 1, 0),
     ]
-    assert played_back(stored(cluster)) == found
+    assert replay_explanation(stored(cluster)) == found
 
 
 async def test_what_an_alert_without_a_target_is_about_counts_where_the_rules_find_it_unwell() -> None:
@@ -213,4 +213,4 @@ async def test_what_an_alert_without_a_target_is_about_counts_where_the_rules_fi
         assert found.answers[0].context == ["de", "Deployment/shop/web", "Deployment/shop/cart"]
         assert (found.guess.target.name if found.guess else "") == ("" if name == "cart" else "web")
         assert stored(cluster).spec.target_ref is None
-        assert played_back(stored(cluster)) == found
+        assert replay_explanation(stored(cluster)) == found

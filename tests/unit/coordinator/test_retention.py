@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus
 from incident_commander.coordinator import retention
-from incident_commander.coordinator.retention import Ended, Retention, Rule, ended, surplus
+from incident_commander.coordinator.retention import Ended, Retention, Rule, surplus, to_deletion_candidate
 from incident_commander.errors import Conflict
 from incident_commander.ports import Object
 from incident_rehearsal.world import World
@@ -30,7 +30,7 @@ def incident(name: str = "a", *, age: timedelta = DAY, firing: bool = False, **c
 
 def test_what_a_sink_lacks_outlives_its_age_but_not_every_limit() -> None:
     def over(name: str, age: timedelta, *sinks: str) -> Ended:
-        found = ended(incident(name, age=age), (), NOW, sinks)
+        found = to_deletion_candidate(incident(name, age=age), (), NOW, sinks)
         assert found is not None
         return found
 
@@ -43,9 +43,9 @@ def test_what_a_sink_lacks_outlives_its_age_but_not_every_limit() -> None:
 
 
 def test_what_has_ended_may_go_and_what_is_open_pinned_or_not_understood_stays() -> None:
-    found = ended(incident(), (), NOW)
+    found = to_deletion_candidate(incident(), (), NOW)
     assert found == Ended("shop", "a", "uid-a", "", NOW - DAY, settled=True)
-    assert ended(incident(firing=True), (), NOW) == replace(found, settled=False)
+    assert to_deletion_candidate(incident(firing=True), (), NOW) == replace(found, settled=False)
     for kept in (
         incident(status={"phase": "Verifying"}),
         incident(status={"phase": "SomethingNewer"}),
@@ -53,24 +53,27 @@ def test_what_has_ended_may_go_and_what_is_open_pinned_or_not_understood_stays()
         incident(labels={"incidentcommander.io/keep": "true"}),
         incident(status={"execution": {"attempts": [{"outcome": "SomethingNewer"}]}}),
     ):
-        assert ended(kept, (), NOW) is None
+        assert to_deletion_candidate(kept, (), NOW) is None
 
 
 def test_none_goes_before_its_record_is_written_unless_that_does_not_come() -> None:
-    assert ended(incident(age=timedelta(minutes=70), firing=True), (), NOW) is None
-    assert ended(incident(age=timedelta(minutes=5), status={"impact": {"seconds": 9}}), (), NOW) is not None
-    assert ended(incident(age=timedelta(hours=3)), (), NOW) is not None
+    assert to_deletion_candidate(incident(age=timedelta(minutes=70), firing=True), (), NOW) is None
+    assert (
+        to_deletion_candidate(incident(age=timedelta(minutes=5), status={"impact": {"seconds": 9}}), (), NOW)
+        is not None
+    )
+    assert to_deletion_candidate(incident(age=timedelta(hours=3)), (), NOW) is not None
 
 
 def test_while_guards_may_ask_for_its_attempts_it_goes_only_when_they_are_stored_apart() -> None:
     execution = applied()
     (attempt,) = execution.attempts
     acted = incident(status={"execution": execution.to_json()})
-    assert ended(acted, (), NOW) is None
-    found = ended(acted, {("uid-a", attempt.id)}, NOW)
+    assert to_deletion_candidate(acted, (), NOW) is None
+    found = to_deletion_candidate(acted, {("uid-a", attempt.id)}, NOW)
     assert found is not None
     assert not found.settled
-    assert ended(acted, (), NOW + 60 * DAY) is not None
+    assert to_deletion_candidate(acted, (), NOW + 60 * DAY) is not None
 
 
 def one(n: int, age: timedelta, *, settled: bool = True) -> Ended:

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.cli.diagnose.work import diagnose_bundle
 
 NOW = datetime(2026, 3, 3, 12, 0, tzinfo=UTC)
@@ -45,7 +45,7 @@ def shown(kind: str, namespace: str, *names: str, by_name: bool = False) -> str:
 
 
 def said(text: str) -> str:
-    found = diagnose_bundle(pasted([("paste", text.encode())], NOW)).diagnosis
+    found = diagnose_bundle(build_bundle([("paste", text.encode())], NOW)).diagnosis
     return " | ".join(one.summary for one in found.hypotheses)
 
 

@@ -9,7 +9,7 @@ from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.symptoms.known_errors import ALL, advice_about, match_known_error
 from incident_commander.evidence.evidence import Note
 from incident_commander.evidence.logs.lexicon import entries
-from incident_commander.evidence.logs.matcher import required
+from incident_commander.evidence.logs.matcher import extract_required_literals
 from incident_commander.evidence.redaction.redactor import Redactor
 from tests.unit.diagnosis.builders import event, told, waiting
 from tests.unit.diagnosis.custom_resources import resource
@@ -45,7 +45,7 @@ def test_no_name_and_no_phrase_stands_twice_and_each_phrase_can_be_looked_for() 
     phrases = Counter(phrase.lower() for error in ALL for phrase in error.phrases.patterns)
     shared = {phrase.lower() for told in entries().values() for both in told.values() for phrase, _ in both}
     assert [phrase for phrase, times in phrases.items() if times > 1 and phrase not in shared] == []
-    assert [phrase for phrase in phrases if min(map(len, required(phrase)), default=0) < 2] == []
+    assert [phrase for phrase in phrases if min(map(len, extract_required_literals(phrase)), default=0) < 2] == []
     assert len(EACH) == len(ALL)
 
 

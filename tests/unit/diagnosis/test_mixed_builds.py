@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.mixed_builds import _IMMUTABLE_REFERENCE, mixed_builds
+from incident_agents.diagnosis.analysers.running.mixed_builds import _IMMUTABLE_REFERENCE, find_mixed_builds
 from incident_agents.diagnosis.case import Case
 from tests.unit.diagnosis.builders import NOW, crash_looping, merged
 from tests.unit.diagnosis.shop import shop
@@ -16,7 +16,7 @@ def builds(tag: str, *digests: str) -> list[str]:
         one["status"]["containerStatuses"][0]["imageID"] = f"registry.example.com/web@sha256:{digest}"
         made.pods[f"web-{n}"] = one
     del made.pods["web"]
-    return [found.facts["remedy"] for found in mixed_builds(Case(made.evidence(), None, NOW))]
+    return [found.facts["remedy"] for found in find_mixed_builds(Case(made.evidence(), None, NOW))]
 
 
 def test_a_tag_that_was_moved_between_their_starts_is_told() -> None:

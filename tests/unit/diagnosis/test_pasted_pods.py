@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api.statement import Diagnosis
 from incident_commander.cli.diagnose.work import diagnose_bundle
 from tests.unit.diagnosis.builders import is_healthy
@@ -15,7 +15,7 @@ NOW = datetime(2026, 12, 22, 16, 30, tzinfo=UTC)
 
 
 def diagnosed(text: str) -> Diagnosis:
-    return diagnose_bundle(pasted([("paste", text.encode())], NOW)).diagnosis
+    return diagnose_bundle(build_bundle([("paste", text.encode())], NOW)).diagnosis
 
 
 def table(*rows: tuple[str, str, str]) -> Diagnosis:

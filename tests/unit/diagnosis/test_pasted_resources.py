@@ -8,7 +8,7 @@ import pytest
 
 from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
 from incident_commander.cli.diagnose.work import diagnose_bundle
@@ -17,7 +17,7 @@ NOW = datetime(2026, 12, 22, 16, 30, tzinfo=UTC)
 
 
 def first(text: str) -> Hypothesis:
-    return diagnose_bundle(pasted([("paste", text.encode())], NOW)).diagnosis.hypotheses[0]
+    return diagnose_bundle(build_bundle([("paste", text.encode())], NOW)).diagnosis.hypotheses[0]
 
 
 def deployment(replicas: int) -> str:
@@ -82,7 +82,7 @@ def test_a_single_workload_is_not_counted_as_many() -> None:
 
 
 def test_what_a_person_writes_is_not_said_to_be_missing_from_a_capture() -> None:
-    gaps = pasted([("paste", f"Any idea what this is?\n{deployment(1)}".encode())], NOW).findings()
+    gaps = build_bundle([("paste", f"Any idea what this is?\n{deployment(1)}".encode())], NOW).findings()
     assert "neither kubectl output nor a log: Any idea what this is?" in gaps
 
 

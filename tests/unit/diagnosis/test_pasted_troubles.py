@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.adapters.bundle.pasted.pieces import pieces
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -24,7 +24,7 @@ worker-2   {status}   <none>          402d   v1.32.7
 
 
 def first(text: str) -> Hypothesis:
-    return diagnose_bundle(pasted([("paste", text.encode())], NOW)).diagnosis.hypotheses[0]
+    return diagnose_bundle(build_bundle([("paste", text.encode())], NOW)).diagnosis.hypotheses[0]
 
 
 @pytest.mark.parametrize(
@@ -93,7 +93,7 @@ $ kubectl get pods
 NAME   READY   STATUS    RESTARTS   AGE
 web    1/1     Running   0          80s
 """
-    assert diagnose_bundle(pasted([("paste", text.encode())], NOW)).verdict == verdict
+    assert diagnose_bundle(build_bundle([("paste", text.encode())], NOW)).verdict == verdict
 
 
 def test_the_object_that_helm_names_is_what_it_is_about() -> None:
@@ -245,7 +245,7 @@ def test_what_kubectl_says_in_place_of_a_log_is_not_the_programs() -> None:
 
 def test_a_script_may_log_what_the_api_server_refuses_it() -> None:
     said = 'Error from server (Forbidden): pods is forbidden: User "system:serviceaccount:default:tidy" cannot list'
-    assert pasted([("paste", f"$ kubectl logs tidy-0\n{said}\n".encode())], NOW).objects(kinds.POD)
+    assert build_bundle([("paste", f"$ kubectl logs tidy-0\n{said}\n".encode())], NOW).objects(kinds.POD)
 
 
 @pytest.mark.parametrize("before", ["", NO_LOG])
@@ -271,7 +271,7 @@ Events:
   ----    ------            ----  ----            -------
   Normal  SuccessfulCreate  40m   job-controller  Created pod: tally-b2x4z
 """
-    read = diagnose_bundle(pasted([("paste", text.encode())], NOW)).case.evidence
+    read = diagnose_bundle(build_bundle([("paste", text.encode())], NOW)).case.evidence
     assert read.captured_at == datetime(2026, 12, 21, 10, 40, tzinfo=UTC)
 
 

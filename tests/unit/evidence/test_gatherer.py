@@ -13,7 +13,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.errors import Forbidden, LogsUnavailable, MetricsUnavailable, Unavailable
 from incident_commander.evidence.evidence import target_of
 from incident_commander.evidence.gatherer import gather
-from incident_commander.evidence.scope import FULL, Limits, Scope, polling
+from incident_commander.evidence.scope import FULL, Limits, Scope, build_polling_scope
 from incident_commander.evidence.trim import edits
 from incident_commander.ports import Object, Query, Series
 from tests.unit.diagnosis.builders import (
@@ -209,7 +209,7 @@ async def test_polling_reads_the_target_and_its_pods_only() -> None:
     cluster = FakeCluster(WEB, RS, SICK, WELL)
     metrics = FakeMetrics()
     found = await gather(
-        TARGET, cluster=cluster, metrics=metrics, clock=FakeClock(), namespace=NS, scope=polling(TARGET)
+        TARGET, cluster=cluster, metrics=metrics, clock=FakeClock(), namespace=NS, scope=build_polling_scope(TARGET)
     )
     assert set(found.objects) == {"deployments.apps", "replicasets.apps", "pods"}
     assert found.logs == ()
@@ -382,7 +382,9 @@ class TestCustomResources:
 
     async def test_a_poll_asks_for_none(self) -> None:
         cluster = Extending([custom("Widget")], WEB)
-        await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS, scope=polling(TARGET))
+        await gather(
+            TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS, scope=build_polling_scope(TARGET)
+        )
         assert not any("widgets" in call for call in cluster.calls)
 
     def test_of_who_wrote_it_only_the_fields_of_people_are_kept(self) -> None:

@@ -11,8 +11,8 @@ import incident_commander.evidence
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.listing import Listing, listings, of_nodes
-from incident_commander.evidence.scope import FULL, polling
+from incident_commander.evidence.listing import Listing, build_node_requests, listings
+from incident_commander.evidence.scope import FULL, build_polling_scope
 from tests.unit.diagnosis.builders import NS, crash_looping, deployment, pod, replica_set, running
 
 DIAGNOSIS = Path(incident_agents.diagnosis.__file__).parent
@@ -70,13 +70,13 @@ class TestBesideTheNamespace:
         owner = replica_set(deployment(), "6d4b75cb6d")
         well = [pod(owner, f"well{n}", running(), nodeName=f"node-{n}") for n in range(6)]
         sick = pod(owner, "sicky", crash_looping(), nodeName="node-x")
-        found = of_nodes([*well, sick], NS)
+        found = build_node_requests([*well, sick], NS)
         assert [one.fields for one in found] == [f"spec.nodeName=node-{name}" for name in ("x", 0, 1, 2)]
 
     def test_a_poll_looks_at_nothing_beside_its_target(self) -> None:
-        assert not polling(TARGET).surroundings
+        assert not build_polling_scope(TARGET).surroundings
         assert listings(kinds.POD, NS, TARGET, system=False) == [Listing(kinds.POD, NS)]
 
     def test_all_namespaces_hold_kube_system_already(self) -> None:
         assert listings(kinds.POD, None, None, system=True) == [Listing(kinds.POD, None)]
-        assert of_nodes([pod(replica_set(deployment(), "6d4b75cb6d"), "abcde", running())], None) == []
+        assert build_node_requests([pod(replica_set(deployment(), "6d4b75cb6d"), "abcde", running())], None) == []

@@ -9,7 +9,7 @@ from incident_commander.api.explanation import MAX_CHOICES
 from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence.health import WorkloadHealth
-from incident_commander.llm.classification import CLASSIFICATION, confirmed, likeliest, workload_of
+from incident_commander.llm.classification import CLASSIFICATION, confirm_choice, likeliest, workload_of
 from incident_commander.llm.inquiry import InquiryContext
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended, taken
@@ -48,7 +48,7 @@ def test_nothing_but_the_list_can_be_picked(number: int) -> None:
 def test_a_pick_counts_only_where_the_rules_find_it_unwell() -> None:
     guess = taken(CLASSIFICATION, '{"workload": 2}', nameless(), InquiryContext(workloads=CHOICES)).fields["guess"]
     for healthy in (True, None, False):
-        found = confirmed(guess, WorkloadHealth(guess.target, True, healthy, "PodsNotReady", "0 of 2 are ready"))
+        found = confirm_choice(guess, WorkloadHealth(guess.target, True, healthy, "PodsNotReady", "0 of 2 are ready"))
         kept = found.fields.get("guess")
         assert (kept.finding if kept else "") == ("" if healthy is not False else "PodsNotReady: 0 of 2 are ready")
         assert (found.used, len(found.dropped)) == ((1, 0) if healthy is False else (0, 1))

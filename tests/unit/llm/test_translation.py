@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander.llm.inquiry import InquiryContext
-from incident_commander.llm.translation import TRANSLATION, gapped
+from incident_commander.llm.translation import TRANSLATION, insert_placeholders
 from tests.unit.llm.ended import ended, taken
 
 NEWS = "Deployment/shop/web has 2 of 3 pods ready; `kubectl rollout undo deploy/web` helps, or scale web down"
@@ -21,7 +21,7 @@ def translated(*sentences: str, message: str = NEWS) -> tuple[list[str], list[st
 
 
 def test_a_model_sees_gaps_and_gets_them_filled() -> None:
-    (sentence,) = gapped(ended(message=NEWS, hypotheses=[])).sentences
+    (sentence,) = insert_placeholders(ended(message=NEWS, hypotheses=[])).sentences
     assert sentence == "{1} has {2} of {3} pods ready; {4} helps, or scale {5} down"
     assert translated("Von {1} sind {2} von {3} Pods bereit; {4} hilft, oder {5} verkleinern") == (
         [
@@ -58,9 +58,9 @@ def test_a_command_in_plain_words_is_kept_and_none_is_added() -> None:
 @given(st.text(max_size=200))
 def test_whatever_stands_there_comes_back_with_it(message: str) -> None:
     of = ended(message=message, hypotheses=[])
-    sent = [f"so {text}" for text in gapped(of).sentences]
+    sent = [f"so {text}" for text in insert_placeholders(of).sentences]
     kept, _ = translated(*sent, message=message)
-    assert kept == [gapped(of).filled(text).strip() for text in sent]
+    assert kept == [insert_placeholders(of).filled(text).strip() for text in sent]
 
 
 def test_the_original_is_no_translation() -> None:

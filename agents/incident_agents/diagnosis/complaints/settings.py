@@ -78,7 +78,7 @@ def _iter_settings(case: Case, workload: Workload) -> Iterator[tuple[str, str, s
         name = fields.text(container, "name")
         for variable in fields.items(container, "env"):
             yield f"env of container {name}", fields.text(variable, "name"), fields.text(variable, "value")
-        for argument in (*fields.words(container, "command"), *fields.words(container, "args")):
+        for argument in (*fields.get_strings(container, "command"), *fields.get_strings(container, "args")):
             flag, _, value = argument.partition("=")
             yield f"the arguments of container {name}", flag, value
     for source in files(case, workload):

@@ -27,7 +27,7 @@ from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.failures import failure_in
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import Kind, head_of, level_in
-from incident_commander.evidence.logs.levels import Level, is_exception_line, relayed
+from incident_commander.evidence.logs.levels import Level, is_exception_line, parse_level_prefix
 from incident_commander.ports import Object
 
 _INFO_LEVELS = (Level.TRACE, Level.DEBUG, Level.INFO)
@@ -191,7 +191,7 @@ def _parse_lines(tail: Sequence[str]) -> Iterator[_Line]:
             continue
         head = head_of(text.encode("utf-8", "replace"))
         if head.kind in (Kind.START, Kind.THROWN, Kind.CATEGORY):
-            level, record = max(head.level, relayed(head.message)), record + 1
+            level, record = max(head.level, parse_level_prefix(head.message)), record + 1
         is_fatal = head.kind is Kind.THROWN or level is Level.FATAL or is_exception_line(head.message)
         yield _Line(text, before, record, level, is_fatal)
         before = text

@@ -19,7 +19,7 @@ SAME_CHANGE_WINDOW = timedelta(seconds=30)
 """Changes this close together are treated as one deployment."""
 
 
-def followed_by_alert(case: Case, workload: Workload, at: datetime) -> Alert | None:
+def find_alert_after_change(case: Case, workload: Workload, at: datetime) -> Alert | None:
     """Return the first alert if it began soon after the change, may concern the workload, and no change intervened."""
     first = min(find_unexplained_alerts(case), key=lambda alert: alert.starts_at, default=None)
     if first is None or not timedelta(0) <= first.starts_at - at <= MAX_ALERT_LAG:

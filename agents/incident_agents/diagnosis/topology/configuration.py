@@ -16,7 +16,7 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import Address, parse_config_addresses
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.graph import ALLOWED_CLIENT_SETTINGS
-from incident_commander.evidence.mounts import of_environment, of_volume
+from incident_commander.evidence.mounts import iter_env_references, iter_volume_references
 from incident_commander.evidence.placeholders import variable as variable_of
 from incident_commander.ports import Object
 
@@ -130,7 +130,7 @@ def find_script_addresses(case: Case, workload: Workload) -> Iterator[Address]:
     """Yield the addresses of URLs in containers' inline scripts. They indicate calls but are not settings."""
     subject, base = _locate_pod_spec(workload)
     for spec in fields.items(subject, *base, "containers") if subject is not None else ():
-        for text in (*fields.words(spec, "command"), *fields.words(spec, "args")):
+        for text in (*fields.get_strings(spec, "command"), *fields.get_strings(spec, "args")):
             lines = (line for line in text.split("\n") if "://" in line and not line.lstrip().startswith("#"))
             yield from (
                 address
@@ -144,7 +144,7 @@ def files(case: Case, workload: Workload) -> Iterator[Object]:
     """Yield the ConfigMaps that the workload mounts or reads as environment variables."""
     names = _mounted_config_maps(workload)
     for container in fields.items(_spec(workload), "containers"):
-        names += [use.name for use in of_environment(container) if use.kind is kinds.CONFIG_MAP]
+        names += [use.name for use in iter_env_references(container) if use.kind is kinds.CONFIG_MAP]
     for name in dict.fromkeys(filter(None, names)):
         config_map = case.find(kinds.CONFIG_MAP, workload.namespace, name)
         if config_map is not None:
@@ -164,7 +164,7 @@ def _spec(workload: Workload) -> dict[str, Any]:
 
 def _mounted_config_maps(workload: Workload) -> list[str]:
     volumes = fields.items(_spec(workload), "volumes")
-    return [use.name for volume in volumes for use in of_volume(volume) if use.kind is kinds.CONFIG_MAP]
+    return [use.name for volume in volumes for use in iter_volume_references(volume) if use.kind is kinds.CONFIG_MAP]
 
 
 def _read_file_settings(case: Case, workload: Workload) -> Iterator[Setting]:
@@ -220,7 +220,7 @@ def _read_container_settings(
             cite = partial(citing.of_object, subject, f"{path}.envFrom[{n}].configMapRef.name")
             yield from _parse_setting(name, text, cite)
     for key in ("command", "args"):
-        for n, text in enumerate(fields.words(spec, key)[:60]):
+        for n, text in enumerate(fields.get_strings(spec, key)[:60]):
             if ":" in text:
                 flag, _, value = text.rpartition("=") if _FLAG.match(text) else ("", "", text)
                 yield from _parse_setting(

@@ -146,7 +146,7 @@ def _internal_names(case: Case) -> frozenset[str]:
     for ingress in case.evidence.of(kinds.INGRESS):
         names |= {fields.text(rule, "host").lower() for rule in fields.items(ingress, "spec", "rules")}
     for route in case.evidence.of(kinds.HTTP_ROUTE):
-        names |= {host.lower() for host in fields.words(route, "spec", "hostnames")}
+        names |= {host.lower() for host in fields.get_strings(route, "spec", "hostnames")}
     for workload in case.workloads:
         names |= {s.address.host for s in settings(case, workload) if _PUBLIC_HOST_VARIABLE.fullmatch(s.name)}
     for node in case.evidence.of(kinds.NODE):

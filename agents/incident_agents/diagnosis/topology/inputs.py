@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.case import Case
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence import fields
-from incident_commander.evidence.mounts import Use, of_environment, of_volume
+from incident_commander.evidence.mounts import Use, iter_env_references, iter_volume_references
 from incident_commander.ports import Object
 
 
@@ -42,7 +42,7 @@ def inputs(case: Case, pod: Object, container: Object) -> list[Input]:
     namespace = fields.namespace(pod)
     variables: dict[str, Input] = {}
     unknown: list[Input] = []
-    for use in of_environment(container):
+    for use in iter_env_references(container):
         if key := fields.text(use.reference, "key"):
             keys = {use.variable: key}
         else:
@@ -58,7 +58,7 @@ def inputs(case: Case, pod: Object, container: Object) -> list[Input]:
 
 def _list_mounted_files(case: Case, namespace: str, mount: Object, volume: Object) -> Iterator[Input]:
     mount_path, sub_path = fields.text(mount, "mountPath").rstrip("/"), fields.text(mount, "subPath")
-    for use in of_volume(volume):
+    for use in iter_volume_references(volume):
         paths = {fields.text(item, "path"): fields.text(item, "key") for item in fields.items(use.reference, "items")}
         paths = paths or {key: key for key in _list_keys(case, use, namespace)}
         if not paths:

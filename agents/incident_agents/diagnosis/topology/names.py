@@ -71,7 +71,7 @@ def _similarity(name: str, other: str) -> float:
     return SequenceMatcher(None, name, other).ratio()
 
 
-def in_cluster(host: str, place: str) -> bool:
+def is_cluster_host(host: str, place: str) -> bool:
     """Return True if the host is a short name or is qualified with the namespace ``place``."""
     labels = host.split(".")
     return len(labels) == 1 or (labels[1] == place and (len(labels) == 2 or labels[2] == "svc"))

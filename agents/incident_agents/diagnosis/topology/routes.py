@@ -17,7 +17,7 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import parse_config_addresses
 from incident_commander.evidence.documents import put
 from incident_commander.evidence.placeholders import expand_placeholders, variable
-from incident_commander.evidence.routes.structure import of_document
+from incident_commander.evidence.routes.structure import extract_routes
 from incident_commander.ports import Object
 
 
@@ -106,7 +106,7 @@ def _parse_env_routes(case: Case, workload: Workload) -> list[Entry]:
     def cite(to: str) -> Citation:
         return next(cited[address] for address in parse_config_addresses(to) if address in cited)()
 
-    entries = _parse_entries(of_document(document), {}, cite)
+    entries = _parse_entries(extract_routes(document), {}, cite)
     return [
         replace(e, to=e.to.removeprefix("http://")) for e in entries if {*parse_config_addresses(e.to)} & cited.keys()
     ]

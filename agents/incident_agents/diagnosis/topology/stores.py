@@ -116,7 +116,7 @@ def find_service_backend(case: Case, service: Object | None) -> Workload | None:
     return next((w for w in case.workloads if w.namespace == namespace and selects(selector, w.labels)), None)
 
 
-def used_by(case: Case, workload: Workload, kind: str) -> list[tuple[Object | None, Workload | None]]:
+def find_used_datastores(case: Case, workload: Workload, kind: str) -> list[tuple[Object | None, Workload | None]]:
     """Return (Service, backend) for the datastores of a type that a workload uses.
 
     If its configuration and logs name none, all datastores of that type in the namespace are returned.

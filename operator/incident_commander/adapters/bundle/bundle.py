@@ -23,8 +23,8 @@ from incident_commander.adapters.bundle.layout import (
     OBJECTS,
     PREVIOUS,
     VERSION,
+    describe_nesting,
     log_path,
-    nested,
 )
 from incident_commander.adapters.bundle.mixed import SUFFIXES
 from incident_commander.adapters.bundle.objects import Objects
@@ -68,7 +68,9 @@ class Bundle:
             if not root.is_dir():
                 raise BundleError(f"{root}: {'not a folder' if root.exists() else 'there is no such folder'}")
             if not any((root / part).exists() for part in (MANIFEST, ALERTS, OBJECTS, LOGS, METRICS)):
-                raise BundleError(f"{root}: not a bundle: found neither {MANIFEST} nor {OBJECTS}/{nested(root)}")
+                raise BundleError(
+                    f"{root}: not a bundle: found neither {MANIFEST} nor {OBJECTS}/{describe_nesting(root)}"
+                )
         except OSError as error:
             raise BundleError(f"{str(root)[:200]}: {error.strerror}") from error
         return Folder(root, bounds)
@@ -110,12 +112,12 @@ class Bundle:
     @cached_property
     def implied(self) -> frozenset[str] | None:
         """Objects (``Kind/namespace/name``) inferred from a paste but not shown in it. None unless pasted."""
-        return frozenset(fields.words(self._manifest, "implied")) if "implied" in self._manifest else None
+        return frozenset(fields.get_strings(self._manifest, "implied")) if "implied" in self._manifest else None
 
     @cached_property
     def captured_namespaces(self) -> frozenset[str]:
         """The namespaces listed in the manifest, including empty ones."""
-        return frozenset(fields.words(self._manifest, "namespaces"))
+        return frozenset(fields.get_strings(self._manifest, "namespaces"))
 
     @cached_property
     def namespaces(self) -> frozenset[str]:
@@ -150,7 +152,7 @@ class Bundle:
     @property
     def cut_off(self) -> tuple[str, ...]:
         """The kinds that may be incomplete, because their file is truncated or the manifest marks them partial."""
-        return (*self._objects.cut_off, *fields.words(self._manifest, "partial"))
+        return (*self._objects.cut_off, *fields.get_strings(self._manifest, "partial"))
 
     def asked(self, kind: Kind) -> bool:
         """Return True if the kind was captured, even with no objects."""
@@ -287,7 +289,7 @@ class Bundle:
         ]
         self._findings += [f"{path}: not read; objects are read from the folder {OBJECTS}/" for path in misplaced]
         prefix = CAPTURE_PREFIX if self.implied is None else ""
-        gaps = [f"{prefix}{gap}" for gap in fields.words(self._manifest, "gaps")]
+        gaps = [f"{prefix}{gap}" for gap in fields.get_strings(self._manifest, "gaps")]
         return [*gaps, *self._findings, *self._folder.refused]
 
     def _files(self, under: str, suffix: str) -> list[str]:

@@ -30,7 +30,7 @@ def log_path(place: LogRef) -> str:
     return f"{LOGS}/{place.namespace}/{place.pod}/{place.container}{suffix}"
 
 
-def nested(root: Path) -> str:
+def describe_nesting(root: Path) -> str:
     """Return a hint if the directory contains bundles or is a subdirectory of one."""
     if root.resolve().name in (OBJECTS, LOGS, METRICS, EXTRA):
         return f"; it appears to be inside the bundle {root.resolve().parent}"

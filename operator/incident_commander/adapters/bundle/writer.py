@@ -53,7 +53,7 @@ class Record:
     gaps: Sequence[str] = ()
 
 
-def recorded(cluster: RecordingCluster, metrics: RecordingMetrics | None, **about: Any) -> Record:
+def build_record(cluster: RecordingCluster, metrics: RecordingMetrics | None, **about: Any) -> Record:
     """Build a Record from the recorders. ``about`` supplies the remaining fields."""
     return Record(
         objects=dict(cluster.answers()),

@@ -21,7 +21,7 @@ import structlog
 
 from incident_commander.adapters.destinations import http
 from incident_commander.adapters.destinations.content import Content, Tone, content, line
-from incident_commander.adapters.options import parse_choice, required, secret
+from incident_commander.adapters.options import parse_choice, require_option, secret
 from incident_commander.adapters.tls import ClientTls
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Driver, File, Notice, Options
@@ -184,9 +184,9 @@ def _load_config(options: Options) -> tuple[_Server, Address, list[Address]]:
     login = (options["user"], secret(options, "passwordFile")) if "user" in options else None
     if login is not None and tls is None:
         raise ConfigurationError("a password requires encryption: set encryption to starttls or tls, or remove user")
-    return _Server(required(options, "host"), int(port), tls, encryption == "tls", login), *parse_sender_and_recipients(
-        options
-    )
+    return _Server(
+        require_option(options, "host"), int(port), tls, encryption == "tls", login
+    ), *parse_sender_and_recipients(options)
 
 
 def parse_sender_and_recipients(options: Options) -> tuple[Address, list[Address]]:
@@ -199,7 +199,7 @@ def parse_sender_and_recipients(options: Options) -> tuple[Address, list[Address
 
 def _parse_addresses(options: Options, name: str) -> list[Address]:
     """Parse an option such as ``Ada <ada@example.com>, bo@example.com``."""
-    text = required(options, name)
+    text = require_option(options, name)
     # Outlook separates addresses with semicolons. Those in a quoted display name are kept.
     separated = re.sub(r'("(?:\\.|[^"\\])*")|;', lambda match: match[1] or ",", text).rstrip(", ")
     try:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from incident_commander.adapters import aws
 from incident_commander.adapters.destinations import amazon
 from incident_commander.adapters.destinations.mail import message, parse_sender_and_recipients
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.ports import Driver, File, Notice, Options
 
 _SETTINGS = {
@@ -46,7 +46,7 @@ class SesMail:
 
 def _validate_options(options: Options) -> None:
     aws.check(options)
-    required(options, "region")
+    require_option(options, "region")
     parse_sender_and_recipients(options)
 
 

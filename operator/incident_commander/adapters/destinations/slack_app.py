@@ -15,7 +15,7 @@ import aiohttp
 
 from incident_commander.adapters.destinations import http
 from incident_commander.adapters.destinations.content import Content, Stage, Tone, classify_notice, content, line
-from incident_commander.adapters.options import address, require_installed, required, secret
+from incident_commander.adapters.options import address, require_installed, require_option, secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Driver, File, Notice, Options
@@ -239,7 +239,7 @@ def _load_config(options: Options) -> tuple[AsyncWebClient, str, bool]:
     url = address(options.get("url", "https://slack.com/api/"))
     client = AsyncWebClient(secret(options, "tokenFile"), str(url), http.TIMEOUT_SECONDS, retry_handlers=[])
     client.proxy = environment_proxy(url)
-    return client, required(options, "channel"), "appTokenFile" in options
+    return client, require_option(options, "channel"), "appTokenFile" in options
 
 
 DRIVER: Driver[SlackApp] = Driver("slack-app", _SETTINGS, SlackApp, _load_config)

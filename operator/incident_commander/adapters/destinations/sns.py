@@ -10,7 +10,7 @@ import re
 from incident_commander.adapters import aws
 from incident_commander.adapters.destinations import amazon
 from incident_commander.adapters.destinations.content import content, line
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
 
@@ -49,7 +49,7 @@ class Topic:
 
 def _parse_topic(options: Options) -> tuple[str, str]:
     """Return the topic's ARN and region."""
-    match = _ARN.fullmatch(required(options, "topic"))
+    match = _ARN.fullmatch(require_option(options, "topic"))
     if match is None:
         raise ConfigurationError(f"topic is {options['topic']!r}, which is not the ARN of an SNS topic")
     return match[0], match[1]

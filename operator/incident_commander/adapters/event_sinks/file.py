@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import BinaryIO, TextIO
 
 from incident_commander.adapters.bundle.parsing import MARK_BYTES, encoding_of
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 
@@ -117,7 +117,7 @@ def _sync_directory(path: Path) -> None:
 
 
 def _check(options: Options) -> None:
-    path = Path(required(options, "path"))
+    path = Path(require_option(options, "path"))
     if not path.is_absolute() or not path.parent.is_dir():
         raise ConfigurationError(f"path is {str(path)!r}; it must be absolute, and its folder must exist")
 

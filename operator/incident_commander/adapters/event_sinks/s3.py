@@ -13,7 +13,7 @@ from typing import Any
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.event_sinks import amazon
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 
@@ -83,14 +83,14 @@ class Bucket:
     async def _call(
         self, operation: str, *, answers: frozenset[str] = frozenset(), **arguments: Any
     ) -> dict[str, Any] | None:
-        region, bucket = required(self._options, "region"), required(self._options, "bucket")
+        region, bucket = require_option(self._options, "region"), require_option(self._options, "bucket")
         return await amazon.call(self._options, "s3", region, operation, answers=answers, Bucket=bucket, **arguments)
 
 
 def _check(options: Options) -> None:
     aws.check(options)
-    required(options, "bucket")
-    region, days = required(options, "region"), options.get("lockDays", "0")
+    require_option(options, "bucket")
+    region, days = require_option(options, "region"), options.get("lockDays", "0")
     if "url" not in options and not amazon.REGION.fullmatch(region):
         raise ConfigurationError(f"region is {region!r}; it must be an AWS Region such as eu-central-1")
     if not (days.isascii() and days.isdigit() and int(days) <= 36500):

@@ -310,7 +310,7 @@ def _custom(discovery: Object) -> tuple[Kind, ...]:
             for entry in read.items(version, "resources"):
                 parts = {read.text(part, "subresource") for part in read.items(entry, "subresources")}
                 plural, kind = read.text(entry, "resource"), read.text(entry, "responseKind", "kind")
-                if "status" not in parts or "list" not in read.words(entry, "verbs"):
+                if "status" not in parts or "list" not in read.get_strings(entry, "verbs"):
                     continue
                 custom = custom_kind(api_version, kind, plural, namespaced=read.text(entry, "scope") == "Namespaced")
                 if custom is not None:

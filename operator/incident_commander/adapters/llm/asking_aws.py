@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Options, Question
 
@@ -20,7 +20,7 @@ _BILLED_TIMEOUT_CODES = ("ModelTimeoutException", "ReadTimeoutError")
 
 def region(options: Options) -> str:
     """Return the region option. Raises ``ConfigurationError`` if it is malformed, since requests would time out."""
-    name = required(options, "region")
+    name = require_option(options, "region")
     if "url" not in options and _REGION.fullmatch(name) is None:
         raise ConfigurationError(f"region is {name!r}; it must be an AWS Region, for example eu-central-1")
     return name

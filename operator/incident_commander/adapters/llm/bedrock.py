@@ -18,7 +18,7 @@ from incident_commander.adapters.llm.priced import (
     ProviderResponse,
     parse_reasoning_tokens,
 )
-from incident_commander.adapters.options import parse_choice, required
+from incident_commander.adapters.options import parse_choice, require_option
 from incident_commander.ports import Driver, Options, Question
 
 _OUTPUTS = ("schema", "tool")
@@ -100,7 +100,7 @@ def _extract_text(content: list[dict[str, Any]]) -> str:
 def _check(options: Options) -> None:
     parse_choice(options, "effort", *_EFFORTS)
     parse_reasoning_tokens(options)
-    required(options, "model")
+    require_option(options, "model")
     region(options)
     price(options, price_of(options["model"]))
     _get_output_mode(options)

@@ -15,7 +15,7 @@ from incident_commander.adapters import aws
 from incident_commander.adapters.llm.asking_aws import build_single_prompt, invoke_aws, region
 from incident_commander.adapters.llm.price import PRICES, price
 from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Options, Question
 
@@ -75,7 +75,7 @@ def _usages(trace: dict[str, Any]) -> Iterator[dict[str, int]]:
 def _check(options: Options) -> None:
     region(options)
     for name in ("agent", "alias"):
-        if _ID.fullmatch(required(options, name)) is None:
+        if _ID.fullmatch(require_option(options, name)) is None:
             raise ConfigurationError(f"{name} is {options[name]!r}; it must be an ID of up to 10 letters and digits")
     if _MEMORY.fullmatch(options.get("memory", "incidents")) is None:
         raise ConfigurationError(f"memory is {options['memory']!r}; it must have 2 to 100 letters, digits and ._:-")

@@ -23,9 +23,9 @@ from incident_commander.adapters import aws
 from incident_commander.adapters.llm.asking_aws import invoke_aws, region
 from incident_commander.adapters.llm.bedrock_catalogue import price_of
 from incident_commander.adapters.llm.openai_compatible import SERVER, Refused, check_server, post_model_request
-from incident_commander.adapters.llm.price import INPUT_PRICE_SETTINGS, price_of_reading
+from incident_commander.adapters.llm.price import INPUT_PRICE_SETTINGS, read_input_price
 from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.errors import NotAnswered
 from incident_commander.ports import Driver, Options, Question
 
@@ -100,7 +100,7 @@ class Endpoint(ComparingModel):
     """An OpenAI-compatible embeddings endpoint."""
 
     def __init__(self, options: Options) -> None:
-        super().__init__(options, options["model"], price_of_reading(options))
+        super().__init__(options, options["model"], read_input_price(options))
 
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
         """See ``ComparingModel``. Rejected requests are free, so they are retried with shorter texts."""
@@ -134,7 +134,7 @@ class Titan(ComparingModel):
     """Amazon Titan Text Embeddings."""
 
     def __init__(self, options: Options) -> None:
-        super().__init__(options, options["model"], price_of_reading(options, price_of(options["model"])))
+        super().__init__(options, options["model"], read_input_price(options, price_of(options["model"])))
 
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
         """See ``ComparingModel``."""
@@ -156,13 +156,13 @@ def _read(response: dict[str, Any]) -> dict[str, Any]:
 
 def _check_endpoint(options: Options) -> None:
     check_server(options)
-    price_of_reading(options)
+    read_input_price(options)
 
 
 def _check_titan(options: Options) -> None:
-    required(options, "model")
+    require_option(options, "model")
     region(options)
-    price_of_reading(options, price_of(options["model"]))
+    read_input_price(options, price_of(options["model"]))
     aws.check(options)
 
 

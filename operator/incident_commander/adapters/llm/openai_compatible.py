@@ -21,7 +21,7 @@ from incident_commander.adapters.llm.priced import (
     ProviderResponse,
     parse_reasoning_tokens,
 )
-from incident_commander.adapters.options import address, parse_choice, required, secret
+from incident_commander.adapters.options import address, parse_choice, require_option, secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Driver, Options, Question
@@ -144,8 +144,8 @@ def _headers(options: Options) -> dict[str, str]:
 
 def check_server(options: Options) -> None:
     """Validate the model, URL and API key options. Raises ``ConfigurationError``."""
-    required(options, "model")
-    address(required(options, "url"))
+    require_option(options, "model")
+    address(require_option(options, "url"))
     if "apiKeyFile" in options:
         secret(options, "apiKeyFile")
 

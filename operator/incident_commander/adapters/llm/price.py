@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import date
 from decimal import Decimal, InvalidOperation
 
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Options, Price
 
@@ -28,7 +28,7 @@ def price(options: Options, known: Price | None = None) -> Price:
     return Price(dollars(options, "inputPrice"), dollars(options, "outputPrice"), _parse_price_date(options))
 
 
-def price_of_reading(options: Options, known: Price | None = None) -> Price:
+def read_input_price(options: Options, known: Price | None = None) -> Price:
     """Return the price of a model that is billed only for input tokens."""
     if known is not None and not options.keys() & INPUT_PRICE_SETTINGS.keys():
         return known
@@ -41,7 +41,7 @@ def price_of_a_question(options: Options) -> Price:
 
 
 def _parse_price_date(options: Options) -> date:
-    value = required(options, "priceDate")
+    value = require_option(options, "priceDate")
     try:
         return date.fromisoformat(value)
     except ValueError as error:
@@ -50,7 +50,7 @@ def _parse_price_date(options: Options) -> date:
 
 def dollars(options: Options, name: str) -> Decimal:
     """Parse a non-negative dollar amount. Raises ``ConfigurationError``."""
-    value = required(options, name)
+    value = require_option(options, name)
     try:
         amount = Decimal(value)
     except InvalidOperation:

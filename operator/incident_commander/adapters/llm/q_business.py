@@ -12,7 +12,7 @@ from incident_commander.adapters import aws
 from incident_commander.adapters.llm.asking_aws import build_single_prompt, invoke_aws, region
 from incident_commander.adapters.llm.price import price_of_a_question
 from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Options, Question
 
@@ -48,7 +48,7 @@ class QBusiness(PricedModel):
 
 def _check(options: Options) -> None:
     region(options)
-    if _ID.fullmatch(required(options, "application")) is None:
+    if _ID.fullmatch(require_option(options, "application")) is None:
         raise ConfigurationError(f"application is {options['application']!r}; it must be an ID of 36 characters")
     price_of_a_question(options)
     aws.check(options)

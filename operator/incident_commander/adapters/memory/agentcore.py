@@ -11,7 +11,7 @@ from typing import Any
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.memory.relevance import SETTINGS, parse_min_score
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import StoreError
 from incident_commander.ports import Driver, Options, Similar
@@ -145,8 +145,8 @@ def _split_batches(patterns: Sequence[Pattern]) -> Iterator[Sequence[Pattern]]:
 
 
 def _check(options: Options) -> None:
-    required(options, "region")
-    required(options, "memory")
+    require_option(options, "region")
+    require_option(options, "memory")
     parse_min_score(options)
     aws.check(options)
 

@@ -14,7 +14,7 @@ from incident_commander.adapters import aws
 from incident_commander.adapters.memory.imports import post_mortem
 from incident_commander.adapters.memory.imports.entry import Unusable, link, time_in
 from incident_commander.adapters.memory.relevance import SETTINGS, parse_min_score
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.api.pattern import MAX_LINKS, UNDATED, Pattern
 from incident_commander.errors import StoreError
 from incident_commander.ports import Driver, Options, Similar
@@ -135,8 +135,8 @@ def _browser_url(address: str) -> str:
 
 
 def _check(options: Options) -> None:
-    required(options, "region")
-    required(options, "knowledgeBase")
+    require_option(options, "region")
+    require_option(options, "knowledgeBase")
     parse_min_score(options)
     aws.check(options)
 

@@ -13,7 +13,7 @@ import aiohttp
 
 from incident_commander.adapters.http_body import body_of
 from incident_commander.adapters.memory.relevance import BM25_SETTINGS, normalise_bm25, parse_min_bm25_score
-from incident_commander.adapters.options import address, required, secret
+from incident_commander.adapters.options import address, require_option, secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.adapters.tls import ClientTls
 from incident_commander.api.pattern import Pattern, parse_pattern
@@ -130,7 +130,7 @@ def _load_ca(options: Options) -> ClientTls | None:
 
 def _check(options: Options) -> None:
     _load_ca(options)
-    address(required(options, "url"))
+    address(require_option(options, "url"))
     parse_min_bm25_score(options)
     if "user" in options:
         secret(options, "passwordFile")

@@ -13,7 +13,7 @@ from typing import Any
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.memory.relevance import BM25_SETTINGS, normalise_bm25, parse_min_bm25_score
-from incident_commander.adapters.options import required
+from incident_commander.adapters.options import require_option
 from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import StoreError
 from incident_commander.evidence import fields
@@ -104,7 +104,7 @@ class VectorIndex:
 
 def _check(options: Options) -> None:
     for name in ("region", "bucket", "index"):
-        required(options, name)
+        require_option(options, name)
     parse_min_bm25_score(options)
     aws.check(options)
 

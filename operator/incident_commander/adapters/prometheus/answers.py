@@ -12,7 +12,7 @@ _QUERY_WARNING_PREFIX = "PromQL "
 """Prefix of warnings about the expression (``util/annotations``). Other warnings indicate failed stores."""
 
 
-def missing(answer: Mapping[str, Any]) -> str:
+def explain_partial_response(answer: Mapping[str, Any]) -> str:
     """Return why a successful response is partial, or an empty string if it is complete.
 
     VictoriaMetrics sets ``isPartial``. Thanos and Prometheus remote read return warnings.

@@ -12,7 +12,7 @@ import aiohttp
 import structlog
 
 from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.adapters.prometheus.answers import missing, parse_result
+from incident_commander.adapters.prometheus.answers import explain_partial_response, parse_result
 from incident_commander.adapters.prometheus.transport import PrometheusHttp
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.evidence.promql import inject_label_matchers
@@ -141,7 +141,7 @@ class PrometheusMetrics:
         if response["status"] != "success":
             message = f"{self._http.base}: {name}: {status} {response.get('errorType')}: {response.get('error')}"
             raise QueryRefused(message) if response.get("errorType") == _INVALID_QUERY else MetricsUnavailable(message)
-        if gap := missing(response):
+        if gap := explain_partial_response(response):
             raise MetricsUnavailable(f"{self._http.base}: {name}: partial response: {gap}")
         if response.get("warnings"):
             _log.warning("Prometheus warned", query=name, warnings=response["warnings"][:3])

@@ -9,16 +9,19 @@ from typing import Any, Protocol, TypeVar
 from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
 
 from incident_commander.adapters.telemetry.instruments import audit, changes, consensus, incidents, models, process
-from incident_commander.adapters.telemetry.instruments.catalogue import declared
+from incident_commander.adapters.telemetry.instruments.catalogue import list_instruments
 from incident_commander.adapters.telemetry.instruments.instrument import Instrument, Source
 from incident_commander.ports import Telemetry
 
 _Metric = TypeVar("_Metric", Counter, Gauge, Histogram)
 _EVENT_METRICS = tuple(
-    metric for chapter in (incidents, consensus, models) for metric in declared(chapter) if metric.made is not Gauge
+    metric
+    for chapter in (incidents, consensus, models)
+    for metric in list_instruments(chapter)
+    if metric.made is not Gauge
 )
 """Counters and histograms. Current state is exported by ``gauges``."""
-_PROCESS_METRICS = tuple(metric for metric in declared(process) if metric is not process.BUILD_INFO)
+_PROCESS_METRICS = tuple(metric for metric in list_instruments(process) if metric is not process.BUILD_INFO)
 _HIGH_CARDINALITY = frozenset({incidents.INCIDENT_CAUSES.name, incidents.PHASE_TRANSITIONS.name})
 """Metrics with too many series to initialise to 0."""
 
@@ -91,7 +94,7 @@ class PrometheusTelemetry(Telemetry):
         self.registry = registry
         self._collectors = {
             metric.name: metric.make(registry)
-            for metric in (*_EVENT_METRICS, *_PROCESS_METRICS, *declared(changes), *declared(audit))
+            for metric in (*_EVENT_METRICS, *_PROCESS_METRICS, *list_instruments(changes), *list_instruments(audit))
         }
         process.PROMETHEUS_LATENCY.begin(self.of(process.PROMETHEUS_LATENCY))
 

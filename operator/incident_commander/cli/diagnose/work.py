@@ -12,7 +12,7 @@ from incident_agents.diagnosis.engine import Workup, work_up
 from incident_agents.diagnosis.report.report import report_of
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.api import kinds
@@ -82,7 +82,9 @@ def diagnose_pasted(
     """Diagnose pasted text from files (``-`` for standard input) and print the report."""
     sources = ", ".join("standard input" if name == STDIN else name for name in names)
     advice = "paste a log, or the output of kubectl describe, kubectl get events or kubectl get -o yaml"
-    recorded = _OfflineSource(sources, f"diagnose {sources}", lambda: pasted(texts(names), datetime.now(UTC)), advice)
+    recorded = _OfflineSource(
+        sources, f"diagnose {sources}", lambda: build_bundle(texts(names), datetime.now(UTC)), advice
+    )
     return _diagnose_offline(recorded, target, namespace, form, program)
 
 

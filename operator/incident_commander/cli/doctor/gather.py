@@ -64,9 +64,9 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
     )
     facts = replace(facts, objects={kind.resource: objects for kind, objects in zip(served_kinds, lists, strict=True)})
     installed = facts.installed
-    permissions = needs.installing(wanted.namespace)
+    permissions = needs.list_installer_permissions(wanted.namespace)
     if installed:
-        permissions = needs.needed(wanted.namespace) + needs.forbidden(wanted.namespace)
+        permissions = needs.list_operator_permissions(wanted.namespace) + needs.forbidden(wanted.namespace)
     permissions += needs.setup_hook_permissions(wanted.namespace)
     reviews = await asyncio.gather(*(_review_access(cluster, slots, right) for right in permissions))
     facts = replace(

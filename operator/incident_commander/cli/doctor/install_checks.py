@@ -111,7 +111,7 @@ def agents(facts: Facts) -> Iterator[Finding]:
         yield warn("Keys", f"keys expire within 30 days: {', '.join(expiring)}", "rotate them (docs/keys.md)")
 
 
-def signing(facts: Facts) -> Iterator[Finding]:
+def check_signing_keys(facts: Facts) -> Iterator[Finding]:
     """Check that each running agent signs with a valid key. Otherwise it looks healthy but its votes are ignored."""
     stored, leases = facts.of(kinds.AGENT), facts.of(kinds.LEASE)
     if isinstance(stored, Unread) or isinstance(leases, Unread):
@@ -148,7 +148,7 @@ def check_rbac(facts: Facts) -> Iterator[Finding]:
             "request `create` permission on subjectaccessreviews, or ClusterRole system:auth-delegator",
         )
         return
-    needed, forbidden = needs.needed(facts.namespace), needs.forbidden(facts.namespace)
+    needed, forbidden = needs.list_operator_permissions(facts.namespace), needs.forbidden(facts.namespace)
     journaled = find_env_value(facts.of(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_CHANGES_RESOURCES") or ""
     granted = needs.journal_permissions(facts.namespace, journaled)
     needed += [permission for permission in forbidden if permission in granted]
@@ -220,7 +220,7 @@ def breaker(facts: Facts) -> Iterator[Finding]:
 CHECKS = (
     processes,
     agents,
-    signing,
+    check_signing_keys,
     check_rbac,
     admission,
     runbooks,

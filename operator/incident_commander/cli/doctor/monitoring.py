@@ -15,7 +15,7 @@ import yaml
 
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.adapters.prometheus.answers import missing
+from incident_commander.adapters.prometheus.answers import explain_partial_response
 from incident_commander.api import kinds
 from incident_commander.cli.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
 from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
@@ -105,7 +105,7 @@ async def _query_scalar(web: ServiceClient, base: str, query: str, login: Promet
     response = await _get_json(web, f"{base}/api/v1/query?query={quote(query)}", login)
     if not isinstance(response, dict) or response.get("status") != "success":
         raise IncidentCommanderError(f"{base} is not Prometheus or rejected the query: {str(response)[:200]}")
-    if gap := missing(response):
+    if gap := explain_partial_response(response):
         raise IncidentCommanderError(f"partial response: {gap}")
     result = (response.get("data") or {}).get("result") or []
     return float(result[0]["value"][1]) if result else None

@@ -47,12 +47,12 @@ _FORBIDDEN: dict[str, tuple[tuple[str, str], ...]] = {
 }
 
 
-def installing(namespace: str) -> list[Permission]:
+def list_installer_permissions(namespace: str) -> list[Permission]:
     """Return the permissions that the caller needs to install the chart."""
     return [Permission("", verb, resource, namespace) for verb, resource in INSTALLING]
 
 
-def needed(namespace: str) -> list[Permission]:
+def list_operator_permissions(namespace: str) -> list[Permission]:
     """Return the cluster-wide permissions that the operator's ServiceAccounts need."""
     return _expand_permissions(namespace, _NEEDED)
 

@@ -19,7 +19,7 @@ def find_blocking_policy(policies: Sequence[Object], pod: Object, caller: Mappin
     applied = [
         policy
         for policy in policies
-        if "Ingress" in (fields.words(policy, "spec", "policyTypes") or ["Ingress"])
+        if "Ingress" in (fields.get_strings(policy, "spec", "policyTypes") or ["Ingress"])
         and matches_selector(labels, fields.mapping(policy, "spec", "podSelector"))
     ]
     rules = [(policy, rule) for policy in applied for rule in fields.items(policy, "spec", "ingress")]

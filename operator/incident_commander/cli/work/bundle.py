@@ -11,7 +11,7 @@ from importlib.metadata import version
 from pathlib import Path
 
 from incident_commander.adapters.bundle.recorder import RecordingCluster, RecordingMetrics
-from incident_commander.adapters.bundle.writer import Record, recorded, write_bundle
+from incident_commander.adapters.bundle.writer import Record, build_record, write_bundle
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
@@ -103,7 +103,7 @@ async def _capture(
             )
             for namespace in namespaces
         ]
-    record = recorded(
+    record = build_record(
         cluster,
         metrics,
         captured_at=captures[0].captured_at,

@@ -10,7 +10,7 @@ from incident_commander.cli.work.files import read_objects
 from incident_commander.cli.work.session import read_as
 
 
-def exported(file: Path, name: str | None, namespace: str | None, tried: str) -> Incident:
+def load_exported_incident(file: Path, name: str | None, namespace: str | None, tried: str) -> Incident:
     """Return the only Incident in the file that matches the name and namespace. Raises ``CommandError``."""
     incidents = [read_as(Incident, item, tried) for item in read_objects(file) if item.get("kind") == "Incident"]
     if not incidents:

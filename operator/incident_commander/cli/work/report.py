@@ -11,7 +11,7 @@ from pathlib import Path
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.options import Format
-from incident_commander.cli.work.exported import exported
+from incident_commander.cli.work.exported import load_exported_incident
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.gather import Addresses, prometheus
 from incident_commander.cli.work.session import CommandContext, Session, fail
@@ -101,7 +101,7 @@ def report_file(
     """Write the report for an exported Incident."""
     tried = f"read {file}"
     try:
-        incident = exported(file, name, namespace, tried)
+        incident = load_exported_incident(file, name, namespace, tried)
         tried = f"write the report for {incident.key}"
         asyncio.run(_report_saved(incident, addresses, written, session))
     except IncidentCommanderError as error:

@@ -18,7 +18,7 @@ from incident_commander.cli.render.proposal import kustomize_patches
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.render.timeline import timeline_view
 from incident_commander.cli.work.advice import advice, allowed_since, obstacle
-from incident_commander.cli.work.exported import exported
+from incident_commander.cli.work.exported import load_exported_incident
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.memory import HistoryLocation
 from incident_commander.cli.work.output import print_data
@@ -103,14 +103,14 @@ async def why(desk: CommandContext, name: str) -> None:
 def why_of_file(file: Path, name: str, namespace: str | None, session: Session) -> ExitCode:
     """Print ``show --why`` for an exported Incident, validating the recorded model responses again."""
     from incident_commander.cli.render.why import why_page
-    from incident_commander.llm.playback import played_back
+    from incident_commander.llm.playback import replay_explanation
 
     tried = f"read {file}"
     try:
-        incident = exported(file, name, namespace, tried)
+        incident = load_exported_incident(file, name, namespace, tried)
     except CommandError as error:
         return fail(error, tried, session.program)
-    console().print(why_page(incident, played_back(incident) or incident.status.explanation), crop=False)
+    console().print(why_page(incident, replay_explanation(incident) or incident.status.explanation), crop=False)
     return ExitCode.DONE
 
 

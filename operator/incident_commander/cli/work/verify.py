@@ -20,7 +20,7 @@ from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_objects
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import TO_VERIFY, CommandContext, console, fail, read_as
-from incident_commander.cli.work.verify_history import not_covered, undecided, verify_all
+from incident_commander.cli.work.verify_history import not_covered, report_no_decision, verify_all
 from incident_commander.consensus.audit import NOT_COVERED, Finding, audit, nothing_decided
 from incident_commander.errors import Forbidden, IncidentCommanderError, NotFound
 from incident_commander.planning.policy import names_of, strictest_consensus
@@ -92,7 +92,7 @@ def _audit_and_print(
     ``note`` describes a check skipped on purpose. ``unread`` describes missing data, which fails verification.
     """
     if nothing_decided(incident):
-        return undecided(out, [incident.key], output)
+        return report_no_decision(out, [incident.key], output)
     findings = audit(incident, agents, policy)
     has_failure = any(finding.holds is False for finding in findings)
     if unread:

@@ -59,7 +59,7 @@ def verify_all(
         failure = next((f for f in findings if not f.holds), None)
         verdicts.append(_Verdict(incident.key, f"{failure.claim}: {failure.detail}" if failure else ""))
     if not verdicts:
-        return undecided(out, undecided_keys, output)
+        return report_no_decision(out, undecided_keys, output)
     failed = sum(bool(v.false) for v in verdicts)
     if output is not Output.TABLE:
         results: list[Any] = [
@@ -99,7 +99,7 @@ def not_covered() -> Group:
     return Group(Text("not covered by the signatures:", "bold"), *lines)
 
 
-def undecided(out: Console, keys: Sequence[str], output: Output) -> ExitCode:
+def report_no_decision(out: Console, keys: Sequence[str], output: Output) -> ExitCode:
     """Report that there is no decision to verify, which is neither a success nor a failure."""
     if output is not Output.TABLE:
         print_data(out, {"verified": None, "incidents": [], "undecided": list(keys)}, output)

@@ -11,7 +11,7 @@ from datetime import datetime
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.health.state import WorkloadHealth, abridged, count, describe
+from incident_commander.evidence.health.state import WorkloadHealth, count, describe, is_status_abridged
 from incident_commander.evidence.owners import Objects, pods_of
 from incident_commander.evidence.revisions import in_newest, revisions
 from incident_commander.ports import Object
@@ -22,7 +22,7 @@ def _check_pods(
 ) -> WorkloadHealth:
     """Combine the health derived from a workload's status with the state of its pods."""
     generation, observed = fields.integer(obj, "metadata", "generation"), count(obj, "observedGeneration")
-    if generation is not None and observed < generation and not abridged(obj):
+    if generation is not None and observed < generation and not is_status_abridged(obj):
         message = f"the controller has seen generation {observed} of {generation}"
         return replace(health, healthy=None, rollout_complete=False, reason="GenerationNotObserved", message=message)
     if kinds.POD.resource not in objects:

@@ -56,11 +56,11 @@ def describe(troubles: tuple[ContainerProblem, ...]) -> str:
 
 def count(obj: Object, field: str, *instead: str) -> int:
     """Return a status counter, or 0 since the API server omits zeros. An abridged status falls back to ``instead``."""
-    names = (field, *instead) if abridged(obj) else (field,)
+    names = (field, *instead) if is_status_abridged(obj) else (field,)
     return next((n for name in names if (n := fields.integer(obj, "status", name)) is not None), 0)
 
 
-def abridged(obj: Object) -> bool:
+def is_status_abridged(obj: Object) -> bool:
     """Return True if a recording omitted parts of a workload's status.
 
     Controllers always write ``observedGeneration`` along with any non-zero counter.

@@ -156,7 +156,7 @@ def _parse_json(text: bytes, unwrap: bool) -> Head | None:
     trace = _first_text_field(record, _TRACE) or (error if "\n" in error else "")
     nested = record.get("log")
     level_values = [*map(record.get, _LEVEL), nested.get("level") if isinstance(nested, dict) else None]
-    level = next((parsed for value in level_values if (parsed := levels.of_value(value))), Level.UNKNOWN)
+    level = next((parsed for value in level_values if (parsed := levels.parse_level_value(value))), Level.UNKNOWN)
     lines = message.splitlines()[1:] + trace.splitlines()
     first = shown.split("\n", 1)[0].encode("utf-8", "replace")
     if level is Level.UNKNOWN and not any(key in record for key in _LEVEL):

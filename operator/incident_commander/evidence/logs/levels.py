@@ -60,40 +60,40 @@ SEARCHED = 160
 """Leading bytes searched for a level; later words belong to the message."""
 
 
-def named(word: bytes) -> Level:
+def parse_level_name(word: bytes) -> Level:
     """Return the level for a name such as ``warn`` or ``ERROR``, or UNKNOWN."""
     return _LEVEL_NAMES.get(word.lower(), Level.UNKNOWN)
 
 
-def of_value(value: object) -> Level:
+def parse_level_value(value: object) -> Level:
     """Return the level for a structured field's value: a name, or a pino or bunyan number."""
     if isinstance(value, bool) or value is None:
         return Level.UNKNOWN
     if isinstance(value, (int, float)):
         return max((level for level in Level if level <= value), default=Level.UNKNOWN)
-    return named(str(value).encode("utf-8", "replace"))
+    return parse_level_name(str(value).encode("utf-8", "replace"))
 
 
 def level_of(head: bytes) -> Level:
     """Return the level in a record's first line, which must have its timestamp removed."""
     text = head[:SEARCHED]
     if match := _DOTNET.match(text):
-        return named(match[1])
+        return parse_level_name(match[1])
     if b"PHP message: " in text and _PHP_FATAL.search(text):
         return Level.ERROR
     low = text.lower()
     if (b"level" in low or b"lvl" in low or b"severity" in low) and (match := _LOGFMT.search(text)):
-        return named(match[1])
+        return parse_level_name(match[1])
     if match := _LETTER.match(text):
-        return named(match[1] or match[2])
+        return parse_level_name(match[1] or match[2])
     if match := _BRACKETED.search(text):
-        return named(match[1])
+        return parse_level_name(match[1])
     if text != low and (match := _UPPER.search(text)):
-        return named(match[1])
+        return parse_level_name(match[1])
     if is_exception_line(text):
         return Level.ERROR
     if match := _LOWER.match(text):
-        return named(match[1])
+        return parse_level_name(match[1])
     return Level.UNKNOWN
 
 
@@ -104,10 +104,10 @@ _PHP_FATAL = re.compile(rb"PHP message: (?:PHP )?(?:Fatal|Uncaught)")
 """Fatal script errors, which PHP-FPM logs at NOTICE like all script output."""
 
 
-def relayed(message: bytes) -> Level:
+def parse_level_prefix(message: bytes) -> Level:
     """Return the level that starts a message, as when a subprocess's errors are forwarded at INFO."""
     match = _RELAYED.match(message)
-    return named(match[1]) if match is not None else Level.UNKNOWN
+    return parse_level_name(match[1]) if match is not None else Level.UNKNOWN
 
 
 def is_exception_line(text: bytes) -> bool:

@@ -39,7 +39,7 @@ class Phrase:
     @cached_property
     def texts(self) -> tuple[str, ...]:
         """Lowercase literals, of which every match contains at least one."""
-        literals = required(self.pattern)
+        literals = extract_required_literals(self.pattern)
         if not literals:
             raise ValueError(f"pattern {self.pattern!r} has no required literal: add a word that every match contains")
         return literals
@@ -51,7 +51,7 @@ class Phrase:
 
     @cached_property
     def _lowered(self) -> re.Pattern[str] | None:
-        pattern = in_lower_case(self.pattern)
+        pattern = lower_pattern(self.pattern)
         return re.compile(pattern) if pattern is not None else None
 
     def search(self, line: str, low: str) -> re.Match[str] | None:
@@ -120,7 +120,7 @@ def filter_lines_containing(lines: Sequence[str], texts: Iterable[str]) -> Seque
 
 
 @cache
-def required(pattern: str) -> tuple[str, ...]:
+def extract_required_literals(pattern: str) -> tuple[str, ...]:
     """Return lowercase literals of which every match of the pattern contains one; empty if there are none."""
     if _PLAIN.fullmatch(pattern):
         return (pattern.lower(),)
@@ -169,7 +169,7 @@ _CAPITALS = re.compile(r"(\\.|\(\?P[<=]\w+)|[A-Z]+")
 _ODD_RANGE = re.compile(r"\[[^\]]*(?:(?<![A-Z])-[A-Z]|[A-Z]-(?![A-Z\]]))")
 
 
-def in_lower_case(pattern: str) -> str | None:
+def lower_pattern(pattern: str) -> str | None:
     """Convert a pattern to match lowercased ASCII text. Return None if that would change its matches."""
     if "(?-i:" in pattern or _ODD_RANGE.search(pattern):
         return None

@@ -34,7 +34,7 @@ def time_in(line: bytes) -> datetime | None:
     match = _find_timestamp(line)
     if match is None:
         return None
-    return of_epoch(float(match["e"])) if match.re is _EPOCH else _parse_timestamp(match)
+    return parse_epoch(float(match["e"])) if match.re is _EPOCH else _parse_timestamp(match)
 
 
 def has_time_zone(line: bytes) -> bool:
@@ -49,7 +49,7 @@ def _find_timestamp(line: bytes) -> re.Match[str] | None:
     return min(matches, key=lambda match: match.start()) if matches else _EPOCH.search(text) or _CTIME.search(text)
 
 
-def of_epoch(number: float) -> datetime | None:
+def parse_epoch(number: float) -> datetime | None:
     """Convert a Unix time, inferring its unit (s, ms, µs or ns) from its magnitude."""
     for unit in (1.0, 1e3, 1e6, 1e9):
         if 1e8 <= number / unit < 1e10:

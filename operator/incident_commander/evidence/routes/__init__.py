@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from incident_commander.evidence.placeholders import uniform
 from incident_commander.evidence.routes.blocks import resolve_upstreams
-from incident_commander.evidence.routes.lines import of_lines
-from incident_commander.evidence.routes.structure import of_structure
+from incident_commander.evidence.routes.lines import parse_route_lines
+from incident_commander.evidence.routes.structure import parse_route_file
 
 
 def routes(text: str) -> list[str]:
@@ -14,7 +14,7 @@ def routes(text: str) -> list[str]:
     Envoy, Traefik and Kong define routes and upstreams separately, so they are parsed structurally. nginx, HAProxy and
     Caddy are read line by line. Placeholders are preserved: ``to ${ORDERS_URL:http://orders:8080}``.
     """
-    return of_structure(text) or of_lines(resolve_upstreams(uniform(text)))
+    return parse_route_file(text) or parse_route_lines(resolve_upstreams(uniform(text)))
 
 
 __all__ = ["routes"]

@@ -17,7 +17,7 @@ _TO = re.compile(
 _MAX_LINES, _MAX_ENTRIES = 5000, 300
 
 
-def of_lines(text: str) -> list[str]:
+def parse_route_lines(text: str) -> list[str]:
     """Return ``name``, ``path`` and ``to`` entries in file order; empty if there is no upstream address."""
     entries: list[str] = []
     for line in text.split("\n", _MAX_LINES)[:_MAX_LINES]:

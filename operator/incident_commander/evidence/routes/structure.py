@@ -25,12 +25,12 @@ Route = tuple[str, list[str], str]
 """A route's name, paths and upstream URL."""
 
 
-def of_structure(text: str) -> list[str]:
+def parse_route_file(text: str) -> list[str]:
     """Parse a configuration file and return its route entries; empty if it defines no routes."""
-    return of_document(document(text)) if any(hint in text for hint in _HINTS) else []
+    return extract_routes(document(text)) if any(hint in text for hint in _HINTS) else []
 
 
-def of_document(written: Any) -> list[str]:
+def extract_routes(written: Any) -> list[str]:
     """Return the ``name``, ``path`` and ``to`` entries for the routes in a parsed configuration."""
     routes = (
         [*_parse_envoy(written), *_parse_traefik(written), *_parse_yarp(written)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object
 
@@ -13,7 +13,7 @@ NOW = datetime(2026, 6, 23, 7, 0, tzinfo=UTC)
 
 def objects(text: str, kind: Kind) -> list[Object]:
     """Those of a kind, in their order."""
-    return pasted([("paste.txt", text.encode())], NOW).objects(kind)
+    return build_bundle([("paste.txt", text.encode())], NOW).objects(kind)
 
 
 def only(text: str, kind: Kind) -> Object:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.cli.diagnose.work import diagnose_bundle
@@ -38,7 +38,7 @@ def test_a_service_may_wait_for_its_address() -> None:
 
 def test_a_service_that_selects_nothing_is_found_where_the_labels_of_pods_are_known() -> None:
     def found(text: str) -> list[Cause]:
-        return [one.cause for one in diagnose_bundle(pasted([("x", text.encode())], NOW)).diagnosis.hypotheses]
+        return [one.cause for one in diagnose_bundle(build_bundle([("x", text.encode())], NOW)).diagnosis.hypotheses]
 
     nodes = SERVICES.replace("LoadBalancer", "NodePort    ").replace("<pending>", "<none>   ")
     assert found(nodes + ENDPOINTS + PODS)[0] is Cause.SERVICE_SELECTS_NOTHING
@@ -67,7 +67,7 @@ persistentvolumeclaim/films   Pending   films    0                              
     volume = only(text, kinds.PERSISTENT_VOLUME)
     assert volume["spec"]["claimRef"] == {"namespace": "default", "name": "films"}
     assert volume["spec"]["accessModes"] == ["ReadWriteMany"]
-    top = diagnose_bundle(pasted([("x", text.encode())], NOW)).diagnosis.hypotheses[0]
+    top = diagnose_bundle(build_bundle([("x", text.encode())], NOW)).diagnosis.hypotheses[0]
     assert top.facts["reason"] == "VolumeReleased"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from incident_commander.adapters.bundle.pasted.commands import command_in
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from tests.unit.adapters.bundle.pastes import NOW
 
 
@@ -42,4 +42,4 @@ def test_other_tools_are_asked_for_objects_too(line: str, asked: tuple[str, str,
 
 def test_what_a_tool_was_refused_is_kept() -> None:
     text = '$ helm upgrade web .\nError: UPGRADE FAILED: "web" has no deployed releases\n'
-    assert any("UPGRADE FAILED" in note for note in pasted([("x", text.encode())], NOW).notes().values())
+    assert any("UPGRADE FAILED" in note for note in build_bundle([("x", text.encode())], NOW).notes().values())

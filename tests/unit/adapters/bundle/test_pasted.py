@@ -17,7 +17,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from incident_agents.diagnosis.verdict import Verdict
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
@@ -33,7 +33,7 @@ MEMORY, CONFIG = (
 
 def found(text: str | bytes, now: datetime = NOW) -> Hypothesis:
     content = text if isinstance(text, bytes) else text.encode()
-    return diagnose_bundle(pasted([("paste.txt", content)], now)).diagnosis.hypotheses[0]
+    return diagnose_bundle(build_bundle([("paste.txt", content)], now)).diagnosis.hypotheses[0]
 
 
 @cache
@@ -83,11 +83,11 @@ class TestADescription:
         assert found(CONFIG).facts["configMap"] == "web-settings"
 
     def test_says_when_it_was_printed(self) -> None:
-        later = pasted([("paste.txt", MEMORY.encode())], NOW + timedelta(days=40)).captured_at
+        later = build_bundle([("paste.txt", MEMORY.encode())], NOW + timedelta(days=40)).captured_at
         assert abs(later - datetime(2026, 12, 22, 13, 27, 5, tzinfo=UTC)) < timedelta(seconds=15)
 
     def test_of_one_pod_leaves_open_what_others_do(self) -> None:
-        assert "pods" in pasted([("paste.txt", MEMORY.encode())], NOW).cut_off
+        assert "pods" in build_bundle([("paste.txt", MEMORY.encode())], NOW).cut_off
 
     def test_without_the_line_of_an_exit_code_makes_none_up(self) -> None:
         assert "exit code 0" not in found(re.sub(r".*Exit Code.*\n", "", MEMORY).replace("OOMKilled", "Error")).summary
@@ -112,7 +112,7 @@ LAST SEEN   TYPE      REASON             OBJECT                     MESSAGE
 
     def test_of_pods_that_are_well_is_healthy(self) -> None:
         well = self.PODS.replace("0/1     CrashLoopBackOff   23 (2m ago)", "1/1     Running            0          ")
-        assert diagnose_bundle(pasted([("paste.txt", well.encode())], NOW)).verdict is Verdict.HEALTHY
+        assert diagnose_bundle(build_bundle([("paste.txt", well.encode())], NOW)).verdict is Verdict.HEALTHY
 
     @pytest.mark.parametrize("state", ["ImagePullBackOff", "Init:0/2", "ContainerCreating", "Terminating"])
     def test_does_not_say_why_and_nothing_is_made_up(self, state: str) -> None:
@@ -138,7 +138,7 @@ shop        2m11s       Warning   FailedScheduling   pod/web-6c849598b6-v7x5r   
 
     def test_that_says_too_little_is_named(self) -> None:
         accounts = "NAME   SECRETS   AGE\nweb    1         3d\n"
-        findings = pasted([("paste.txt", f"{self.PODS}\n{accounts}".encode())], NOW).findings()
+        findings = build_bundle([("paste.txt", f"{self.PODS}\n{accounts}".encode())], NOW).findings()
         assert any("not enough detail" in finding for finding in findings)
 
     def test_of_somebody_who_watches_ends_with_the_newest_state(self) -> None:
@@ -146,12 +146,14 @@ shop        2m11s       Warning   FailedScheduling   pod/web-6c849598b6-v7x5r   
             "NAME    READY   STATUS              RESTARTS   AGE\nweb-1   0/1     ContainerCreating   0          1s\n"
         )
         text = f"$ kubectl get pods -w\n{begins}web-1   1/1     Running             0          9s\n"
-        (pod,) = pasted([("paste.txt", text.encode())], NOW).objects(kinds.POD)
+        (pod,) = build_bundle([("paste.txt", text.encode())], NOW).objects(kinds.POD)
         assert pod["status"]["phase"] == "Running"
 
     def test_may_have_labels_in_columns_of_their_own(self) -> None:
         text = "NAME    READY   STATUS    RESTARTS   AGE   TIER\nweb-1   1/1     Running   0          9s    front\n"
-        (pod,) = pasted([("x", f"$ kubectl get pods -L example.org/tier\n{text}".encode())], NOW).objects(kinds.POD)
+        (pod,) = build_bundle([("x", f"$ kubectl get pods -L example.org/tier\n{text}".encode())], NOW).objects(
+            kinds.POD
+        )
         assert pod["metadata"]["labels"] == {"example.org/tier": "front"}
 
 
@@ -171,8 +173,8 @@ class TestALogAlone:
         assert {str(cited.kind) for cited in first.evidence} == {"Log"}
 
     def test_may_have_neither_times_nor_levels(self) -> None:
-        assert pasted([("paste.txt", b"/entrypoint.sh: 3: gunicorn: not found\n")], NOW).log_places()
-        words = pasted([("paste.txt", f"Hello, this gives an error:\n{MEMORY}".encode())], NOW)
+        assert build_bundle([("paste.txt", b"/entrypoint.sh: 3: gunicorn: not found\n")], NOW).log_places()
+        words = build_bundle([("paste.txt", f"Hello, this gives an error:\n{MEMORY}".encode())], NOW)
         assert not words.log_places()
         assert any("Hello" in finding for finding in words.findings())
 
@@ -183,13 +185,13 @@ class TestALogAlone:
 
     def test_belongs_to_the_one_pod_that_is_not_well(self) -> None:
         text = f"{MEMORY}\n\n{self.REFUSED}"
-        places = pasted([("paste.txt", text.encode())], NOW).log_places()
+        places = build_bundle([("paste.txt", text.encode())], NOW).log_places()
         assert [(place.pod, place.container) for place in places] == [("cache-6b85cc84c9-f8mnt", "cache")]
 
 
 def test_saved_objects_stand_beside_other_outputs() -> None:
     pod = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: web-1\n  namespace: shop\nstatus:\n  phase: Running\n"
-    bundle = pasted(
+    bundle = build_bundle(
         [("a", f"$ kubectl get pod web-1 -o yaml\n{pod}\n$ kubectl get pods\n{TestATable.PODS}".encode())], NOW
     )
     assert bundle.namespaces == {"shop"}
@@ -203,13 +205,13 @@ def test_a_manifest_does_not_say_that_its_pods_are_missing() -> None:
 
 def test_objects_may_lack_what_all_have() -> None:
     pod, service = ("apiVersion: v1\nkind: Pod\n", "apiVersion: v1\nkind: Service\nmetadata:\n  name: web\nspec:\n")
-    assert pasted([("x", f"{pod}---\n{service}".encode())], NOW).asked(kinds.SERVICE)
+    assert build_bundle([("x", f"{pod}---\n{service}".encode())], NOW).asked(kinds.SERVICE)
 
 
 def test_saved_json_may_have_its_lines_broken() -> None:
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "web-1", "namespace": "shop"}, "status": {}}
     text = re.sub(r"(?m)^(.{25})(?=.)", r"\1\n", json.dumps(pod, indent=4))
-    assert [one["metadata"] for one in pasted([("paste.txt", text.encode())], NOW).objects(kinds.POD)] == [
+    assert [one["metadata"] for one in build_bundle([("paste.txt", text.encode())], NOW).objects(kinds.POD)] == [
         {"name": "web-1", "namespace": "shop"}
     ]
 
@@ -239,20 +241,20 @@ def test_a_message_of_several_lines_is_read_to_its_end() -> None:
 Mounting command: mount
 Output: mount: /dev/longhorn/pvc-1 already mounted or mount point busy.
 """
-    (event,) = pasted([("paste.txt", said.encode())], NOW).objects(kinds.EVENT)
+    (event,) = build_bundle([("paste.txt", said.encode())], NOW).objects(kinds.EVENT)
     assert event["message"].endswith("Output: mount: /dev/longhorn/pvc-1 already mounted or mount point busy.")
 
 
 def test_a_log_without_a_zone_is_later_than_what_happened_days_before() -> None:
     born = "apiVersion: v1\nkind: Service\nmetadata:\n  name: web\n  creationTimestamp: '2026-01-12T14:51:22Z'\n"
     said = "\n$ kubectl logs deploy/web\n2026/01/14 10:01:01 [error] 33#33: broken header\n"
-    assert pasted([("paste.txt", (born + said).encode())], NOW).captured_at == datetime(
+    assert build_bundle([("paste.txt", (born + said).encode())], NOW).captured_at == datetime(
         2026, 1, 14, 10, 1, 1, tzinfo=UTC
     )
 
 
 def test_that_there_are_none_is_known() -> None:
-    bundle = pasted(
+    bundle = build_bundle(
         [("paste.txt", f"$ kubectl get pvc\nNo resources found in shop namespace.\n{MEMORY}".encode())], NOW
     )
     assert bundle.asked(kinds.PERSISTENT_VOLUME_CLAIM)
@@ -262,7 +264,7 @@ def test_that_there_are_none_is_known() -> None:
 @pytest.mark.parametrize("text", ["", "\n\n", "$ ls -l\ntotal 0\n"])
 def test_what_nothing_can_be_made_of_is_refused(text: str) -> None:
     with pytest.raises(BundleError, match="contains no kubectl output or logs"):
-        pasted([("paste.txt", text.encode())], NOW)
+        build_bundle([("paste.txt", text.encode())], NOW)
 
 
 PIECES = [*MEMORY.splitlines()[::3], "```", "$ kubectl logs x", "kind: List", "{", "NAME  READY  STATUS  RESTARTS", ""]
@@ -273,7 +275,7 @@ PIECES = [*MEMORY.splitlines()[::3], "```", "$ kubectl logs x", "kind: List", "{
 def test_whatever_is_pasted_is_told_or_refused(lines: list[str]) -> None:
     content = "\n".join(lines).encode("utf-8", "replace")
     try:
-        bundle = pasted([("paste.txt", content)], NOW)
+        bundle = build_bundle([("paste.txt", content)], NOW)
     except BundleError:
         return
     assert diagnose_bundle(bundle).verdict in Verdict
@@ -289,12 +291,12 @@ def test_a_description_without_its_head_is_of_whom_the_command_names() -> None:
 def test_where_there_is_one_node_all_pods_are_there() -> None:
     nodes = "$ kubectl get nodes\nNAME   STATUS   ROLES    AGE    VERSION\nlime   Ready    <none>   143d   v1.32.9\n"
     listed = "$ kubectl get pods\nNAME    READY   STATUS    RESTARTS   AGE\nweb-0   1/1     Running   0          3d\n"
-    (pod,) = pasted([("paste.txt", f"{nodes}\n{listed}".encode())], NOW).objects(kinds.POD)
+    (pod,) = build_bundle([("paste.txt", f"{nodes}\n{listed}".encode())], NOW).objects(kinds.POD)
     assert pod["spec"]["nodeName"] == "lime"
 
 
 def test_a_log_without_a_zone_tells_the_day_where_nothing_else_does() -> None:
-    bundle = pasted([("paste.txt", b"2026-06-02 07:41:19.208 [ERROR] main: no route\n" * 3)], NOW)
+    bundle = build_bundle([("paste.txt", b"2026-06-02 07:41:19.208 [ERROR] main: no route\n" * 3)], NOW)
     assert bundle.captured_at == datetime(2026, 6, 2, 7, 41, 19, tzinfo=UTC)
 
 

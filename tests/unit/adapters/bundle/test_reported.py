@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.cli.diagnose.work import diagnose_bundle
@@ -84,7 +84,7 @@ def test_are_in_the_state_that_the_newest_event_tells(
     reason: str, about: str, message: str, cause: Cause, named: str
 ) -> None:
     text = HEADING + row(reason, about, message)
-    top = diagnose_bundle(pasted([("x", text.encode())], NOW)).diagnosis.hypotheses[0]
+    top = diagnose_bundle(build_bundle([("x", text.encode())], NOW)).diagnosis.hypotheses[0]
     assert (top.cause, str(top.object)) == (cause, named)
 
 
@@ -92,7 +92,7 @@ def test_are_well_again_when_a_later_event_says_so() -> None:
     gone = row("NodeNotReady", "node/n2", "Node n2 status is now: NodeNotReady", "10m", "Normal")
     back = row("NodeReady", "node/n2", "Node n2 status is now: NodeReady", "5m", "Normal")
     assert only(HEADING + gone, kinds.NODE)["status"]["conditions"][0]["status"] == "False"
-    bundle = pasted([("x", (HEADING + gone + back).encode())], NOW)
+    bundle = build_bundle([("x", (HEADING + gone + back).encode())], NOW)
     assert not bundle.asked(kinds.NODE)
 
 
@@ -100,7 +100,7 @@ def test_what_is_tried_again_and_again_and_said_no_more_is_over() -> None:
     blind = row("FailedGetResourceMetric", "horizontalpodautoscaler/web", "no metrics returned", "3h")
     other = row("Pulled", "pod/web-1", "Container image already present on machine", "1m", "Normal")
     assert only(HEADING + blind, kinds.HORIZONTAL_POD_AUTOSCALER)
-    assert not pasted([("x", (HEADING + blind + other).encode())], NOW).asked(kinds.HORIZONTAL_POD_AUTOSCALER)
+    assert not build_bundle([("x", (HEADING + blind + other).encode())], NOW).asked(kinds.HORIZONTAL_POD_AUTOSCALER)
 
 
 def test_that_are_gone_from_a_table_are_not_brought_back() -> None:
@@ -116,7 +116,7 @@ def test_pods_that_nobody_showed_are_not_said_to_be_missing() -> None:
         "requested: pods=1, used: pods=10, limited: pods=10"
     )
     text = HEADING + row("FailedCreate", "statefulset/db", refused)
-    top = diagnose_bundle(pasted([("x", text.encode())], NOW)).diagnosis.hypotheses[0]
+    top = diagnose_bundle(build_bundle([("x", text.encode())], NOW)).diagnosis.hypotheses[0]
     assert top.cause is Cause.QUOTA_EXCEEDED
     assert "out of date" not in top.summary
 

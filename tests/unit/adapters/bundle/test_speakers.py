@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from tests.unit.adapters.bundle.pastes import NOW
 
 POD = "web-6c9d8f7b5-x2k4j"
@@ -23,5 +23,5 @@ POD = "web-6c9d8f7b5-x2k4j"
     ],
 )
 def test_a_log_names_its_own_pod_and_no_other(line: str, pod: str) -> None:
-    (place,) = pasted([("paste.txt", f"{line}\n".encode())], NOW).log_places()
+    (place,) = build_bundle([("paste.txt", f"{line}\n".encode())], NOW).log_places()
     assert place.pod == pod

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api import kinds
 
 NOW = datetime(2026, 6, 23, 7, 0, tzinfo=UTC)
@@ -49,7 +49,7 @@ Events:      <none>
 
 
 def test_parts_of_lists_are_told_apart_by_the_order_of_their_fields() -> None:
-    (route,) = pasted([("x", ROUTE)], NOW).objects(kinds.HTTP_ROUTE)
+    (route,) = build_bundle([("x", ROUTE)], NOW).objects(kinds.HTTP_ROUTE)
     assert route["metadata"]["generation"] == 2
     assert route["spec"]["hostnames"] == ["api.example.org"]
     assert [rule["backendRefs"][0]["port"] for rule in route["spec"]["rules"]] == [8080, 80]
@@ -71,6 +71,6 @@ Events:       <none>
 """
     kind = kinds.custom_kind("external-secrets.io/v1", "ExternalSecret")
     assert kind is not None
-    (secret,) = pasted([("x", end.encode())], NOW).objects(kind)
+    (secret,) = build_bundle([("x", end.encode())], NOW).objects(kind)
     assert (secret["metadata"]["namespace"], secret["metadata"]["name"]) == ("shop", "registry")
     assert secret["status"]["conditions"][0]["reason"] == "SecretSyncedError"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.paste import pasted
+from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.cli.diagnose.work import diagnose_bundle
@@ -17,7 +17,7 @@ TWO = f"$ kubectl get po\n{PODS}{ADMIN}   0/1   Error   3   1h\n{WEB}   1/1   Ru
 
 
 def whose(text: str) -> str:
-    (place,) = pasted([("paste.txt", text.encode())], NOW).log_places()
+    (place,) = build_bundle([("paste.txt", text.encode())], NOW).log_places()
     return f"{place.namespace}/{place.pod}"
 
 
@@ -105,6 +105,6 @@ def test_the_completed_pod_of_a_job_has_ended_at_once() -> None:
 )
 def test_a_panic_in_the_log_of_a_job_is_its_first_cause(above: str) -> None:
     text = f"{above}$ kubectl logs job/web\npanic: runtime error: index out of range\n"
-    found, *_ = diagnose_bundle(pasted([("paste.txt", text.encode())], NOW)).diagnosis.hypotheses
+    found, *_ = diagnose_bundle(build_bundle([("paste.txt", text.encode())], NOW)).diagnosis.hypotheses
     assert str(found.object) == "Job/default/web"
     assert "index out of range" in found.summary

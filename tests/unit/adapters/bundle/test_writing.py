@@ -16,7 +16,7 @@ from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.recorder import RecordingCluster, RecordingMetrics
 from incident_commander.adapters.bundle.replay import read_evidence
-from incident_commander.adapters.bundle.writer import Record, recorded, write_bundle
+from incident_commander.adapters.bundle.writer import Record, build_record, write_bundle
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import BundleError, Forbidden
@@ -85,7 +85,7 @@ class TestARecording:
         metrics = RecordingMetrics(FakeMetrics({"container_restarts": [Series(labels, points)]}))
         live = await gather(target, cluster=cluster, metrics=metrics, clock=FakeClock(), namespace=NS, scope=RECORDED)
         about = {"captured_at": NOW, "namespaces": [NS], "source": "test", "gaps": live.gaps, "target": target}
-        write_bundle(root, recorded(cluster, metrics, **about), Redactor(b"k"))
+        write_bundle(root, build_record(cluster, metrics, **about), Redactor(b"k"))
         again = await asyncio.to_thread(read_evidence, root)
         return diagnose(live, None, NOW), diagnose(again, None, again.captured_at)
 
@@ -128,7 +128,7 @@ class TestARecording:
         live = await gather(None, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
         write_bundle(
             tmp_path / "b",
-            recorded(cluster, None, captured_at=NOW, namespaces=[NS], source="test", gaps=live.gaps),
+            build_record(cluster, None, captured_at=NOW, namespaces=[NS], source="test", gaps=live.gaps),
             Redactor(),
         )
         again = await asyncio.to_thread(read_evidence, tmp_path / "b")
@@ -204,5 +204,5 @@ async def test_healthy_stays_healthy(tmp_path: Path) -> None:
     cluster = RecordingCluster(FakeCluster(well, rs, pod(rs, "a", running()), pod(rs, "b", running()), node()))
     await gather(target_of(well), cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
     about = {"captured_at": NOW, "namespaces": [NS], "source": "test", "target": target_of(well)}
-    write_bundle(tmp_path / "b", recorded(cluster, None, **about), Redactor())
+    write_bundle(tmp_path / "b", build_record(cluster, None, **about), Redactor())
     assert work_up(await asyncio.to_thread(read_evidence, tmp_path / "b"), None, NOW).verdict is Verdict.HEALTHY

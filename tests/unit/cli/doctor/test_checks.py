@@ -78,7 +78,9 @@ def a_runbook(text: str) -> dict[str, Any]:
 
 def installation(**changes: Any) -> Facts:
     """All is well, but for what is changed. ``objects`` are merged."""
-    rights = dict.fromkeys(needs.needed(NAMESPACE), True) | dict.fromkeys(needs.forbidden(NAMESPACE), False)
+    rights = dict.fromkeys(needs.list_operator_permissions(NAMESPACE), True) | dict.fromkeys(
+        needs.forbidden(NAMESPACE), False
+    )
     objects = {
         kinds.CUSTOM_RESOURCE_DEFINITION.resource: crds(),
         kinds.LEASE.resource: [lease(n) for n in ("coordinator", "executor", *(f"agent-{r}" for r in ROLES))],
@@ -132,7 +134,7 @@ class TestAHealthyInstallation:
         broken = [
             installation(server_time=None, gateway=unread, token=unread, alertmanager=unread, breaker=unread),
             installation(objects=dict.fromkeys((kinds.AGENT, kinds.RUNBOOK, kinds.DEPLOYMENT), unread)),
-            installation(offered={}, rights=dict.fromkeys(needs.installing(NAMESPACE), False)),
+            installation(offered={}, rights=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), False)),
             installation(prometheus=None, alertmanager=None, token=None, rights={}),
         ]
         for facts in broken:
@@ -174,7 +176,9 @@ class TestTheCluster:
         assert not list(cluster_checks.setup_hook(installation(rights=ended)))
 
     def test_before_an_installation_only_what_it_needs_is_asked(self) -> None:
-        facts = installation(offered={"pods/resize": True}, rights=dict.fromkeys(needs.installing(NAMESPACE), True))
+        facts = installation(
+            offered={"pods/resize": True}, rights=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), True)
+        )
         checks = {f.check: f.verdict for f in cluster_checks.check_install_permissions(facts)}
         assert checks == {"Your permissions": Verdict.OK}
         assert not facts.installed
@@ -186,7 +190,9 @@ class TestOnlyTheCrds:
     def facts(self, **changes: Any) -> Facts:
         nothing: dict[Any, Any] = {kinds.VALIDATING_ADMISSION_POLICY_BINDING: [], kinds.LEASE: []}
         changes["objects"] = nothing | changes.pop("objects", {})
-        return installation(rights=dict.fromkeys(needs.installing(NAMESPACE), True), gateway=None, **changes)
+        return installation(
+            rights=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), True), gateway=None, **changes
+        )
 
     def test_are_told_in_one_line_with_what_to_do(self) -> None:
         findings = examine(self.facts())
@@ -251,7 +257,7 @@ class TestSystemNamespaces:
 
 class TestTheKeysThatAgentsSignWith:
     def test_are_fine_when_each_is_listed_and_counts(self) -> None:
-        finding = the("Keys", install_checks.signing(installation(objects={kinds.LEASE: agent_leases()})))
+        finding = the("Keys", install_checks.check_signing_keys(installation(objects={kinds.LEASE: agent_leases()})))
         assert (finding.verdict, finding.message) == (Verdict.OK, "6 agents sign with a valid key")
 
     def test_one_that_its_agent_does_not_list_is_a_failure_that_names_the_agent(self) -> None:
@@ -268,7 +274,7 @@ class TestTheKeysThatAgentsSignWith:
         agents = [agent.to_json() for agent in Council(6).agents]
         agents[0]["spec"]["publicKeys"][0]["notAfter"] = format_time(NOW)
         objects = {kinds.LEASE: agent_leases(), kinds.AGENT: agents}
-        assert the("Keys", install_checks.signing(installation(objects=objects))).verdict is Verdict.FAIL
+        assert the("Keys", install_checks.check_signing_keys(installation(objects=objects))).verdict is Verdict.FAIL
 
     @pytest.mark.parametrize(("useless", "verdict"), [(1, Verdict.WARN), (2, Verdict.WARN), (3, Verdict.FAIL)])
     def test_those_whose_key_does_not_count_are_not_counted_into_the_quorum(
@@ -294,14 +300,14 @@ class TestTheKeysThatAgentsSignWith:
     def test_one_that_is_not_told_is_not_taken_for_good(self) -> None:
         leases = agent_leases()
         del leases[0]["metadata"]["annotations"]
-        finding = the("Keys", install_checks.signing(installation(objects={kinds.LEASE: leases})))
+        finding = the("Keys", install_checks.check_signing_keys(installation(objects={kinds.LEASE: leases})))
         assert finding.verdict is Verdict.UNKNOWN
 
     def test_a_lease_that_is_not_renewed_says_nothing(self) -> None:
         leases = agent_leases()
         silent = lease("agent-x", silent_for=600)
         leases[0]["spec"] = silent["spec"]
-        finding = the("Keys", install_checks.signing(installation(objects={kinds.LEASE: leases})))
+        finding = the("Keys", install_checks.check_signing_keys(installation(objects={kinds.LEASE: leases})))
         assert finding.message == "5 agents sign with a valid key"
 
 

@@ -15,7 +15,7 @@ import incident_commander
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import lexicon
-from incident_commander.evidence.logs.matcher import required
+from incident_commander.evidence.logs.matcher import extract_required_literals
 from incident_commander.evidence.logs.transcript import IndexedLog
 
 DEVELOPING = Path(__file__).parents[4] / "docs/developing.md"
@@ -46,7 +46,7 @@ def copied(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 @pytest.mark.parametrize(("system", "phrase"), PHRASES)
 def test_a_phrase_is_a_pattern_with_plain_text_to_look_for_first(system: str, phrase: str) -> None:
     re.compile(phrase, re.IGNORECASE)
-    assert min(map(len, required(phrase)), default=0) > 1, f"{system}.toml: {phrase}"
+    assert min(map(len, extract_required_literals(phrase)), default=0) > 1, f"{system}.toml: {phrase}"
 
 
 def test_no_phrase_stands_twice() -> None:

@@ -8,7 +8,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs.matcher import Phrase, Phrases, filter_lines_containing, in_lower_case, required
+from incident_commander.evidence.logs.matcher import (
+    Phrase,
+    Phrases,
+    extract_required_literals,
+    filter_lines_containing,
+    lower_pattern,
+)
 
 PATTERNS = (
     r"(?:no|find) (?:servers?)? for",
@@ -33,14 +39,14 @@ PATTERNS = (
     ],
 )
 def test_the_text_that_says_most_is_required(pattern: str, texts: tuple[str, ...]) -> None:
-    assert required(pattern) == texts
+    assert extract_required_literals(pattern) == texts
 
 
 @given(st.data())
 def test_whatever_a_pattern_matches_holds_a_text_that_it_requires(data: st.DataObject) -> None:
     pattern = data.draw(st.sampled_from(PATTERNS))
     line = data.draw(st.from_regex(re.compile(pattern, re.IGNORECASE | re.ASCII)))
-    assert any(text in line.lower() for text in required(pattern)), line
+    assert any(text in line.lower() for text in extract_required_literals(pattern)), line
 
 
 @given(st.data())
@@ -62,7 +68,7 @@ def test_a_phrase_finds_in_a_line_what_its_pattern_finds_there(data: st.DataObje
     ],
 )
 def test_a_pattern_in_lower_case_keeps_its_meaning(pattern: str, lowered: str | None) -> None:
-    assert in_lower_case(pattern) == lowered
+    assert lower_pattern(pattern) == lowered
 
 
 def test_phrases_are_narrowed_to_those_whose_text_is_there() -> None:

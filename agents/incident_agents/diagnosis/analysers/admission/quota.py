@@ -14,7 +14,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.configuration import settings_by_host
-from incident_agents.diagnosis.topology.names import has_gateway_name, in_cluster
+from incident_agents.diagnosis.topology.names import has_gateway_name, is_cluster_host
 from incident_agents.diagnosis.topology.routes import list_routes
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -251,7 +251,7 @@ def _group_callers_by_host(case: Case, namespace: str) -> dict[str, list[tuple[W
 
 
 def _may_be_a_service(host: str, namespace: str) -> bool:
-    return in_cluster(host, namespace) and not is_ip(host) and host not in ("localhost", "kubernetes")
+    return is_cluster_host(host, namespace) and not is_ip(host) and host not in ("localhost", "kubernetes")
 
 
 _NAME = re.compile(r"^  name: ([a-z0-9][-a-z0-9.]{0,252})$")

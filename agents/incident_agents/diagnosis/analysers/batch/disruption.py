@@ -232,10 +232,10 @@ def _find_movable_deployment(case: Case, covered: Sequence[Object]) -> str:
         return ""
     eligible_nodes = [
         node
-        for node in placement.allowed(template, case.evidence.of(kinds.NODE))
+        for node in placement.find_eligible_nodes(template, case.evidence.of(kinds.NODE))
         if not fields.flag(node, "spec", "unschedulable")
         and fields.condition(node, "Ready").get("status") == "True"
-        and not placement.untolerated(template, node)
+        and not placement.find_untolerated_taints(template, node)
     ]
     return workload.name if eligible_nodes else ""
 

@@ -113,7 +113,7 @@ def _find_vpa_conflicts(case: Case, by_target: Mapping[str, Sequence[Object]]) -
             hpa_resources = {fields.text(entry, "resource", "name") for entry in metrics} & {"cpu", "memory"}
             policies = fields.items(vpa, "spec", "resourcePolicy", "containerPolicies")
             shared = hpa_resources & {
-                *(r for entry in policies for r in fields.words(entry, "controlledResources"))
+                *(r for entry in policies for r in fields.get_strings(entry, "controlledResources"))
             } or (hpa_resources if not any("controlledResources" in entry for entry in policies) else set())
             if shared and workload is not None:
                 resource_names, name = " and ".join(sorted(shared)), fields.name(vpa)

@@ -330,7 +330,7 @@ def _deduplicate(problems: Sequence[StatusProblem]) -> list[StatusProblem]:
 
 
 def _get_host_fact(obj: Object) -> dict[str, str]:
-    hosts = fields.words(obj, "spec", "dnsNames") if fields.text(obj, "kind") == "Certificate" else []
+    hosts = fields.get_strings(obj, "spec", "dnsNames") if fields.text(obj, "kind") == "Certificate" else []
     return {"host": hosts[0]} if hosts else {}
 
 

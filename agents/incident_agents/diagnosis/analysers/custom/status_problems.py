@@ -197,7 +197,9 @@ def _parse_states(status: Object) -> Iterator[StatusProblem]:
             if not in_progress and not _FAILURE.search(value[:200]):
                 continue
             siblings = [
-                fields.text(part, k) or ", ".join(fields.words(part, k)) for k in part if _MESSAGE_KEY.fullmatch(k)
+                fields.text(part, k) or ", ".join(fields.get_strings(part, k))
+                for k in part
+                if _MESSAGE_KEY.fullmatch(k)
             ]
             message = (
                 _get_sync_error(part)

@@ -135,7 +135,9 @@ def _get_watched_namespaces(workload: Workload) -> set[str]:
             for variable in fields.items(container, "env")
             if _WATCH_VARIABLE.search(fields.text(variable, "name"))
         ]
-        values += [m["places"] for arg in fields.words(container, "args") if (m := _WATCH_ARGUMENT.fullmatch(arg))]
+        values += [
+            m["places"] for arg in fields.get_strings(container, "args") if (m := _WATCH_ARGUMENT.fullmatch(arg))
+        ]
         namespaces |= {namespace for value in values for namespace in value.split(",") if namespace}
     return namespaces
 

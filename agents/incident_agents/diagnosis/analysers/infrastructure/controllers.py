@@ -29,7 +29,7 @@ from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import level_in
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
-from incident_commander.evidence.mounts import of_environment, of_volume
+from incident_commander.evidence.mounts import iter_env_references, iter_volume_references
 from incident_commander.evidence.owners import claims_of
 from incident_commander.ports import Object
 
@@ -214,6 +214,6 @@ def _iter_affected_refs(waits: Iterable[_Wait]) -> Iterator[str]:
 def _list_secrets(workload: Workload) -> list[str]:
     """Return the names of the workload's Secrets: those used in environment variables first, then mounted ones."""
     spec = fields.mapping(workload.object, "spec", "template", "spec")
-    uses = [use for container in fields.items(spec, "containers") for use in of_environment(container)]
-    uses += [use for volume in fields.items(spec, "volumes") for use in of_volume(volume)]
+    uses = [use for container in fields.items(spec, "containers") for use in iter_env_references(container)]
+    uses += [use for volume in fields.items(spec, "volumes") for use in iter_volume_references(volume)]
     return list(dict.fromkeys(use.name for use in uses if use.kind is kinds.SECRET))

@@ -8,7 +8,7 @@ from math import ceil
 
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.analysers.performance.go_threads import find_excess_threads
-from incident_agents.diagnosis.analysers.performance.suspects import find_slow_workloads, slow_and_throttled
+from incident_agents.diagnosis.analysers.performance.suspects import find_slow_throttled_workloads, find_slow_workloads
 from incident_agents.diagnosis.analysers.running.limit_origins import attribute_to_autoscaler, find_limit_origin
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -57,7 +57,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         fields.name(p): p for w in serving if untargeted or w.ref in find_failure_path(case) for p in w.living
     }
     target_pods = {fields.name(p): p for p in case.target_pods}
-    slow_refs = slow_and_throttled(movements(case))
+    slow_refs = find_slow_throttled_workloads(movements(case))
     slow_dependencies = {
         ref
         for ref in slow_refs

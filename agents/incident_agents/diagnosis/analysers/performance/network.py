@@ -19,8 +19,8 @@ from incident_agents.diagnosis.analysers.performance.suspects import (
     FaultLocation,
     at_node,
     at_workload,
+    find_slow_throttled_workloads,
     find_slow_workloads,
-    slow_and_throttled,
 )
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -105,7 +105,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         return
     ranked = rank_locations(case)
     if not ranked or any(
-        explains(case, ref) for ref in (*_find_cpu_starved(case, metrics), *slow_and_throttled(metrics))
+        explains(case, ref) for ref in (*_find_cpu_starved(case, metrics), *find_slow_throttled_workloads(metrics))
     ):
         return
     best = ranked[0][0]

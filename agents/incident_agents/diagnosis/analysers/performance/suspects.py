@@ -21,7 +21,7 @@ from incident_agents.diagnosis.topology.nodes import list_nodes, workloads_by_no
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
-from incident_commander.evidence.mounts import of_environment
+from incident_commander.evidence.mounts import iter_env_references
 
 _SLOW_FACTOR, _SLOW_INCREASE_MS = 3.0, 40.0
 _SUSTAINED_FACTOR, _SUSTAINED_INCREASE_MS = 1.6, 60.0
@@ -186,7 +186,7 @@ def _may_have_hidden_dependencies(case: Case, workload: Workload) -> bool:
     """
     registries = {w.ref for w in case.workloads if _BACKGROUND_SERVICE.search(w.image)}
     specs = fields.items(workload.living[0], "spec", "containers")
-    secret = any(use.kind is kinds.SECRET for spec in specs for use in of_environment(spec))
+    secret = any(use.kind is kinds.SECRET for spec in specs for use in iter_env_references(spec))
     return secret or bool(calls(case).get(workload.ref, frozenset()) & registries)
 
 
@@ -234,7 +234,7 @@ _MIN_BASELINE_SECONDS = 300.0
 """Length of history before the slowdown that establishes a baseline."""
 
 
-def slow_and_throttled(moved: list[Movement]) -> frozenset[str]:
+def find_slow_throttled_workloads(moved: list[Movement]) -> frozenset[str]:
     """Return the slow workloads that were heavily throttled throughout their series, as new pods have no baseline.
 
     Workloads that were equally throttled while still fast are excluded.

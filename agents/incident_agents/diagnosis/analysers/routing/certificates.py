@@ -64,7 +64,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             name = fields.text(tls, "secretName")
             if name and is_known_absent(case.evidence, kinds.SECRET, fields.namespace(ingress), name):
                 source_namespace = next(iter(secret_holders(case, name)), "")
-                finding = _report_missing_secret(ingress, n, name, fields.words(tls, "hosts"), source_namespace)
+                finding = _report_missing_secret(ingress, n, name, fields.get_strings(tls, "hosts"), source_namespace)
                 finding = _attribute_to_certificate(case, finding, fields.namespace(ingress), name)
                 has_secrets = any(
                     fields.namespace(s) == fields.namespace(ingress) for s in case.evidence.of(kinds.SECRET)

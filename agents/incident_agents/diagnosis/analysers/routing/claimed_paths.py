@@ -148,5 +148,5 @@ def _list_route_claims(case: Case) -> Iterator[_Claim]:
                     continue  # routes that also match a header, method or parameter may share a path
                 path, exact = fields.text(match, "path", "value") or "/", fields.text(match, "path", "type") == "Exact"
                 for gateway in parents:
-                    for host in fields.words(route, "spec", "hostnames"):
+                    for host in fields.get_strings(route, "spec", "hostnames"):
                         yield _Claim(route, host.lower(), path, exact, f"spec.rules[{n}]", service, gateway)

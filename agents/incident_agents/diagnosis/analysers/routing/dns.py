@@ -186,7 +186,9 @@ def _describe_services(count: int) -> str:
 def _describe_custom_resolver(case: Case, pod: Object) -> tuple[str, list[Citation]]:
     """Return a summary suffix and citations if the pod is configured to bypass the cluster DNS."""
     policy = fields.text(pod, "spec", "dnsPolicy")
-    if policy == "None" and set(fields.words(pod, "spec", "dnsConfig", "nameservers")) & _list_cluster_resolvers(case):
+    if policy == "None" and set(fields.get_strings(pod, "spec", "dnsConfig", "nameservers")) & _list_cluster_resolvers(
+        case
+    ):
         return "", []
     if policy == "None" or (policy == "Default" and not fields.flag(pod, "spec", "hostNetwork")):
         citations = [citing.of_object(pod, "spec.dnsPolicy")]
@@ -196,7 +198,7 @@ def _describe_custom_resolver(case: Case, pod: Object) -> tuple[str, list[Citati
     if policy == "ClusterFirst" and fields.flag(pod, "spec", "hostNetwork"):
         citations = [citing.of_object(pod, "spec.dnsPolicy"), citing.of_object(pod, "spec.hostNetwork")]
         return ": with hostNetwork, dnsPolicy ClusterFirst uses the node's resolver", citations
-    if set(fields.words(pod, "spec", "dnsConfig", "nameservers")) - _list_cluster_resolvers(case):
+    if set(fields.get_strings(pod, "spec", "dnsConfig", "nameservers")) - _list_cluster_resolvers(case):
         return ": it has custom nameservers", [citing.of_object(pod, "spec.dnsConfig")]
     return "", []
 
@@ -266,7 +268,7 @@ def _check_pod_specs(case: Case, workloads: list[Workload]) -> Iterator[Finding]
 def _find_shadowing_alias(case: Case, pod: Object) -> tuple[str, list[Citation]] | None:
     namespace = fields.namespace(pod)
     for n, alias in enumerate(fields.items(pod, "spec", "hostAliases")):
-        for host in fields.words(alias, "hostnames"):
+        for host in fields.get_strings(alias, "hostnames"):
             service = case.service_at(Address(host.lower(), None), namespace) if not is_ip(host) else None
             if service is None:
                 continue

@@ -113,7 +113,9 @@ _OWNER_FLAG_DEFAULTS = {"provider": "", "txt-owner-id": "default", "registry": "
 
 def _parse_flags(workload: Workload) -> dict[str, str]:
     containers = fields.items(workload.living[0], "spec", "containers")[:1]
-    pairs = (arg.lstrip("-").partition("=") for container in containers for arg in fields.words(container, "args"))
+    pairs = (
+        arg.lstrip("-").partition("=") for container in containers for arg in fields.get_strings(container, "args")
+    )
     return {name: value for name, _, value in pairs}
 
 
@@ -123,7 +125,7 @@ def _index_by_hostname(case: Case) -> dict[str, Object]:
     for ingress in case.evidence.of(kinds.INGRESS):
         by_host |= {fields.text(rule, "host").lower(): ingress for rule in fields.items(ingress, "spec", "rules")}
     for route in case.evidence.of(kinds.HTTP_ROUTE):
-        by_host |= dict.fromkeys((host.lower() for host in fields.words(route, "spec", "hostnames")), route)
+        by_host |= dict.fromkeys((host.lower() for host in fields.get_strings(route, "spec", "hostnames")), route)
     for service in case.evidence.of(kinds.SERVICE):
         hostnames = fields.strings(service, "metadata", "annotations").get(_HOSTNAME, "")
         by_host |= dict.fromkeys((host.strip().lower() for host in hostnames.split(",") if host.strip()), service)

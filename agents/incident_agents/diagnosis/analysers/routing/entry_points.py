@@ -391,7 +391,7 @@ def _report_rejected_solver(case: Case, ingress: Object, error: str, citation: C
     related = [
         o
         for o in resources(case).values()
-        if hosts & {fields.text(o, "spec", "dnsName"), *fields.words(o, "spec", "dnsNames")}
+        if hosts & {fields.text(o, "spec", "dnsName"), *fields.get_strings(o, "spec", "dnsNames")}
     ]
     host = next(iter(sorted(hosts)), "")
     return build_object_finding(

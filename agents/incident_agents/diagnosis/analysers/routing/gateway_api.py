@@ -143,7 +143,7 @@ def _build_finding(
     route: Object, reason: str, message: str, confidence: int, evidence: list[Citation], facts: Mapping[str, str]
 ) -> Finding:
     kind = fields.text(route, "kind")
-    host = next(iter(fields.words(route, "spec", "hostnames")), fields.name(route))
+    host = next(iter(fields.get_strings(route, "spec", "hostnames")), fields.name(route))
     return build_object_finding(
         Cause.GATEWAY_MISROUTED,
         route,

@@ -185,8 +185,8 @@ def _identify_server(backend: Workload) -> _Server | None:
         " ".join(
             (
                 fields.text(container, "image"),
-                *fields.words(container, "command"),
-                *fields.words(container, "args"),
+                *fields.get_strings(container, "command"),
+                *fields.get_strings(container, "args"),
                 *(fields.text(variable, "name") for variable in fields.items(container, "env")),
             )
         )

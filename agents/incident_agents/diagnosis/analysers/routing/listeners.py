@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.analysers.routing.pasted_services import LOOPBACK, check_pasted_services
 from incident_agents.diagnosis.analysers.routing.within_pods import find_localhost_refusals
-from incident_agents.diagnosis.analysers.running.probe_details import handler, listening, resolve_port
+from incident_agents.diagnosis.analysers.running.probe_details import handler, iter_listening_ports, resolve_port
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.topology import endpoints
@@ -98,7 +98,7 @@ def _build_finding(
     """Report a refusing port. Any of the ``selected`` workloads behind the Service may be the one not listening."""
     name, target = fields.name(service), unprobed.target
     port = fields.items(service, "spec", "ports")[unprobed.n]
-    listeners = list(listening(case, unprobed.pod, unprobed.container))
+    listeners = list(iter_listening_ports(case, unprobed.pod, unprobed.container))
     loopback = [
         citing.of_log(log, line) for number, log, line in listeners if number == target and LOOPBACK.search(line)
     ][:1]

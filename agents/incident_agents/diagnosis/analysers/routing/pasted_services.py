@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.analysers.running.probe_details import listening
+from incident_agents.diagnosis.analysers.running.probe_details import iter_listening_ports
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
@@ -34,7 +34,7 @@ def check_pasted_services(case: Case) -> Iterator[Finding]:
                 listener
                 for pod in workload.living
                 for c in pods.containers(pod)
-                for listener in listening(case, pod, c.name)
+                for listener in iter_listening_ports(case, pod, c.name)
             ]
             if target is not None and listeners:
                 yield from _check_listeners(service, target, workload, listeners)

@@ -97,7 +97,7 @@ def _is_new(case: Case, policy: Object) -> bool:
 
 def _restricts_direction(policy: Object, direction: str) -> bool:
     """Return True if the policy covers the direction, in which case traffic that it does not allow is dropped."""
-    types = [word.lower() for word in fields.words(policy, "spec", "types")]
+    types = [word.lower() for word in fields.get_strings(policy, "spec", "types")]
     spec = fields.mapping(policy, "spec")
     return direction in types if types else direction in spec or f"{direction}Deny" in spec
 
@@ -124,7 +124,7 @@ def _matches_expression(expression: Object, labels: dict[str, str]) -> bool:
     https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#set-based-requirement
     """
     value = labels.get(fields.text(expression, "key").removeprefix("k8s:"))
-    is_listed = value in fields.words(expression, "values")
+    is_listed = value in fields.get_strings(expression, "values")
     return {"In": is_listed, "NotIn": not is_listed, "Exists": value is not None}.get(
         fields.text(expression, "operator"), value is None
     )

@@ -114,7 +114,9 @@ def _find_node_dns_cache(case: Case) -> str:
             continue
         for container in fields.items(spec, "containers"):
             if _NODE_CACHE_NAME.search(f"{workload.name} {fields.text(container, 'image')}"):
-                command_line = " ".join((*fields.words(container, "args"), *fields.words(container, "command")))
+                command_line = " ".join(
+                    (*fields.get_strings(container, "args"), *fields.get_strings(container, "command"))
+                )
                 match = _LINK_LOCAL_IP.search(command_line)
                 return match[0] if match is not None else "169.254.20.10"
     return ""
@@ -140,7 +142,7 @@ def _block_contains(block: dict[str, Any], address: str) -> bool:
             return network.prefixlen == 0 or not network.is_private
         ip = ipaddress.ip_address(address)
         return ip in network and not any(
-            ip in ipaddress.ip_network(part, strict=False) for part in fields.words(block, "except")
+            ip in ipaddress.ip_network(part, strict=False) for part in fields.get_strings(block, "except")
         )
     except ValueError:
         return False
@@ -204,7 +206,7 @@ def _describe_api_server(case: Case) -> tuple[str, list[str], str]:
         if (fields.namespace(part), fields.text(part, "metadata", "labels", "kubernetes.io/service-name"))
         == ("default", "kubernetes")
         for entry in fields.items(part, "endpoints")
-        for address in fields.words(entry, "addresses")
+        for address in fields.get_strings(entry, "addresses")
     ]
     return "the API server", [f"{address}/32" for address in dict.fromkeys((*subsets, *slices))][:3], "443 and 6443"
 
@@ -280,7 +282,7 @@ def _pick_strictest(policies: Sequence[Object], direction: str) -> Object:
 
 
 def _applies(policy: Object, pod: Object, direction: str) -> bool:
-    types = fields.words(policy, "spec", "policyTypes") or ["Ingress"]
+    types = fields.get_strings(policy, "spec", "policyTypes") or ["Ingress"]
     same_namespace = fields.namespace(policy) == fields.namespace(pod)
     return same_namespace and direction in types and _matches(fields.mapping(policy, "spec", "podSelector"), pod)
 

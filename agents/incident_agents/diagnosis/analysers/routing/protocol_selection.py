@@ -112,7 +112,7 @@ def _list_unreachable_services(case: Case, workload: Workload) -> Iterator[tuple
     for indexed_log in case.listen_to(workload):
         for line_group in indexed_log.heard(_DATABASE_UNREACHABLE)[-1:]:
             if indexed_log.recency(line_group.last) >= RECENCY_RECENT:
-                for service, _ in stores.used_by(case, workload, "mysql"):
+                for service, _ in stores.find_used_datastores(case, workload, "mysql"):
                     if service is not None:
                         yield service, None, citing.of_log(indexed_log.log, line_group.line)
 

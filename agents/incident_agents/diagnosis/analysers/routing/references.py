@@ -24,7 +24,7 @@ from incident_agents.diagnosis.topology.configuration import Setting, configured
 from incident_agents.diagnosis.topology.external_hosts import is_external_host
 from incident_agents.diagnosis.topology.names import (
     format_address,
-    in_cluster,
+    is_cluster_host,
     match_services,
     name_keywords,
     nearest,
@@ -201,7 +201,7 @@ def _check_unknown_host(case: Case, workload: Workload, setting: Setting, namesp
     labels = host.split(".")
     if is_ip(host) or host in ("localhost", "kubernetes") or not setting.sure:
         return None
-    if not in_cluster(host, namespace):
+    if not is_cluster_host(host, namespace):
         return _check_namespace(case, workload, setting, namespace)
     if (mismatch := _check_short_name(case, workload, setting)) is not None:
         return mismatch

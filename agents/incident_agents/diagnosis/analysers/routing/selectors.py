@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.analysers.running.probe_details import handler, listening, resolve_port
+from incident_agents.diagnosis.analysers.running.probe_details import handler, iter_listening_ports, resolve_port
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -113,7 +113,7 @@ def _serves_port(case: Case, pod: Object, port: int) -> bool:
         declared = {fields.integer(p, "containerPort") for p in fields.items(container.spec, "ports")}
         if port in declared or port in _list_probe_ports(container):
             return True
-        if any(number == port for number, _, _ in listening(case, pod, container.name)):
+        if any(number == port for number, _, _ in iter_listening_ports(case, pod, container.name)):
             return True
     return False
 

@@ -256,8 +256,8 @@ def _is_port_configured(pod: Object, port: int) -> bool:
         text
         for container in pods.containers(pod)
         for text in (
-            *fields.words(container.spec, "command"),
-            *fields.words(container.spec, "args"),
+            *fields.get_strings(container.spec, "command"),
+            *fields.get_strings(container.spec, "args"),
             *(fields.text(variable, "value") for variable in fields.items(container.spec, "env")),
         )
     )

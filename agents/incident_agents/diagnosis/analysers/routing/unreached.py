@@ -14,7 +14,7 @@ from incident_agents.diagnosis.symptoms.log_matches import MIN_MATCHES
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.configuration import Setting, configured_ports, settings
 from incident_agents.diagnosis.topology.external_hosts import TELEMETRY
-from incident_agents.diagnosis.topology.names import in_cluster, nearest
+from incident_agents.diagnosis.topology.names import is_cluster_host, nearest
 from incident_agents.diagnosis.topology.routes import is_gateway
 from incident_agents.diagnosis.topology.sidecars import find_undeclared_protocol, has_istio_sidecar
 from incident_agents.diagnosis.workload import Workload
@@ -69,7 +69,7 @@ def _find_driver_error(case: Case, workload: Workload) -> tuple[Log, str] | None
 def _report_sole_failing_client(case: Case, workload: Workload, error: tuple[Log, str]) -> Iterator[Finding]:
     """Report a wrong address for the only client that cannot reach a healthy database."""
     for kind in ("mysql", "postgresql"):
-        for service, database in stores.used_by(case, workload, kind)[:1]:
+        for service, database in stores.find_used_datastores(case, workload, kind)[:1]:
             if (
                 database is None
                 or not database.ready
@@ -153,7 +153,7 @@ def _find_unknown_hosts(case: Case, workload: Workload, configured_hosts: set[st
     unresolved: dict[str, list[LoggedConnectionError]] = {}
     for error in case.complaints[workload.ref]:
         host = error.address.host
-        is_candidate = in_cluster(host, namespace) and not is_ip(host) and host not in configured_hosts
+        is_candidate = is_cluster_host(host, namespace) and not is_ip(host) and host not in configured_hosts
         if is_candidate and error.of_name and case.service_at(error.address, namespace) is None:
             unresolved.setdefault(host.split(".")[0], []).append(error)
     for name, errors in unresolved.items():

@@ -10,7 +10,7 @@ from datetime import timedelta
 from incident_agents.diagnosis.analysers.infrastructure.top_consumers import attribute_to_top_consumer
 from incident_agents.diagnosis.analysers.running.idle_replicas import idle_replicas
 from incident_agents.diagnosis.analysers.running.lone_members import lone_members
-from incident_agents.diagnosis.analysers.running.mixed_builds import mixed_builds
+from incident_agents.diagnosis.analysers.running.mixed_builds import find_mixed_builds
 from incident_agents.diagnosis.analysers.running.pasted_logs import check_pasted_logs
 from incident_agents.diagnosis.analysers.running.stopped_tasks import check_stopped_tasks
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
@@ -47,7 +47,7 @@ from incident_commander.evidence.evidence import Log, reference, target_of
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import head_of
-from incident_commander.evidence.logs.levels import relayed
+from incident_commander.evidence.logs.levels import parse_level_prefix
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT, LineGroup
 
 QUESTION = Question(
@@ -84,7 +84,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from attribute_to_top_consumer(case, _check_workloads(case))
     yield from lone_members(case)
     yield from find_split_brain(case)
-    yield from mixed_builds(case)
+    yield from find_mixed_builds(case)
     yield from idle_replicas(case)
     yield from check_stopped_tasks(case)
     yield from check_pasted_logs(case)
@@ -264,7 +264,7 @@ def _find_only_affected_node(case: Case, workload: Workload, errors: list[_Logge
 
 def _is_below_warning(line: str) -> bool:
     head = head_of(line.encode("utf-8", "replace"))
-    return Level.UNKNOWN < max(head.level, relayed(head.message)) < Level.WARN
+    return Level.UNKNOWN < max(head.level, parse_level_prefix(head.message)) < Level.WARN
 
 
 def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: str) -> Finding:
@@ -327,4 +327,6 @@ def _find_responsible_workload(case: Case, workload: Workload, error: KnownError
         return next((w for w in siblings if w is not workload), None) if error.whose not in workload.name else None
     if not error.at_store or stores.kind_of(workload) == error.system:
         return None
-    return next((store for _, store in stores.used_by(case, workload, error.system) if store is not None), None)
+    return next(
+        (store for _, store in stores.find_used_datastores(case, workload, error.system) if store is not None), None
+    )

@@ -66,7 +66,7 @@ def _find_scraped_workloads(case: Case) -> Iterator[Workload]:
 
 
 def _selects(case: Case, monitor: Object, workload: Workload) -> bool:
-    namespaces = fields.words(monitor, "spec", "namespaceSelector", "matchNames") or [fields.namespace(monitor)]
+    namespaces = fields.get_strings(monitor, "spec", "namespaceSelector", "matchNames") or [fields.namespace(monitor)]
     any_namespace = fields.flag(monitor, "spec", "namespaceSelector", "any") is True
     selector = fields.strings(monitor, "spec", "selector", "matchLabels")
     if not any_namespace and workload.namespace not in namespaces:

@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from incident_agents.diagnosis.analysers.running.outdated_configuration import outdated_configuration
+from incident_agents.diagnosis.analysers.running.outdated_configuration import find_stale_configuration
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, find_config_edit
 from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure, measure_failures
 from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
-from incident_agents.diagnosis.symptoms.last_change import followed_by_alert
+from incident_agents.diagnosis.symptoms.last_change import find_alert_after_change
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import NOT_THERE
 from incident_agents.diagnosis.topology.stores import kind_of
@@ -55,7 +55,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload that fails after a ConfigMap edit or still runs with outdated
     configuration.
     """
-    yield from outdated_configuration(case)
+    yield from find_stale_configuration(case)
     for workload in case.workloads:
         unhealthy = case.sick_of(workload)
         not_found = find_recent_matches(case, workload, NOT_THERE) if not kind_of(workload) else []
@@ -112,7 +112,7 @@ def _suggest_helm_rollback(workload: Workload, edit: ConfigEdit) -> dict[str, st
 def _check_ready_pods(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:
     """Yield a finding for ready pods started after the edit. Most applications read configuration only at startup."""
     starts = [fields.moment(pod, "status", "startTime") for pod in workload.ready]
-    alert = followed_by_alert(case, workload, edit.at)
+    alert = find_alert_after_change(case, workload, edit.at)
     if not any(start is not None and start >= edit.at for start in starts):
         return
     if alert is None:

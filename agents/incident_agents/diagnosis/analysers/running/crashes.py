@@ -30,7 +30,7 @@ from incident_agents.diagnosis.symptoms.unseen_mounts import likely_advice
 from incident_agents.diagnosis.topology.cluster_dns import cluster_dns
 from incident_agents.diagnosis.topology.file_servers import network_share
 from incident_agents.diagnosis.topology.nodes import find_system_oom_events
-from incident_agents.diagnosis.topology.stores import find_service_backend, used_by
+from incident_agents.diagnosis.topology.stores import find_service_backend, find_used_datastores
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
@@ -333,7 +333,9 @@ _RUN_LIMIT_FLAG = re.compile(
 
 def _clean_exit_advice(container: pods.Container) -> str:
     """Return advice for exit code 0, naming the run limit flag if the command has one."""
-    command_line = " ".join((*fields.words(container.spec, "command"), *fields.words(container.spec, "args")))
+    command_line = " ".join(
+        (*fields.get_strings(container.spec, "command"), *fields.get_strings(container.spec, "args"))
+    )
     flag = _RUN_LIMIT_FLAG.search(command_line)
     if flag is None:
         return _CLEAN_EXIT_ADVICE
@@ -388,7 +390,12 @@ def _select_cause(case: Case, crash: _Crash, reason: ExitReason | None) -> Cause
 
 def _database_name(case: Case, workload: Workload) -> str:
     """Return the Service name of the workload's relational database, or a generic description."""
-    used = (service for kind in RELATIONAL for service, _ in used_by(case, workload, kind) if service is not None)
+    used = (
+        service
+        for kind in RELATIONAL
+        for service, _ in find_used_datastores(case, workload, kind)
+        if service is not None
+    )
     return fields.name(next(used, None)) or "its database"
 
 

@@ -262,7 +262,7 @@ def _format_limit_with_headroom(size: int) -> str:
 def _list_args_and_env(container: pods.Container) -> Iterator[tuple[str, str]]:
     """Yield the field path and text of the container's command, arguments and environment variables."""
     for part in ("command", "args"):
-        if arguments := fields.words(container.spec, part):
+        if arguments := fields.get_strings(container.spec, part):
             yield part, " ".join(arguments)
     for n, variable in enumerate(fields.items(container.spec, "env")):
         if value := fields.text(variable, "value"):

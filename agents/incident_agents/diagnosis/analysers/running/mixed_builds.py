@@ -25,7 +25,7 @@ _IMMUTABLE_REFERENCE = re.compile(
 """Versions, dates, commits and digests. Differing image IDs for these usually come from registry differences."""
 
 
-def mixed_builds(case: Case) -> Iterator[Finding]:
+def find_mixed_builds(case: Case) -> Iterator[Finding]:
     """Yield a finding for each Deployment container that runs several builds, even without visible impact."""
     for workload in case.workloads:
         template_hashes = {

@@ -29,7 +29,7 @@ _STALE_HOST_CONFIDENCE, _IMPACT_CONFIDENCE = 84, 56
 """Confidence if the workload logs errors about a host that is no longer configured, or is merely affected."""
 
 
-def outdated_configuration(case: Case) -> Iterator[Finding]:
+def find_stale_configuration(case: Case) -> Iterator[Finding]:
     """Yield a finding for each affected workload that has not loaded its current configuration."""
     for workload in case.workloads:
         kind, _, name = find_stale_config(workload).partition("/")

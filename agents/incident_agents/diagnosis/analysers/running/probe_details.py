@@ -164,10 +164,10 @@ def resolve_port(container: dict[str, Any], port: Any) -> int | None:
 
 def listening_ports(case: Case, pod: Object, container: str) -> set[int]:
     """Return the ports that the container listens on according to its log."""
-    return {port for port, _, _ in listening(case, pod, container)}
+    return {port for port, _, _ in iter_listening_ports(case, pod, container)}
 
 
-def listening(case: Case, pod: Object, container: str) -> Iterator[tuple[int, Log, str]]:
+def iter_listening_ports(case: Case, pod: Object, container: str) -> Iterator[tuple[int, Log, str]]:
     """Yield each listening port in the container's logs, with the log and line."""
     for log in case.logs(pod, container):
         for line in log.lines:

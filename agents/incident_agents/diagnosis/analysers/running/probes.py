@@ -25,8 +25,8 @@ from incident_agents.diagnosis.analysers.running.probe_details import (
     FailingProbe,
     difference,
     handler,
+    iter_listening_ports,
     known_ports,
-    listening,
     listening_ports,
     other_protocol,
     passed_before_kill,
@@ -472,13 +472,21 @@ _LOOPBACK = re.compile(r"127\.0\.0\.1|\blocalhost\b|\[::1\]")
 
 def _is_loopback_only(case: Case, failing: FailingProbe, port: int) -> bool:
     """Return True if the application listens only on loopback while the kubelet probes the pod IP."""
-    lines = [line for open_port, _, line in listening(case, failing.pod, failing.container.name) if open_port == port]
+    lines = [
+        line
+        for open_port, _, line in iter_listening_ports(case, failing.pod, failing.container.name)
+        if open_port == port
+    ]
     return not fields.text(handler(failing.spec), "host") and all(_LOOPBACK.search(line) for line in lines)
 
 
 def _has_ip_family_mismatch(case: Case, failing: FailingProbe, port: int) -> bool:
     """Return True if the probe uses IPv6, as for a primary IPv6 pod IP, but the application listens only on IPv4."""
-    lines = [line for open_port, _, line in listening(case, failing.pod, failing.container.name) if open_port == port]
+    lines = [
+        line
+        for open_port, _, line in iter_listening_ports(case, failing.pod, failing.container.name)
+        if open_port == port
+    ]
     probed_host = fields.text(handler(failing.spec), "host") or fields.text(failing.pod, "status", "podIP")
     return ":" in probed_host and all(f"0.0.0.0:{port}" in line for line in lines)
 

@@ -46,7 +46,7 @@ def _read_settings(spec: Mapping[str, Any]) -> dict[str, str]:
     variables = {
         fields.text(variable, "name"): fields.text(variable, "value") for variable in fields.items(spec, "env")
     }
-    text = " ".join((*fields.words(spec, "command"), *fields.words(spec, "args")))
+    text = " ".join((*fields.get_strings(spec, "command"), *fields.get_strings(spec, "args")))
     return variables | {option["name"]: option["value"] for option in _OPTION.finditer(text)}
 
 

@@ -137,8 +137,8 @@ def _allows(role: Object | None, group: str, resource: str, verb: str) -> bool:
     """
     wanted = {"apiGroups": group, "resources": resource, "verbs": verb}
     return any(
-        all({value, "*"} & {*fields.words(rule, key)} for key, value in wanted.items())
-        and not fields.words(rule, "resourceNames")
+        all({value, "*"} & {*fields.get_strings(rule, key)} for key, value in wanted.items())
+        and not fields.get_strings(rule, "resourceNames")
         for rule in fields.items(role, "rules")
     )
 
@@ -167,4 +167,4 @@ def _find_role(case: Case, binding: Object) -> Object | None:
 
 
 def _has_api_group(role: Object, group: str) -> bool:
-    return any(group in fields.words(rule, "apiGroups") for rule in fields.items(role, "rules"))
+    return any(group in fields.get_strings(rule, "apiGroups") for rule in fields.items(role, "rules"))

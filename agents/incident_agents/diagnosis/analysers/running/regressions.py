@@ -24,7 +24,7 @@ from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
-from incident_agents.diagnosis.symptoms.last_change import followed_by_alert
+from incident_agents.diagnosis.symptoms.last_change import find_alert_after_change
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import NOT_THERE
@@ -253,7 +253,7 @@ def _is_remedial_rollback(case: Case, workload: Workload) -> bool:
     fix.
     """
     newest = workload.revisions[0]
-    return newest.again and (newest.since is None or followed_by_alert(case, workload, newest.since) is None)
+    return newest.again and (newest.since is None or find_alert_after_change(case, workload, newest.since) is None)
 
 
 def _build_finding(case: Case, workload: Workload, regression: _Regression, failing_callees: frozenset[str]) -> Finding:

@@ -17,7 +17,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.rescalings import Rescaling, rescaling
+from incident_commander.evidence.rescalings import Rescaling, find_recent_scaling
 from incident_commander.ports import Object
 
 _SCALE_DOWN_CONFIDENCE, _SCALE_UP_CONFIDENCE = 80, 72
@@ -25,10 +25,10 @@ _SCALE_DOWN_CONFIDENCE, _SCALE_UP_CONFIDENCE = 80, 72
 _NO_CONNECTION = phrases("TooManyConnections")
 
 
-def rescaled(case: Case) -> Iterator[Finding]:
+def find_manual_scalings(case: Case) -> Iterator[Finding]:
     """Yield a finding for each manually scaled workload if otherwise unexplained failures followed."""
     for workload in case.workloads if case.evidence.versions else ():
-        change = rescaling(case.evidence, workload.object)
+        change = find_recent_scaling(case.evidence, workload.object)
         if change is None or workload.maker is not None or case.topology.autoscalers(workload.object):
             continue
         candidates = (

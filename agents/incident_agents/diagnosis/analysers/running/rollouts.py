@@ -224,11 +224,11 @@ def _find_paused_owner(case: Case, pod: Object) -> tuple[Object, str] | None:
 def _check_finalizers(case: Case, workload: Workload) -> list[Finding]:
     """Return a finding if a finalizer keeps a deleted pod in Terminating."""
     overdue = [pod for pod in workload.pods if pods.is_stuck_terminating(pod, case.now)]
-    blocked = [pod for pod in overdue if fields.words(pod, "metadata", "finalizers")]
+    blocked = [pod for pod in overdue if fields.get_strings(pod, "metadata", "finalizers")]
     if not blocked:
         return []
     pod, name = blocked[0], fields.name(blocked[0])
-    finalizer = fields.words(pod, "metadata", "finalizers")[0]
+    finalizer = fields.get_strings(pod, "metadata", "finalizers")[0]
     return [
         build_workload_finding(
             Cause.ROLLOUT_STUCK,
@@ -251,7 +251,7 @@ def _check_finalizers(case: Case, workload: Workload) -> list[Finding]:
                     "force-deleting the pod or removing its finalizer before you know what that controller cleans up"
                 ),
             }
-            | tools.advice("Finalizer", pod, " ".join(fields.words(pod, "metadata", "finalizers"))),
+            | tools.advice("Finalizer", pod, " ".join(fields.get_strings(pod, "metadata", "finalizers"))),
         )
     ]
 

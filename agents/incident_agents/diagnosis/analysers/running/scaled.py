@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from incident_agents.diagnosis.analysers.routing.services import find_active_version
 from incident_agents.diagnosis.analysers.running.missing_members import missing_members
-from incident_agents.diagnosis.analysers.running.rescaled import rescaled
+from incident_agents.diagnosis.analysers.running.rescaled import find_manual_scalings
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
@@ -43,7 +43,7 @@ _UNUSED_CONFIDENCE = 46
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for harmful replica changes and for each Deployment or StatefulSet with zero replicas."""
-    yield from rescaled(case)
+    yield from find_manual_scalings(case)
     yield from missing_members(case)
     for workload in case.workloads:
         at_zero = (

@@ -391,8 +391,8 @@ def _list_mismatches(claim: Object, volume: Object) -> list[str]:
         reasons.append("StorageClassMismatch")
     if not matches_selector(fields.strings(volume, "metadata", "labels"), fields.mapping(claim, "spec", "selector")):
         reasons.append("SelectorMismatch")
-    modes = fields.words(claim, "spec", "accessModes")
-    if not set(modes) <= set(fields.words(volume, "spec", "accessModes")):
+    modes = fields.get_strings(claim, "spec", "accessModes")
+    if not set(modes) <= set(fields.get_strings(volume, "spec", "accessModes")):
         reasons.append("AccessModeMismatch")
     requested = fields.quantity(claim, "spec", "resources", "requests", "storage")
     capacity = fields.quantity(volume, "spec", "capacity", "storage")

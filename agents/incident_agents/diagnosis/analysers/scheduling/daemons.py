@@ -34,7 +34,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _check_excluded_nodes(case: Case, workload: Workload) -> Iterator[Finding]:
     template = fields.mapping(workload.object, "spec", "template")
     covered = {fields.text(p, "spec", "nodeName") for p in workload.pods}
-    eligible = placement.allowed(template, case.evidence.of(kinds.NODE))
+    eligible = placement.find_eligible_nodes(template, case.evidence.of(kinds.NODE))
     excluded = [
         (n, taint) for n in eligible if fields.name(n) not in covered and (taint := _find_blocking_taint(template, n))
     ]
@@ -61,5 +61,5 @@ def _check_excluded_nodes(case: Case, workload: Workload) -> Iterator[Finding]:
 
 def _find_blocking_taint(template: Object, node: Object) -> str:
     """Return the first untolerated taint key, or "" if there is none or any of them is a system taint."""
-    keys = placement.untolerated(template, node)
+    keys = placement.find_untolerated_taints(template, node)
     return keys[0] if keys and not any(key.startswith(_SYSTEM_TAINT_PREFIXES) for key in keys) else ""

@@ -186,7 +186,7 @@ def describe_volume_location(case: Case, namespace: str, name: str) -> str:
     for term in fields.items(volume, "spec", "nodeAffinity", "required", "nodeSelectorTerms"):
         for rule in fields.items(term, "matchExpressions"):
             scope = {"zone": "zone", "hostname": "node"}.get(fields.text(rule, "key").rpartition("/")[2])
-            if scope is not None and (values := fields.words(rule, "values")):
+            if scope is not None and (values := fields.get_strings(rule, "values")):
                 return f"{scope} {', '.join(values[:3])}"
     return ""
 
@@ -205,7 +205,7 @@ def _check_topology_spread(case: Case, pod: Object, node: Object) -> Iterator[st
             yield "node(s) didn't match pod topology spread constraints (missing required label)"
             continue
         counts: Counter[str] = Counter()
-        for other in placement.allowed(pod, case.evidence.of(kinds.NODE)):
+        for other in placement.find_eligible_nodes(pod, case.evidence.of(kinds.NODE)):
             if (domain := _get_domain(other, key)) is not None:
                 counts[domain] += sum(_is_selected(rule, pod, p) for p in _get_node_pods(case, other))
         domain_count = counts.get(_get_domain(node, key) or "", 0) + matches_selector(
@@ -217,7 +217,7 @@ def _check_topology_spread(case: Case, pod: Object, node: Object) -> Iterator[st
 
 def _is_selected(rule: dict[str, Any], pod: Object, other: Object) -> bool:
     """Return True if an affinity or spread rule of ``pod`` selects ``other``."""
-    namespaces = fields.words(rule, "namespaces") or [fields.namespace(pod)]
+    namespaces = fields.get_strings(rule, "namespaces") or [fields.namespace(pod)]
     selector = fields.mapping(rule, "labelSelector")
     any_namespace = isinstance(rule.get("namespaceSelector"), dict)
     return (

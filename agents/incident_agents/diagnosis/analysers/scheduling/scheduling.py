@@ -185,7 +185,7 @@ def _add_taint_keys(case: Case, pod: Object, reasons: list[Reason]) -> list[Reas
         schedulable = [
             n for n in case.evidence.of(kinds.NODE) if unnamed and not fields.flag(n, "spec", "unschedulable")
         ]
-        counts = Counter(taints[0] for n in schedulable if (taints := placement.untolerated(pod, n)))
+        counts = Counter(taints[0] for n in schedulable if (taints := placement.find_untolerated_taints(pod, n)))
         with_keys = [reason_of(f"node(s) had untolerated taint {{{taint}}}", nodes) for taint, nodes in counts.items()]
         expanded += [r for r in with_keys if r is not None] or [reason]
     return expanded
@@ -215,7 +215,7 @@ def _mark_background(case: Case, pod: Object, reasons: list[Reason]) -> list[Rea
         irrelevant_cordon = reason.cause is Cause.NODE_CORDONED and bool(nodes) and not cordoned
         background = reason.background or (bool(accepted) and node_mismatch) or irrelevant_cordon
         if reason.cause is Cause.UNSCHEDULABLE_TAINT and narrowed and accepted:
-            keys = {key for n in accepted for key in placement.untolerated(pod, n)}
+            keys = {key for n in accepted for key in placement.find_untolerated_taints(pod, n)}
             background = background or reason.taint not in keys
         marked.append(replace(reason, background=background))
     return marked
@@ -223,7 +223,11 @@ def _mark_background(case: Case, pod: Object, reasons: list[Reason]) -> list[Rea
 
 def _find_eligible_nodes(case: Case, pod: Object) -> list[Object]:
     """Return the nodes that satisfy the pod's selector, node affinity and volume topology."""
-    return [n for n in placement.allowed(pod, case.evidence.of(kinds.NODE)) if filters.can_attach_volumes(case, pod, n)]
+    return [
+        n
+        for n in placement.find_eligible_nodes(pod, case.evidence.of(kinds.NODE))
+        if filters.can_attach_volumes(case, pod, n)
+    ]
 
 
 def _is_dedicated_control_plane(node: Object, nodes: Sequence[Object]) -> bool:

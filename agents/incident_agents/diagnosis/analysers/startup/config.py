@@ -17,7 +17,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.mounts import Use, of_environment, of_volume
+from incident_commander.evidence.mounts import Use, iter_env_references, iter_volume_references
 from incident_commander.evidence.pods import all_containers
 from incident_commander.ports import Object
 
@@ -89,13 +89,13 @@ def _infer_from_spec(case: Case, pod: Object) -> Iterator[tuple[_Missing, str, C
     """Yield missing objects that a waiting pod's spec references. Used when no kubelet message is available."""
     if any(c.waiting in ("ContainerCreating", "PodInitializing") for c in pods.containers(pod)):
         for n, volume in enumerate(fields.items(pod, "spec", "volumes")):
-            for use in of_volume(volume):
+            for use in iter_volume_references(volume):
                 if use.name not in _BUILT_IN_CONFIG_MAPS and _is_required_and_missing(case, pod, use):
                     yield _Missing(use.kind, use.name, ""), "", citing.of_object(pod, f"spec.volumes[{n}].{use.path}")
     for container in pods.containers(pod):
         if container.waiting != "CreateContainerConfigError":
             continue
-        for use in of_environment(container.spec):
+        for use in iter_env_references(container.spec):
             if _is_required_and_missing(case, pod, use):
                 cited = citing.of_object(pod, f"{container.spec_path}.{use.path}")
                 yield _Missing(use.kind, use.name, ""), container.name, cited
@@ -111,9 +111,9 @@ def _is_required_and_missing(case: Case, pod: Object, use: Use) -> bool:
 
 def absent(evidence: Evidence, namespace: str, spec: dict[str, Any]) -> Iterator[tuple[Kind, str]]:
     """Yield the ConfigMaps and Secrets that the pod spec requires and that are known not to exist."""
-    uses = [use for volume in fields.items(spec, "volumes") for use in of_volume(volume)]
+    uses = [use for volume in fields.items(spec, "volumes") for use in iter_volume_references(volume)]
     for container in all_containers(spec):
-        uses += of_environment(container)
+        uses += iter_env_references(container)
     for kind, name in dict.fromkeys((use.kind, use.name) for use in uses if use.needed):
         if name not in _BUILT_IN_CONFIG_MAPS and is_known_absent(evidence, kind, namespace, name):
             yield kind, name

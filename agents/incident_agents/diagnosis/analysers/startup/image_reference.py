@@ -85,7 +85,7 @@ def without_login(case: Case, pod: Object, image: str) -> bool:
     return not pull_secrets(pod) and bool(peers) and all(pull_secrets(p) for p in peers)
 
 
-def logged_in_by_node(case: Case, pod: Object, image: str) -> bool:
+def uses_node_credentials(case: Case, pod: Object, image: str) -> bool:
     """Return True if neither the pod nor the running pods that use its registry have a pull Secret."""
     peers = _running_pods_by_registry(case).get(parse_image(image).host, [])
     return not pull_secrets(pod) and bool(peers) and not any(pull_secrets(p) for p in peers)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from incident_agents.diagnosis.analysers.startup import image_reference
-from incident_agents.diagnosis.analysers.startup.moved_images import moved
+from incident_agents.diagnosis.analysers.startup.moved_images import find_new_location
 from incident_agents.diagnosis.analysers.startup.pull_failures import (
     AMBIGUOUS,
     NETWORK,
@@ -120,7 +120,7 @@ def _build_findings(
         remedy = (
             "" if can_roll_back and failure.cause is Cause.IMAGE_NOT_FOUND else failure.remedy.format_map(placeholders)
         )
-        if failure.cause is Cause.IMAGE_NOT_FOUND and (new_image := moved(image)):
+        if failure.cause is Cause.IMAGE_NOT_FOUND and (new_image := find_new_location(image)):
             remedy = Remedy(
                 explanation="The publisher moved this image.",
                 action=f"Use {new_image[:120]}, a copy in your own registry, or a newer image.",
@@ -222,7 +222,7 @@ def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str,
         f"Add a Secret for {reference.host} to the imagePullSecrets of {workload.short}.",
         target=workload.short,
     )
-    if image_reference.logged_in_by_node(case, pod, image):
+    if image_reference.uses_node_credentials(case, pod, image):
         login = (
             f"Renew the nodes' credentials for {reference.host} (their cloud identity or service principal): other "
             "pods pull from it without a Secret."

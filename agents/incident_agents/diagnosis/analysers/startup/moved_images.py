@@ -18,7 +18,7 @@ _MOVED_PREFIXES = {
 """Maps the old prefix of a fully qualified image name to the new prefix."""
 
 
-def moved(image: str) -> str:
+def find_new_location(image: str) -> str:
     """Return the image's new location, or an empty string if it has not moved."""
     reference = parse_image(image)
     full_name = f"{reference.host}/{reference.repository}{reference.tag}"

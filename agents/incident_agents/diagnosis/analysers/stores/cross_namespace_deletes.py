@@ -52,7 +52,7 @@ def _find_destructive_command(workload: Workload) -> tuple[str, Citation] | None
     for obj, path in _list_pod_spec_paths(workload):
         for n, container in enumerate(fields.items(fields.value(obj, *path), "containers")):
             for key in ("command", "args"):
-                match = _DESTRUCTIVE_COMMAND.search(" ".join(fields.words(container, key)))
+                match = _DESTRUCTIVE_COMMAND.search(" ".join(fields.get_strings(container, key)))
                 if match is not None:
                     return match[0][:_MAX_COMMAND_LENGTH], citing.of_object(
                         obj, f"{'.'.join(path)}.containers[{n}].{key}"

@@ -145,7 +145,10 @@ def _find_dead_consumers(case: Case) -> Iterator[Finding]:
         ]
         if dead is None or not brokers:
             continue
-        server = next((server for _, server in stores.used_by(case, workload, brokers[0]) if server is not None), None)
+        server = next(
+            (server for _, server in stores.find_used_datastores(case, workload, brokers[0]) if server is not None),
+            None,
+        )
         yield build_workload_finding(
             Cause.MESSAGE_QUEUE_BACKLOG,
             workload,
@@ -248,7 +251,7 @@ def _list_candidate_servers(case: Case, errors: _ErrorGroup) -> dict[str, _Serve
     used: dict[str, _Server] = {}
     possible = RELATIONAL if errors.kind == POOL else (errors.kind,)
     for kind in [k for k in possible if stores.references_datastore(case, errors.workload, k)] or possible:
-        for service, server in stores.used_by(case, errors.workload, kind):
+        for service, server in stores.find_used_datastores(case, errors.workload, kind):
             used.setdefault(server.ref if server is not None else reference(service or {}), (service, server))
     mentioned = {
         ref: pair for ref, pair in used.items() if any(_mentions_server(line, *pair) for _, line in errors.samples)

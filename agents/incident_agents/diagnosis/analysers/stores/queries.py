@@ -95,7 +95,7 @@ def _find_slow_workloads(case: Case) -> frozenset[str]:
 
 def _identify_database(case: Case, caller: Workload, with_slow_log: set[str]) -> list[tuple[Object | None, Workload]]:
     """Return the client's only database, or its only one that logs slow queries. The list is empty if ambiguous."""
-    used = [pair for kind in _DATABASE_KINDS for pair in stores.used_by(case, caller, kind)]
+    used = [pair for kind in _DATABASE_KINDS for pair in stores.find_used_datastores(case, caller, kind)]
     databases = {
         server.ref: (service, server)
         for service, server in used

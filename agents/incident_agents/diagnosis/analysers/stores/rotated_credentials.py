@@ -15,7 +15,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.mounts import of_environment, read_by
+from incident_commander.evidence.mounts import iter_env_references, read_by
 from incident_commander.evidence.owners import claims_of
 
 
@@ -38,7 +38,7 @@ def find_rotation(case: Case, workload: Workload, refused: Sequence[str]) -> Rot
     for pod in (pod for pod in workload.living if any(reference(pod) in ref for ref in refused)):
         for container in pods.containers(pod):
             started = fields.moment(container.status, "state", "running", "startedAt")
-            for use in of_environment(container.spec):
+            for use in iter_env_references(container.spec):
                 source = case.find(use.kind, fields.namespace(pod), use.name)
                 edit = last_edit(source)
                 if source is not None and edit is not None and started is not None and edit.at > started:

@@ -11,7 +11,7 @@ from incident_agents.diagnosis.metrics.exporters.series import (
     Conversions,
     Recorded,
     build_reading,
-    by_subject,
+    group_by_subject,
     pod_of,
     ratio,
     sum_rates,
@@ -83,7 +83,7 @@ def nodes(metrics: ByMetric) -> Conversions:
     """
     if _NODE_CPU in metrics:
         readings = []
-        for group in by_subject(metrics[_NODE_CPU]).values():
+        for group in group_by_subject(metrics[_NODE_CPU]).values():
             idle = dict(sum_rates(s for s in group if s.labels.get("mode") == "idle"))
             modes = {s.labels.get("mode") for s in group}
             cores = len({s.labels.get("cpu") for s in group if s.labels.get("mode") == "idle"})
@@ -92,9 +92,9 @@ def nodes(metrics: ByMetric) -> Conversions:
             readings.append(build_reading(group, Measure.CPU, busy, "percent"))
         yield [_NODE_CPU], readings
     if _RETRANSMITTED in metrics:
-        sent = {subject: sum_rates(group) for subject, group in by_subject(metrics.get(_SENT, ())).items()}
+        sent = {subject: sum_rates(group) for subject, group in group_by_subject(metrics.get(_SENT, ())).items()}
         readings = []
-        for subject, group in by_subject(metrics[_RETRANSMITTED]).items():
+        for subject, group in group_by_subject(metrics[_RETRANSMITTED]).items():
             fraction = ratio(sum_rates(group), sent.get(subject, ()))
             points, unit = (fraction, "ratio") if fraction else (sum_rates(group), "per second")
             readings.append(build_reading(group, Measure.RETRANSMISSIONS, points, unit))

@@ -17,7 +17,7 @@ from incident_agents.diagnosis.metrics.exporters.series import (
     Reading,
     Recorded,
     build_reading,
-    by_subject,
+    group_by_subject,
     ratio,
     sum_rates,
 )
@@ -90,7 +90,9 @@ def _is_counter(metric: str, series: Sequence[Recorded]) -> bool:
 def _derive_latencies(base: str, family: _Family) -> Iterator[Reading]:
     """Yield each subject's latency: the mean if sum and count exist, otherwise p90 or the nearest quantile."""
     unit = milliseconds(base)
-    sums, counts, buckets, quantiles = (by_subject(family[part]) for part in ("sum", "count", "bucket", "quantile"))
+    sums, counts, buckets, quantiles = (
+        group_by_subject(family[part]) for part in ("sum", "count", "bucket", "quantile")
+    )
     for subject in dict.fromkeys((*sums, *buckets, *quantiles)):
         points: list[tuple[float, float]] = []
         source: Recorded | None = None
@@ -114,7 +116,7 @@ def _is_in_seconds(buckets: Sequence[Recorded]) -> bool:
 
 
 def _derive_rates(series: Sequence[Recorded]) -> Iterator[Reading]:
-    for group in by_subject(series).values():
+    for group in group_by_subject(series).values():
         if not (total := sum_rates(group)):
             continue
         yield build_reading(group, Measure.REQUESTS, total, "requests per second")

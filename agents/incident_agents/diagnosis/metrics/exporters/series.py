@@ -134,7 +134,7 @@ Conversions = Iterator[tuple[Iterable[str], list[Reading]]]
 ByMetric = Mapping[str, Sequence[Recorded]]
 
 
-def by_subject(series: Iterable[Recorded]) -> dict[str, list[Recorded]]:
+def group_by_subject(series: Iterable[Recorded]) -> dict[str, list[Recorded]]:
     """Group series by subject. If a mesh reports both sides of a call, use only the server side."""
     groups = group_by((entry for entry in series if entry.subject), lambda entry: entry.subject)
     return {subject: _prefer_server_side(group) for subject, group in groups.items()}

@@ -24,7 +24,7 @@ _DONE = re.compile(r"\b(?:unchanged|configured|created|pruned|replaced|serversid
 """The end of a message for a successfully synced resource."""
 
 
-def described(root: Node, lines: Sequence[str]) -> Object | None:
+def parse_details(root: Node, lines: Sequence[str]) -> Object | None:
     """Parse ``argocd app get`` output, or return None for other output."""
     if "Sync Status" not in root or "Health Status" not in root:
         return None
@@ -70,7 +70,7 @@ def _parse_resources(rows: Sequence[Mapping[str, str]]) -> Iterator[Object]:
         yield {**names, "status": "SyncFailed" if refused else row.get("STATUS", ""), "message": message}
 
 
-def listed(rows: Sequence[Mapping[str, str]]) -> list[Object]:
+def parse_rows(rows: Sequence[Mapping[str, str]]) -> list[Object]:
     """Parse ``argocd app list`` rows. The NAMESPACE column is the destination namespace."""
     applications = []
     for row in rows:

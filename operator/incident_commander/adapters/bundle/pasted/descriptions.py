@@ -20,7 +20,7 @@ from incident_commander.adapters.bundle.pasted.configuration import (
     storage_class,
 )
 from incident_commander.adapters.bundle.pasted.containers import access_modes, container, number, status, volume
-from incident_commander.adapters.bundle.pasted.events import described
+from incident_commander.adapters.bundle.pasted.events import parse_described_event
 from incident_commander.adapters.bundle.pasted.networks import (
     address,
     endpoint_slice,
@@ -59,10 +59,10 @@ def objects_in(
         root = tree([f"Name: {name}", *lines])
     elif "Name" not in root and asked is not None and name:
         involved = {**_type_meta(asked), "metadata": {"name": name, "namespace": place if asked.namespaced else ""}}
-        return [described(row, involved, at) for row in root.rows("Events")], ""
+        return [parse_described_event(row, involved, at) for row in root.rows("Events")], ""
     obj = (
-        applications.described(root, lines)
-        or releases.described(root, place, at)
+        applications.parse_details(root, lines)
+        or releases.parse_status(root, place, at)
         or _parse_data_object(root, lines)
         or _parse_custom_resource(root, asked)
         or _parse_built_in(root, asked)
@@ -76,7 +76,7 @@ def objects_in(
         obj,
         *_lease(root),
         *_extract_backends(root, obj),
-        *(described(row, obj, at) for row in root.rows("Events")),
+        *(parse_described_event(row, obj, at) for row in root.rows("Events")),
     ], ""
 
 

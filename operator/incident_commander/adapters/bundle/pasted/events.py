@@ -15,7 +15,7 @@ _AGE = re.compile(r"(?P<last>\S+)(?: \(x(?P<count>\d+) over (?P<first>\S+)\))?")
 _FIELD = re.compile(r"(?P<path>spec\.\w+\{[^}]+\}): (?P<message>.*)", re.DOTALL)
 
 
-def described(row: Mapping[str, str], about: Object, at: datetime) -> Object:
+def parse_described_event(row: Mapping[str, str], about: Object, at: datetime) -> Object:
     """Parse a described event: ``Warning  BackOff  2m (x5 over 10m)  kubelet  spec.containers{web}: ...``."""
     age = _AGE.match(row.get("Age", ""))
     field = _FIELD.fullmatch(message := row.get("Message", ""))
@@ -26,7 +26,7 @@ def described(row: Mapping[str, str], about: Object, at: datetime) -> Object:
     return event(row.get("Type", ""), row.get("Reason", ""), message, row.get("From", ""), involved, times, at)
 
 
-def listed(row: Mapping[str, str], kind: Kind | None, namespace: str, at: datetime) -> Object:
+def parse_event_row(row: Mapping[str, str], kind: Kind | None, namespace: str, at: datetime) -> Object:
     """Parse a row of ``kubectl get events``. ``kind`` is the kind in the OBJECT column."""
     named, _, name = row.get("OBJECT", "").partition("/")
     involved = {"kind": kind.kind if kind is not None else named.capitalize(), "name": name, "namespace": namespace}

@@ -29,7 +29,7 @@ _ROWS = tuple(
 _GAP = 3
 
 
-def heading(line: str) -> str:
+def infer_heading(line: str) -> str:
     """Return the heading for a table row, or an empty string if the line is not a known row."""
     row = next((match for pattern in _ROWS if (match := pattern.fullmatch(line.rstrip())) is not None), None)
     text = ""

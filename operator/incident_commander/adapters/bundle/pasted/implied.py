@@ -29,7 +29,7 @@ _WAITING = {
 }
 
 
-def of_logs(logs: Mapping[LogRef, Sequence[str]], at: datetime) -> Iterator[Object]:
+def infer_pods_from_logs(logs: Mapping[LogRef, Sequence[str]], at: datetime) -> Iterator[Object]:
     """Yield a pod for each log source. A log that ends in a panic or uncaught exception implies a crash loop."""
     by_pod: dict[tuple[str, str], dict[str, Object]] = {}
     for source, lines in logs.items():
@@ -46,7 +46,7 @@ def of_logs(logs: Mapping[LogRef, Sequence[str]], at: datetime) -> Iterator[Obje
         yield _build_pod(namespace, name, {**status, "containerStatuses": list(containers.values())})
 
 
-def of_events(events: Iterable[Object]) -> Iterator[Object]:
+def infer_pods_from_events(events: Iterable[Object]) -> Iterator[Object]:
     """Yield pods in the state implied by their newest failure event, unless they started afterwards."""
     by_pod: dict[tuple[str, str], list[Object]] = {}
     for event in sorted(events, key=lambda item: fields.text(item, "lastTimestamp"), reverse=True):

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from incident_commander.adapters.bundle.pasted.commands import Command
 from incident_commander.adapters.bundle.pasted.owners import WORKLOADS, deployment_of, is_of
-from incident_commander.adapters.bundle.pasted.resources import named
+from incident_commander.adapters.bundle.pasted.resources import find_kind
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.logs.heads import Head, Kind, head_of
@@ -84,7 +84,7 @@ def find_log_command(lines: Sequence[str], above: Command | None, visited: Seque
 def _select_pod(command: Command, pods: Sequence[Object], services: Sequence[Object]) -> Object:
     """Return the pod selected by a command's name, workload or labels, or else the only unready pod."""
     pods = [pod for pod in pods if command.namespace in ("", fields.namespace(pod))]
-    kind, name = named(command.kind), command.name
+    kind, name = find_kind(command.kind), command.name
     if name and kind in WORKLOADS:
         members = (pod for pod in pods if is_of(fields.name(pod), kind, name))
         return next(members, {"metadata": {"name": name}})

@@ -70,7 +70,7 @@ def is_of(pod: str, kind: Kind, name: str) -> bool:
     return cut or re.fullmatch(re.escape(name) + _SUFFIXES[kind], pod) is not None
 
 
-def adopt_asked(all_pods: Iterable[Object], kind: Kind, namespace: str, name: str) -> None:
+def assign_to_requested_workload(all_pods: Iterable[Object], kind: Kind, namespace: str, name: str) -> None:
     """Assign matching ownerless pods to the workload in a command. An unnamed pod has the workload's name."""
     for pod in all_pods:
         pod_name = fields.name(pod)
@@ -85,7 +85,7 @@ def deployment_of(pod: str) -> str:
     return match["name"] if match is not None else ""
 
 
-def named_owners(all_pods: Iterable[Object]) -> Iterator[tuple[Kind, Object]]:
+def infer_owners(all_pods: Iterable[Object]) -> Iterator[tuple[Kind, Object]]:
     """Yield the pods' inferred owners with replica counts. Ownerless pods are linked to their ReplicaSet."""
     by_owner: dict[tuple[Kind, str, str], tuple[Object, list[Object]]] = {}
     for pod in all_pods:
@@ -152,7 +152,7 @@ def _count_replicas(members: list[Object]) -> Object:
     }
 
 
-def refused_owners(events: Iterable[Object]) -> Iterator[tuple[Kind, Object]]:
+def infer_owners_from_events(events: Iterable[Object]) -> Iterator[tuple[Kind, Object]]:
     """Yield ReplicaSets and Deployments from FailedCreate events, since they have no pods to infer them from."""
     for event in events:
         involved = fields.mapping(event, "involvedObject")

@@ -29,11 +29,17 @@ from incident_commander.adapters.bundle.pasted.completing import (
 from incident_commander.adapters.bundle.pasted.cron_runs import adopt_runs, past_runs
 from incident_commander.adapters.bundle.pasted.held import MemoryFolder
 from incident_commander.adapters.bundle.pasted.logs import find_log_command, is_log, logs_of
-from incident_commander.adapters.bundle.pasted.owners import WORKLOADS, adopt, adopt_asked, named_owners, refused_owners
+from incident_commander.adapters.bundle.pasted.owners import (
+    WORKLOADS,
+    adopt,
+    assign_to_requested_workload,
+    infer_owners,
+    infer_owners_from_events,
+)
 from incident_commander.adapters.bundle.pasted.pieces import Form, Piece, pieces
 from incident_commander.adapters.bundle.pasted.plain import normalise_punctuation, plain_lines
-from incident_commander.adapters.bundle.pasted.quoted import quoted_in
-from incident_commander.adapters.bundle.pasted.resources import named, resource
+from incident_commander.adapters.bundle.pasted.quoted import extract_quoted_events
+from incident_commander.adapters.bundle.pasted.resources import find_kind, resource
 from incident_commander.adapters.bundle.pasted.times import stamp
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
@@ -104,7 +110,7 @@ class _ParsedObjects:
         return [obj for (obj_kind, _, _), obj in self.objects.items() if obj_kind is kind]
 
 
-def pasted(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle:
+def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle:
     """Build a bundle from named texts. Raises ``BundleError`` if none of the input is recognised."""
     sections = [piece for _, content in contents for piece in pieces(plain_lines(content))]
     namespace = _infer_namespace(sections)
@@ -150,7 +156,7 @@ def _collect_logs(
         log_namespace = (command and command.namespace) or namespace
         for container, lines in logs_of(piece.lines, command, log_namespace, pods, services).items():
             logs.setdefault(container, []).extend(map(normalise_punctuation, lines))
-            if command is not None and (kind := named(command.kind)) in WORKLOADS:
+            if command is not None and (kind := find_kind(command.kind)) in WORKLOADS:
                 parsed.workloads[kind, container.namespace, command.name] = None
     return logs
 
@@ -163,7 +169,7 @@ def _add_mentioned_objects(
     if not events and not parsed.asked.get(kinds.EVENT):
         unready = [pod for pod in parsed.of(kinds.POD) if fields.condition(pod, "Ready").get("status") != "True"]
         if len(unready) == 1 or not parsed.asked.get(kinds.POD):
-            events = list(quoted_in(prose, fields.name(unready[0]) if unready else UNNAMED, namespace, at))
+            events = list(extract_quoted_events(prose, fields.name(unready[0]) if unready else UNNAMED, namespace, at))
     ingresses = [ingress for lines in logs.values() for ingress in logged.ingresses_in(lines)]
     if events:
         parsed.add(kinds.EVENT, events, whole=False)
@@ -175,14 +181,14 @@ def _add_implied(parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], a
     """Add objects inferred from logs and events, and the pods' owners."""
     events = parsed.of(kinds.EVENT)
     if not parsed.asked.get(kinds.POD):  # with a complete pod list, pods seen only in events were deleted
-        parsed.add(kinds.POD, implied.of_events(events), whole=False)
-    parsed.add(kinds.POD, implied.of_logs(logs, at), whole=False)
-    for kind, obj in reported.of_events(events):
+        parsed.add(kinds.POD, implied.infer_pods_from_events(events), whole=False)
+    parsed.add(kinds.POD, implied.infer_pods_from_logs(logs, at), whole=False)
+    for kind, obj in reported.infer_objects_from_events(events):
         _add_reported(parsed, kind, obj, events, at)
     mark_unscheduled_pods(parsed.of(kinds.POD), events)
     mark_gated_pods(parsed.of(kinds.POD), events)
     for workload in parsed.workloads:
-        adopt_asked(parsed.of(kinds.POD), *workload)
+        assign_to_requested_workload(parsed.of(kinds.POD), *workload)
     if runs := list(past_runs(parsed.of(kinds.POD))):
         parsed.add(kinds.JOB, runs, whole=parsed.asked[kinds.POD])
     adopt_runs(parsed.of(kinds.JOB))
@@ -192,7 +198,7 @@ def _add_implied(parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], a
         obj for obj in parsed.of(kinds.SERVICE) if (fields.namespace(obj), fields.name(obj)) not in with_endpoints
     ]
     settle_selectors(without_endpoints, parsed.of(kinds.POD), whole=parsed.asked[kinds.POD])
-    for kind, owner in [*named_owners(parsed.of(kinds.POD)), *refused_owners(events)]:
+    for kind, owner in [*infer_owners(parsed.of(kinds.POD)), *infer_owners_from_events(events)]:
         if fields.mapping(parsed.objects.get((kind, fields.namespace(owner), fields.name(owner)), {}), "status"):
             owner.pop("status", None)  # keep the reported status, even if it has zero ready replicas
         parsed.add(kind, [owner], whole=parsed.asked[kinds.POD])
@@ -213,7 +219,7 @@ def _add_reported(parsed: _ParsedObjects, kind: Kind, obj: Object, events: Seque
 
 def _add_rest(piece: Piece, read: _ParsedObjects) -> None:
     """Record text that is not a log as an empty list ("No resources found") or as a gap."""
-    kind = named(piece.command.kind) if piece.command is not None else None
+    kind = find_kind(piece.command.kind) if piece.command is not None else None
     if kind is not None and piece.command is not None and _first_line(piece).startswith(_NONE):
         read.add(kind, [], whole=not piece.command.narrowed)
     else:
@@ -242,7 +248,7 @@ def _infer_namespace(sections: Sequence[Piece]) -> str:
     """Infer the default namespace from commands, else from objects. Tables and logs do not show it."""
     commands = [piece.command for piece in sections if piece.command is not None]
     # If only some commands name kube-system, the others target a different namespace.
-    unscoped_kinds = (named(command.kind) for command in commands if not command.namespace)
+    unscoped_kinds = (find_kind(command.kind) for command in commands if not command.namespace)
     elsewhere = any(kind is not None and kind.namespaced for kind in unscoped_kinds)
     from_commands = (command.namespace for command in commands if not (elsewhere and command.namespace == SYSTEM))
     from_output = (_NAMESPACE_LINE.match(line) for piece in sections if piece.form in _ORDER for line in piece.lines)

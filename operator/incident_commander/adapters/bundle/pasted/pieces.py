@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 from incident_commander.adapters.bundle.pasted.commands import Command, command_in
 from incident_commander.adapters.bundle.pasted.fragments import fragment_at
-from incident_commander.adapters.bundle.pasted.headless import heading
+from incident_commander.adapters.bundle.pasted.headless import infer_heading
 from incident_commander.adapters.bundle.pasted.plain import normalise_punctuation
 from incident_commander.adapters.bundle.pasted.selected import is_selected
 
@@ -99,7 +99,7 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
             if any(current.lines):
                 yield current
             current = Piece(form, above if form is not Form.TEXT else None)
-            if form is Form.TABLE and (cut_off := heading(line)):
+            if form is Form.TABLE and (cut_off := infer_heading(line)):
                 current.lines.append(cut_off)
         if line:
             line = " " * current.moved + (line.replace("\t", "  ") if current.form is Form.TABLE else line)
@@ -143,7 +143,7 @@ def _detect_boundary(line: str, lines: Sequence[str], index: int, current: Piece
     after_describe = current.form is Form.TEXT and current.command is not None and current.command.described
     if after_describe and _SECTION.fullmatch(line):
         return Form.DESCRIPTION
-    if current.form is not Form.TABLE and heading(line):
+    if current.form is not Form.TABLE and infer_heading(line):
         return Form.TABLE
     if not line:
         return Form.TEXT if current.form is Form.TABLE else None

@@ -27,7 +27,7 @@ _SIGNS = ("nodes are available: ", "volume", " probe ", "pod sandbox", "pull", "
 _MAX_EVENTS = 20
 
 
-def quoted_in(lines: Iterable[str], pod: str, namespace: str, at: datetime) -> Iterator[Object]:
+def extract_quoted_events(lines: Iterable[str], pod: str, namespace: str, at: datetime) -> Iterator[Object]:
     """Yield a limited number of distinct Events for the pod from quoted messages."""
     seen: set[str] = set()
     for line in lines:

@@ -33,7 +33,7 @@ _PRESSURE_BY_REASON = {"NodeHasInsufficientMemory": "MemoryPressure", "NodeHasIn
 _FULL = frozenset(("NodeHasDiskPressure", "FreeDiskSpaceFailed", "ImageGCFailed"))
 
 
-def of_events(events: Iterable[Object]) -> Iterator[tuple[Kind, Object]]:
+def infer_objects_from_events(events: Iterable[Object]) -> Iterator[tuple[Kind, Object]]:
     """Yield the kind and inferred state of each failing object."""
     by_object: dict[tuple[Kind, str, str], list[Object]] = {}
     ordered = sorted(events, key=lambda item: fields.text(item, "lastTimestamp"), reverse=True)

@@ -97,7 +97,7 @@ def _index_custom_kinds() -> dict[str, Kind]:
 
 
 @lru_cache(1024)
-def named(word: str) -> Kind | None:
+def find_kind(word: str) -> Kind | None:
     """Return the known kind for a resource name, or None."""
     wanted = word.lower()
     known = (
@@ -116,7 +116,7 @@ _NO_CUSTOM = frozenset(("", "all", "componentstatuses", "componentstatus", "cs",
 @lru_cache(1024)
 def resource(word: str) -> Kind | None:
     """Return the kind for a resource name, guessing unknown ones such as ``widgets.example.org``."""
-    kind = named(word)
+    kind = find_kind(word)
     if kind is not None or word.lower() in _NO_CUSTOM or not word.replace("-", "").replace(".", "").isalnum():
         return kind
     plural, _, group = word.lower().partition(".")

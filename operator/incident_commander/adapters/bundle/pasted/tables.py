@@ -58,9 +58,9 @@ def objects_of(
     rows = table(lines)
     columns = rows[0].keys() if rows else frozenset()
     if columns >= _APPLICATION_COLUMNS:
-        return applications.APPLICATION, applications.listed(rows)
+        return applications.APPLICATION, applications.parse_rows(rows)
     if columns >= _RELEASE_COLUMNS:
-        return releases.RELEASE, releases.listed(rows, command.name if command is not None else "", namespace, at)
+        return releases.RELEASE, releases.parse_rows(rows, command.name if command is not None else "", namespace, at)
     kind = _detect_kind(rows[0], resource(command.kind) if command is not None else None) if rows else None
     if kind is None:
         return None, []
@@ -68,7 +68,7 @@ def objects_of(
         involved_kinds = (resource(row.get("OBJECT", "").partition("/")[0]) for row in rows)
         namespaces = (row.get("NAMESPACE", namespace) for row in rows)
         return kind, [
-            events.listed(row, item, scope, at)
+            events.parse_event_row(row, item, scope, at)
             for row, item, scope in zip(rows, involved_kinds, namespaces, strict=True)
         ]
     # With --watch, a row is repeated on every change.

@@ -17,18 +17,18 @@ from incident_commander.adapters.telemetry.instruments import (
 from incident_commander.adapters.telemetry.instruments.instrument import Instrument
 
 
-def declared(module: ModuleType) -> tuple[Instrument[Any], ...]:
+def list_instruments(module: ModuleType) -> tuple[Instrument[Any], ...]:
     """Return the instruments declared in a module."""
     return tuple(value for value in vars(module).values() if isinstance(value, Instrument))
 
 
 CHAPTERS: dict[str, tuple[Instrument[Any], ...]] = {
-    "Incidents and remediation": declared(incidents),
-    "Agents and consensus": declared(consensus),
-    "Change journal": declared(changes),
-    "Language models": declared(models),
-    "Audit events": declared(audit),
-    "The gateway": declared(gateway),
-    "Every process": declared(process),
+    "Incidents and remediation": list_instruments(incidents),
+    "Agents and consensus": list_instruments(consensus),
+    "Change journal": list_instruments(changes),
+    "Language models": list_instruments(models),
+    "Audit events": list_instruments(audit),
+    "The gateway": list_instruments(gateway),
+    "Every process": list_instruments(process),
 }
 CATALOGUE: tuple[Instrument[Any], ...] = tuple(instrument for chapter in CHAPTERS.values() for instrument in chapter)
