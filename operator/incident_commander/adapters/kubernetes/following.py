@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import asyncio
 import enum
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
 from incident_commander.adapters.kubernetes.transport import Identity, Transport, decode
 from incident_commander.api.kinds import Kind
-from incident_commander.errors import Conflict, Throttled, Unavailable
+from incident_commander.errors import ClusterError, Conflict, Throttled, Unavailable
 from incident_commander.ports import Object
 
 METADATA_ONLY = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
@@ -43,9 +43,20 @@ class WatchEvent(NamedTuple):
 
 
 async def follow(
-    transport: Transport, identity: Identity, kind: Kind, *, labels: str = "", metadata_only: bool = False
+    transport: Transport,
+    identity: Identity,
+    kind: Kind,
+    *,
+    labels: str = "",
+    metadata_only: bool = False,
+    namespace: str | None = None,
+    on_connection: Callable[[bool], None] = lambda _: None,
 ) -> AsyncIterator[WatchEvent]:
-    """List and watch indefinitely. A failed list raises ``ClusterError``; interrupted watches resume with backoff."""
+    """List and watch indefinitely. A failed list raises ``ClusterError``; interrupted watches resume with backoff.
+
+    ``on_connection`` receives whether each attempt to open the watch succeeded.
+    """
+    path = kind.path(namespace)
     lists = replace(identity, accept=METADATA_ONLY.format("List")) if metadata_only else identity
     watches = replace(identity, accept=METADATA_ONLY.format("")) if metadata_only else identity
     selector = {"labelSelector": labels} if labels else {}
@@ -58,19 +69,21 @@ async def follow(
                     **selector,
                     **({"continue": token} if token else {}),
                 }
-                page = decode(f"GET {kind.path()}", await transport.read(lists, kind.path(), query))
+                page = decode(f"GET {path}", await transport.read(lists, path, query))
                 meta = page.get("metadata") or {}
                 token, since = meta.get("continue") or "", str(meta.get("resourceVersion") or "0")
                 yield WatchEvent(WatchEventType.LISTED, page.get("items") or [])
         except Conflict as error:
             if error.status != _GONE:
                 raise
-            raise Unavailable(f"GET {kind.path()}: changed faster than it could be listed", reason="Expired") from error
+            raise Unavailable(f"GET {path}: changed faster than it could be listed", reason="Expired") from error
         yield WatchEvent(WatchEventType.ALL_LISTED)
         backoff = _MIN_BACKOFF_SECONDS
         while since:
             try:
-                async for event in _watch(transport, watches, kind, {**selector, "resourceVersion": since}):
+                async for event in _watch(
+                    transport, watches, path, {**selector, "resourceVersion": since}, on_connection
+                ):
                     backoff = _MIN_BACKOFF_SECONDS
                     obj: Object = event.get("object") or {}
                     if event.get("type") == "ERROR":
@@ -90,9 +103,20 @@ async def follow(
 
 
 async def _watch(
-    transport: Transport, identity: Identity, kind: Kind, parameters: Mapping[str, str]
+    transport: Transport,
+    identity: Identity,
+    path: str,
+    parameters: Mapping[str, str],
+    on_connection: Callable[[bool], None],
 ) -> AsyncIterator[Object]:
     query: dict[str, str | int] = {"watch": 1, "allowWatchBookmarks": "true", "timeoutSeconds": _WATCH_SECONDS}
-    async for line in transport.stream(identity, kind.path(), {**query, **parameters}):
+    lines = transport.stream(identity, path, {**query, **parameters})
+    try:
+        await anext(lines)
+    except ClusterError:
+        on_connection(False)
+        raise
+    on_connection(True)
+    async for line in lines:
         if line.strip():
-            yield decode(f"GET {kind.path()}", line)
+            yield decode(f"GET {path}", line)

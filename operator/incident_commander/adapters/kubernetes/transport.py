@@ -9,8 +9,9 @@ from __future__ import annotations
 import asyncio
 import json
 import random
+import re
 from collections.abc import AsyncIterator, Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from types import MappingProxyType
 from typing import Any
 from urllib.parse import urlencode
@@ -76,13 +77,25 @@ def _ignore_outcome(problem: str, seconds: float) -> None:
 class Identity:
     """The client identity and ``Accept`` header for requests.
 
-    ``impersonate`` is a user name such as ``system:serviceaccount:ns:name``.
+    ``impersonate`` is a user name such as ``system:serviceaccount:ns:name``. ``token`` is a caller's bearer token;
+    it needs ``Transport.without_credentials``. Raises ``Forbidden`` for a blank or malformed name or token.
     """
 
     user_agent: str = "incident-commander"
     impersonate: str | None = None
     observe: RequestObserver = _ignore_request
     accept: str = "application/json"
+    groups: tuple[str, ...] = ()
+    token: str | None = field(default=None, repr=False)
+
+    def __post_init__(self) -> None:
+        # The API server trims headers and ignores an empty Impersonate-User, so the process would act as itself.
+        if self.impersonate is not None or self.groups:
+            for name in (self.impersonate, *self.groups):
+                if not name or name != name.strip() or not name.isprintable():
+                    raise errors.Forbidden(f"cannot impersonate {name!r}: the name is blank or malformed")
+        if self.token is not None and not re.fullmatch(r"[!-~]+", self.token):
+            raise errors.Forbidden("the bearer token is blank or malformed", status=401, reason="Unauthorized")
 
 
 class Transport:
@@ -133,6 +146,20 @@ class Transport:
                 f"no API server: kubeconfig {where} cannot be used with context {name} ({error}). Set KUBECONFIG or "
                 "--kubeconfig to a file that kubectl accepts, or run in a pod with a ServiceAccount"
             ) from error
+
+    def without_credentials(self) -> Transport:
+        """Return a separate connection pool for callers' tokens. Raises ``ConfigurationError`` without TLS.
+
+        The API server prefers a client certificate to a token, and ``kubectl proxy`` adds its own credentials.
+        """
+        if not self._configuration.host.startswith("https://"):
+            raise errors.ConfigurationError(
+                f"cannot send users' tokens to {self._configuration.host}; use the API server's https:// address"
+            )
+        configuration = Configuration()
+        for name in ("host", "ssl_ca_cert", "tls_server_name", "verify_ssl", "proxy"):
+            setattr(configuration, name, getattr(self._configuration, name))
+        return Transport(configuration)
 
     async def close(self) -> None:
         """Close all connections."""
@@ -208,7 +235,7 @@ class Transport:
         return status, content
 
     async def stream(self, identity: Identity, path: str, query: Mapping[str, str | int]) -> AsyncIterator[bytes]:
-        """Yield the lines of a watch until the server closes it. Raises ``ClusterError``."""
+        """Yield an empty line once connected, then the lines of a watch until it ends. Raises ``ClusterError``."""
         url = self._configuration.host + path + "?" + urlencode(query)
         try:
             async with self._session().get(
@@ -219,6 +246,7 @@ class Transport:
                         await self._reload_credentials()
                     body = bytes(await response.read())
                     raise error_from_answer(f"GET {path}", response.status, response.headers, body)
+                yield b""
                 rest = b""
                 async for chunk in response.content.iter_any():
                     *lines, rest = (rest + chunk).split(b"\n") if b"\n" in chunk else (rest + chunk,)
@@ -241,19 +269,26 @@ class Transport:
     async def _authorization(self) -> str:
         return (await self._configuration.get_api_key_with_prefix("BearerToken") or "").strip()
 
-    async def _headers(self, identity: Identity) -> dict[str, str]:
+    async def _headers(self, identity: Identity) -> list[tuple[str, str]]:
         headers = {"Accept": identity.accept, "User-Agent": identity.user_agent}
         if identity.impersonate is not None:
             headers["Impersonate-User"] = identity.impersonate
-        if authorization := await self._authorization():
+        authorization = await self._authorization()
+        if identity.token is not None:
+            if authorization or self._configuration.cert_file:
+                raise errors.ConfigurationError("a caller's token needs Transport.without_credentials()")
+            authorization = f"Bearer {identity.token}"
+        if authorization:
             headers["Authorization"] = authorization
-        return headers
+        return [*headers.items(), *(("Impersonate-Group", group) for group in identity.groups)]
 
     def _session(self) -> aiohttp.ClientSession:
         if self._connections is None:
             self._connections = aiohttp.ClientSession(
                 connector=aiohttp.TCPConnector(limit=_POOL_SIZE, ssl=self._tls, keepalive_timeout=_IDLE_SECONDS),
                 proxy=self._configuration.proxy or environment_proxy(self._configuration.host),
+                # Identities share this session, so a proxy's login cookie must not be replayed.
+                cookie_jar=aiohttp.DummyCookieJar(),
             )
         return self._connections
 
@@ -267,9 +302,11 @@ class Transport:
         content_type: str,
         extra_headers: Mapping[str, str] = MappingProxyType({}),
     ) -> tuple[int, Mapping[str, str], bytes]:
-        headers = {**extra_headers, **await self._headers(identity)}
+        headers = await self._headers(identity)
         if content_type:
-            headers["Content-Type"] = content_type
+            headers.append(("Content-Type", content_type))
+        reserved = {name.lower() for name, _ in headers}
+        headers += [header for header in extra_headers.items() if header[0].lower() not in reserved]
         url = self._configuration.host + path + ("?" + urlencode(query) if query else "")
         started, status = _now(), 0
         try:
