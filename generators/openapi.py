@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+from incident_commander.gateway.identity.connect import ROUTERS
 from incident_commander.gateway.rest.app import create_api
 from incident_commander.gateway.rest.openapi import build_openapi
 
@@ -12,7 +13,7 @@ PATH = Path(__file__).parents[1] / "console" / "openapi.json"
 
 
 def render_openapi() -> str:
-    return json.dumps(build_openapi(create_api()), indent=2) + "\n"
+    return json.dumps(build_openapi(create_api(ROUTERS)), indent=2) + "\n"
 
 
 if __name__ == "__main__":

@@ -25,6 +25,8 @@ class StreamQuery(Input):
     q: ShortText = ""
     cursor: ShortText = ""
     """The last message's cursor. An unknown cursor gives a snapshot."""
+    snapshot: bool = True
+    """If false, snapshots are empty, and only signal that the client must list again."""
 
 
 class StreamSnapshot(View):

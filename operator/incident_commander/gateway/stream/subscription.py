@@ -31,7 +31,8 @@ class Subscription:
         self._index = index
         self._authenticate = authenticate
         self._send = send
-        self._filter = IncidentQuery.model_validate(query.model_dump(exclude={"cursor"}))
+        self._filter = IncidentQuery.model_validate(query.model_dump(exclude={"cursor", "snapshot"}))
+        self._wants_rows = query.snapshot
         self._is_unfiltered = self._filter == IncidentQuery()
         self._position, _, self._view_digest = query.cursor.partition(".")
         self._is_cluster_wide = False
@@ -84,7 +85,7 @@ class Subscription:
         self._view_digest = hashlib.sha256(view.encode()).hexdigest()[:16]
 
     async def _send_snapshot(self, caller: Caller) -> None:
-        rows, self._position = self._index.get_rows(), self._index.cursor
+        rows, self._position = self._index.get_rows() if self._wants_rows else [], self._index.cursor
         await self._authorize(caller, set(self._index.namespaces))
         rows = sorted((row for row in rows if self._is_selected(row.summary)), key=lambda row: not row.summary.is_open)
         for cursor, part in self._split(len(rows)):

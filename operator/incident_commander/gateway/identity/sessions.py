@@ -1,0 +1,59 @@
+"""Browser sessions. Their state is in the cookie, so that any replica can serve them."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable, Sequence
+from dataclasses import asdict, dataclass, field
+from datetime import UTC, datetime
+
+from starlette.requests import HTTPConnection
+from starlette.responses import Response
+
+from incident_commander.gateway.identity.cookies import EncryptedCookie
+from incident_commander.gateway.identity.settings import ConsoleSettings
+from incident_commander.ports.cache import TTLCache
+
+_MAX_REVOKED_SESSIONS = 10_000
+
+
+@dataclass(frozen=True, slots=True)
+class Session:
+    """A login with a token to pass on or a user to impersonate. In kubeconfig mode it has neither."""
+
+    expires_at: float
+    """The absolute expiry, as Unix time."""
+    token: str | None = field(default=None, repr=False)
+    user: str = ""
+    groups: Sequence[str] = ()
+    id: str = field(default_factory=secrets.token_urlsafe)
+
+
+class SessionStore:
+    """Sessions with idle and absolute expiry."""
+
+    def __init__(self, settings: ConsoleSettings, now: Callable[[], datetime]) -> None:
+        self._settings = settings
+        self._now = now
+        self._cookie = EncryptedCookie("session", settings, now)
+        self._revoked: TTLCache[str, bool] = TTLCache(now, _MAX_REVOKED_SESSIONS)
+
+    def compute_expiry(self) -> float:
+        """Return the absolute expiry of a session that starts now."""
+        return self._now().timestamp() + self._settings.session_max_seconds
+
+    def load(self, connection: HTTPConnection) -> Session | None:
+        """Return the request's session, or None if it is missing, expired or revoked."""
+        value = self._cookie.read(connection)
+        return None if value is None or value["id"] in self._revoked else Session(**value)
+
+    def save(self, connection: HTTPConnection, response: Response, session: Session) -> None:
+        """Set the session cookie, which restarts the idle timeout."""
+        seconds = min(self._settings.session_idle_seconds, session.expires_at - self._now().timestamp())
+        self._cookie.write(connection, response, asdict(session), seconds)
+
+    def revoke(self, connection: HTTPConnection, response: Response) -> None:
+        """Delete the cookie. This replica also rejects copies of it, which closes the session's streams."""
+        if session := self.load(connection):
+            self._revoked.put(session.id, True, datetime.fromtimestamp(session.expires_at, UTC))
+        self._cookie.clear(connection, response)
