@@ -95,15 +95,17 @@ class RequestGuard:
         self._in_flight += 1
 
     async def _buffer_body(self, request: Request) -> Receive:
-        """Read a bounded body and return a channel that replays it. Cross-site forms cannot send the JSON type."""
-        if request.headers.get("content-type", "").partition(";")[0].strip().lower() != "application/json":
-            raise ApiError(415, "UnsupportedMediaType", "the request is not JSON", "set Content-Type: application/json")
+        """Read a bounded body and return a channel that replays it."""
         body, limit = b"", self._limits.max_body_bytes
         async for chunk in request.stream():
             body += chunk
             if len(body) > limit:
                 detail = f"the request body is larger than {limit} bytes"
                 raise ApiError(413, "BodyTooLarge", detail, "shorten it", headers={"Connection": "close"})
+        # Cross-site forms cannot send the JSON type. Browsers add Origin to every POST, even one without a body.
+        media_type = request.headers.get("content-type", "").partition(";")[0].strip().lower()
+        if media_type != "application/json" and (body or media_type or "origin" in request.headers):
+            raise ApiError(415, "UnsupportedMediaType", "the request is not JSON", "set Content-Type: application/json")
         pending: list[Message] = [{"type": "http.request", "body": body}]
 
         async def replay() -> Message:

@@ -137,7 +137,7 @@ class ClaimBody(DecisionBody):
 class SnoozeBody(DecisionBody):
     """A snooze."""
 
-    seconds: Annotated[int, Field(ge=0, le=int(MAX_SNOOZE.total_seconds()), strict=True)] = 3600
+    seconds: Annotated[float, Field(ge=0, le=int(MAX_SNOOZE.total_seconds()), strict=True)] = 3600
     """Zero ends the snooze."""
 
 

@@ -7,9 +7,11 @@ import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from starlette.requests import HTTPConnection
+
 from incident_commander.api.policy import Mode
 from incident_commander.gateway.rest.app import create_app
-from incident_commander.gateway.rest.backend import Backend
+from incident_commander.gateway.rest.backend import Backend, Caller
 from incident_commander.gateway.rest.limits import ApiLimits
 from incident_commander.gateway.rest.server import build_server, open_listener
 from incident_commander.log_level import LogLevel
@@ -21,6 +23,11 @@ from incident_rehearsal.world import World
 from tests.unit.gateway.rest.harness import Identity
 
 
+class TokenIdentity(Identity):
+    async def authenticate(self, connection: HTTPConnection) -> Caller:
+        return Caller(self.name if connection.headers.get("authorization") == "Bearer test" else "", self.cluster)
+
+
 async def main() -> int:
     configure(LogLevel.ERROR)
     world = World(3)
@@ -28,16 +35,14 @@ async def main() -> int:
     SCENARIOS["crashing-release"].prepare(world)
     await system.engine.run(seconds=3600, until=lambda: any(item.status.outcome for item in system.incidents()))
     summary = build_summary(system.incidents()[0])
-    identity = Identity(world.cluster("ann"), namespaces=[summary.namespace], summaries=[summary])
+    identity = TokenIdentity(world.cluster("ann"), namespaces=[summary.namespace], summaries=[summary])
     limits = ApiLimits(reads_per_minute=10**6, writes_per_minute=10**6)
     server = build_server(create_app(Backend(identity, identity, world.clock.now, world.metrics(), limits=limits)))
     with open_listener("127.0.0.1", 0) as listener, TemporaryDirectory() as directory:
         url = f"http://127.0.0.1:{listener.getsockname()[1]}/openapi.json"
         serving = asyncio.create_task(server.serve([listener]))
-        # The identity is fixed here; test_http.py checks that every route authenticates.
         config = f"""
-            checks.ignored_auth.enabled = false
-            checks.missing_required_header.enabled = false
+            headers.Authorization = "Bearer test"
             [parameters]
             "path.namespace" = "{summary.namespace}"
             "path.name" = "{summary.name}"

@@ -35,6 +35,8 @@ async def test_bad_requests_are_problems() -> None:
     client, claim = connect(Identity(FakeCluster(), is_ready=False)), f"{PATH}/claim"
     for request, status in (
         (client.build_request("POST", claim, content="{}"), 415),
+        (client.build_request("POST", "/api/v1/demo/reset", headers={"Origin": "http://localhost"}), 415),
+        (client.build_request("POST", "/api/v1/me"), 405),
         (client.build_request("POST", claim, content=stream_body(), headers=JSON), 413),
         (client.build_request("POST", claim, content="{", headers=JSON), 422),
         (client.build_request("GET", "/api/v1/incidents?limit=501"), 422),
