@@ -7,6 +7,8 @@ export default defineConfig({
     outDir: "../operator/incident_commander/gateway/static",
     emptyOutDir: true,
     license: { fileName: "licenses.txt" },
+    // Libraries mark modules with "use client", which matters only for server rendering.
+    rolldownOptions: { checks: { moduleLevelDirective: false } },
     reportCompressedSize: false,
     // The 3D view exceeds the default limit, but loads only on demand.
     chunkSizeWarningLimit: 800,

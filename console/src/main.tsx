@@ -5,12 +5,18 @@ import { QueryClientProvider } from "@tanstack/react-query";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { queryClient } from "./api/queries";
+import { redeemLoginLink } from "./session/session";
 import { App } from "./shell/App";
 
-createRoot(document.getElementById("root") as HTMLElement).render(
-  <StrictMode>
-    <QueryClientProvider client={queryClient}>
-      <App />
-    </QueryClientProvider>
-  </StrictMode>,
+// Pasting a login link into an open tab changes only the fragment, which does not load the page again.
+addEventListener("hashchange", () => location.hash.startsWith("#secret=") && location.reload());
+
+void redeemLoginLink().then((loginLinkError) =>
+  createRoot(document.getElementById("root") as HTMLElement).render(
+    <StrictMode>
+      <QueryClientProvider client={queryClient}>
+        <App loginLinkError={loginLinkError} />
+      </QueryClientProvider>
+    </StrictMode>,
+  ),
 );

@@ -1,4 +1,5 @@
 import { keepPreviousData, MutationCache, QueryCache, QueryClient, useQuery } from "@tanstack/react-query";
+import { syncClock } from "../live/clock";
 import { api, ApiError, unwrap, type IncidentRef } from "./client";
 import type { paths } from "./schema";
 
@@ -33,7 +34,17 @@ export const queryClient: QueryClient = new QueryClient({
 });
 
 export function useMe() {
-  return useQuery({ queryKey: ["me"], queryFn: () => unwrap(api.GET("/api/v1/me")), staleTime: Infinity });
+  return useQuery({
+    queryKey: ["me"],
+    queryFn: async () => {
+      const me = await unwrap(api.GET("/api/v1/me"));
+      syncClock(me.now);
+      return me;
+    },
+    staleTime: Infinity,
+    // Refetching would clear the login form while the user copies a token from another window.
+    refetchOnWindowFocus: false,
+  });
 }
 
 export type IncidentFilters = NonNullable<paths["/api/v1/incidents"]["get"]["parameters"]["query"]>;
@@ -47,7 +58,7 @@ export function useIncidents(query: IncidentFilters) {
   });
 }
 
-export const INCIDENT_ROUTE = "/api/v1/incidents/{namespace}/{name}";
+const INCIDENT_ROUTE = "/api/v1/incidents/{namespace}/{name}";
 
 export function useIncident({ namespace, name }: IncidentRef) {
   return useQuery({

@@ -2,14 +2,15 @@ import { Compass } from "lucide-react";
 import { Suspense, useEffect, useRef } from "react";
 import { Link, Redirect, Route, Switch, useLocation } from "wouter";
 import type { Schemas } from "../api/client";
+import { DemoBar } from "../demo/DemoBar";
 import { Empty } from "../design/Empty";
 import { Loading } from "../design/Loading";
 import { PageHeader } from "../design/PageHeader";
+import { Account } from "./Account";
 import { Brand } from "./Brand";
 import { ErrorBoundary } from "./ErrorBoundary";
 import { Navigation } from "./Navigation";
 import { ROUTES } from "./routes";
-import { ThemeToggle } from "./ThemeToggle";
 import "./shell.css";
 
 export function Shell({ me }: { me: Schemas["Me"] }) {
@@ -31,17 +32,15 @@ export function Shell({ me }: { me: Schemas["Me"] }) {
         </a>
         <Brand />
         <Navigation />
-        <div className="account">
-          {me.name}
-          <ThemeToggle />
-        </div>
+        <Account me={me} />
       </header>
-      <div className="content">
+      <div>
+        {me.simulated && <DemoBar />}
         <main id="main" className="stack" ref={main} tabIndex={-1}>
           <ErrorBoundary key={location}>
             <Suspense fallback={<Loading />}>
               <Switch>
-                <Route path="/">
+                <Route path={/^\/(login)?$/}>
                   <Redirect to="/ops" replace />
                 </Route>
                 {ROUTES.flatMap(({ paths, page: Page }) =>

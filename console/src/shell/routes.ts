@@ -1,5 +1,5 @@
-import type { LucideIcon } from "lucide-react";
-import type { ComponentType } from "react";
+import { Activity, type LucideIcon } from "lucide-react";
+import { lazy, type ComponentType } from "react";
 
 interface PageRoute {
   paths: [string, ...string[]];
@@ -8,4 +8,7 @@ interface PageRoute {
   nav?: { label: string; icon: LucideIcon };
 }
 
-export const ROUTES: PageRoute[] = [];
+export const ROUTES: PageRoute[] = [
+  { paths: ["/ops"], page: lazy(() => import("../ops/OpsPage")), nav: { label: "Operations", icon: Activity } },
+  { paths: ["/incidents/:namespace/:name"], page: lazy(() => import("../incident/IncidentPage")) },
+];

@@ -1,0 +1,44 @@
+import { Link } from "wouter";
+import type { Schemas } from "../api/client";
+import { Badge } from "../design/Badge";
+import { Card } from "../design/Card";
+import { Facts } from "../design/Facts";
+import { humanize } from "../design/format";
+import { Notice } from "../design/Notice";
+import { StatusItem } from "../design/StatusItem";
+
+export function CauseCard({ incident: { hypotheses, summary } }: { incident: Schemas["IncidentDetail"] }) {
+  const [leading, ...others] = hypotheses;
+  return (
+    <Card
+      title={leading ? `Cause: ${humanize(leading.cause)}` : "Cause"}
+      actions={leading && <Badge tone="info">{leading.confidence}% confidence</Badge>}
+    >
+      {summary.rootIncident && (
+        <Notice>
+          This Incident is an effect of <Link href={`/incidents/${summary.rootIncident}`}>{summary.rootIncident}</Link>.
+        </Notice>
+      )}
+      {leading ? (
+        <>
+          <p>{leading.summary}</p>
+          <Facts items={{ Object: leading.object, Advice: leading.remedy }} />
+        </>
+      ) : (
+        <p className="muted">No cause has been identified.</p>
+      )}
+      {others.length > 0 && (
+        <details>
+          <summary>Other hypotheses ({others.length})</summary>
+          <ul className="divided">
+            {others.map((other, index) => (
+              <StatusItem key={index} name={humanize(other.cause)} status={`${other.confidence}%`}>
+                {other.summary}
+              </StatusItem>
+            ))}
+          </ul>
+        </details>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,63 @@
+import { useState } from "react";
+import type { Schemas } from "../api/client";
+import { Button } from "../design/Button";
+import { capitalize } from "../design/format";
+import { Notice } from "../design/Notice";
+import type { Tone } from "../design/ToneIcon";
+import { ACTIONS, type PendingDecision } from "./actions";
+import { DecisionDialog } from "./DecisionDialog";
+
+export function Decisions({ incident }: { incident: Schemas["IncidentResponse"] }) {
+  const [pending, setPending] = useState<PendingDecision>();
+  const [feedback, setFeedback] = useState<{ tone: Tone; lines: string[] }>();
+
+  // Unavailable buttons stay focusable, so that keyboard and touch users can also get the reason.
+  function choose(decision: Schemas["AvailableDecision"]) {
+    if (!decision.enabled)
+      return setFeedback({ tone: "plain", lines: [`${decision.action} is unavailable: ${decision.disabledReason}`] });
+    setFeedback(undefined);
+    setPending({ incident, decision });
+  }
+
+  function showResult({ message, warnings }: Schemas["DecisionResult"]) {
+    setPending(undefined);
+    setFeedback({ tone: warnings.length ? "warn" : "good", lines: [message, ...warnings] });
+  }
+
+  const approvalBlocker =
+    incident.summary.approveBy && incident.decisions.find(({ action }) => action === "Approve")?.disabledReason;
+  return (
+    <div className="no-print">
+      <div className="decision-buttons row" role="group" aria-label="Decisions">
+        {incident.decisions.map((decision) => {
+          const { action, enabled, effect, disabledReason } = decision;
+          const { icon: Icon, variant } = ACTIONS[action];
+          return (
+            <Button
+              key={action}
+              variant={enabled ? variant : undefined}
+              aria-disabled={!enabled}
+              title={capitalize(enabled ? effect : disabledReason)}
+              onClick={() => choose(decision)}
+            >
+              <Icon />
+              {action}
+            </Button>
+          );
+        })}
+      </div>
+      <div className="decision-feedback" role="status">
+        {feedback ? (
+          <Notice tone={feedback.tone}>
+            {feedback.lines.map((line) => (
+              <p key={line}>{line}</p>
+            ))}
+          </Notice>
+        ) : (
+          approvalBlocker && <Notice tone="plain">Approve is unavailable: {approvalBlocker}</Notice>
+        )}
+      </div>
+      {pending && <DecisionDialog pending={pending} onDone={showResult} onClose={() => setPending(undefined)} />}
+    </div>
+  );
+}

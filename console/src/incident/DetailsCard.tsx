@@ -1,0 +1,36 @@
+import { incidentPath, type Schemas } from "../api/client";
+import { Card } from "../design/Card";
+import { Facts } from "../design/Facts";
+import { formatDateTime } from "../design/format";
+import { SeverityBadge } from "./badges";
+
+const REPORT_FORMATS = ["PDF", "HTML", "Markdown", "JSON"];
+
+export function DetailsCard({ incident }: { incident: Schemas["IncidentDetail"] }) {
+  const { summary, snooze, policy, mode, description } = incident;
+  return (
+    <Card title="Details">
+      {description && <p>{description}</p>}
+      <Facts
+        items={{
+          Severity: <SeverityBadge severity={summary.severity} />,
+          Opened: summary.openedAt && formatDateTime(summary.openedAt),
+          Finished: summary.finishedAt && formatDateTime(summary.finishedAt),
+          Owner: summary.claimedBy ? `Claimed by ${summary.claimedBy}` : "Unclaimed",
+          Snooze: snooze && `Until ${formatDateTime(snooze.until)}, by ${snooze.by}`,
+          Policy: policy,
+          Mode: mode,
+          Report: (
+            <span className="row">
+              {REPORT_FORMATS.map((format) => (
+                <a key={format} download href={`/api/v1${incidentPath(summary)}/report?format=${format.toLowerCase()}`}>
+                  {format}
+                </a>
+              ))}
+            </span>
+          ),
+        }}
+      />
+    </Card>
+  );
+}

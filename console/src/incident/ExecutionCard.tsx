@@ -1,0 +1,45 @@
+import type { Schemas } from "../api/client";
+import { Card } from "../design/Card";
+import { formatTime, humanize } from "../design/format";
+import { StatusItem } from "../design/StatusItem";
+
+const TONES = {
+  Intended: "info",
+  Applied: "good",
+  NoOp: "plain",
+  Refused: "warn",
+  Failed: "bad",
+  Undoing: "info",
+  Undone: "warn",
+  UndoFailed: "bad",
+} as const;
+
+export function ExecutionCard({ incident: { attempts, guards } }: { incident: Schemas["IncidentDetail"] }) {
+  if (!attempts.length && !guards.length) return null;
+  const passed = guards.filter(({ allowed }) => allowed);
+  return (
+    <Card title="Execution">
+      <ul className="divided">
+        {attempts.length === 0 && <li className="muted">No change has been attempted.</li>}
+        {attempts.map(({ id, runbook, outcome, startedAt, message }) => (
+          <StatusItem key={id} name={runbook} status={humanize(outcome)} tone={TONES[outcome]}>
+            {formatTime(startedAt)} {message}
+          </StatusItem>
+        ))}
+        {guards
+          .filter(({ allowed }) => !allowed)
+          .map(({ guard, message }) => (
+            <StatusItem key={guard} name={`Guard: ${guard}`} status="Blocked" tone="bad">
+              {message}
+            </StatusItem>
+          ))}
+      </ul>
+      {passed.length > 0 && (
+        <details>
+          <summary>Guards passed ({passed.length})</summary>
+          <p className="small">{passed.map(({ guard }) => guard).join(", ")}</p>
+        </details>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,80 @@
+import { ArrowLeft } from "lucide-react";
+import { Link, useParams } from "wouter";
+import { useIncident } from "../api/queries";
+import { Async } from "../design/Async";
+import { PageHeader } from "../design/PageHeader";
+import { ConnectionBadge } from "../live/ConnectionBadge";
+import { ConnectionNotice } from "../live/ConnectionNotice";
+import { useStream } from "../live/useStream";
+import { AlertsCard } from "./AlertsCard";
+import { CauseCard } from "./CauseCard";
+import { ChangesCard } from "./ChangesCard";
+import { DetailsCard } from "./DetailsCard";
+import { EvidenceCard } from "./EvidenceCard";
+import { ExecutionCard } from "./ExecutionCard";
+import { ImpactCard } from "./ImpactCard";
+import { PlanCard } from "./PlanCard";
+import { SimilarCard } from "./SimilarCard";
+import { TimelineCard } from "./TimelineCard";
+import { Verdict } from "./Verdict";
+import { VerificationCard } from "./VerificationCard";
+import { VotesCard } from "./VotesCard";
+import "./incident.css";
+
+export default function IncidentPage() {
+  const { namespace, name } = useParams<{ namespace: string; name: string }>();
+  const query = useIncident({ namespace, name });
+  const connection = useStream();
+  return (
+    <>
+      <Link className="back-link row small no-print" href="/ops">
+        <ArrowLeft />
+        All Incidents
+      </Link>
+      <PageHeader title={query.data?.summary.target || name} subtitle={`${namespace}/${name}`}>
+        <ConnectionBadge connection={connection} />
+        {query.isSuccess && (
+          <>
+            <Link className="button" href={`/transparency/${namespace}/${name}`}>
+              Reasoning
+            </Link>
+            <Link className="button" href={`/scene/${namespace}/${name}`}>
+              View in 3D
+            </Link>
+          </>
+        )}
+      </PageHeader>
+      <ConnectionNotice connection={connection} />
+      <Async query={query}>
+        {(incident) => (
+          <>
+            <Verdict incident={incident} />
+            <div className="split">
+              <div className="stack">
+                <CauseCard incident={incident} />
+                <PlanCard incident={incident} />
+                {incident.verification && (
+                  <VerificationCard
+                    verification={incident.verification}
+                    isRunning={incident.summary.phase === "Verifying"}
+                  />
+                )}
+                <EvidenceCard incident={incident.summary} />
+                <ChangesCard incident={incident.summary} />
+                <TimelineCard incident={incident.summary} />
+              </div>
+              <div className="stack">
+                <DetailsCard incident={incident} />
+                {incident.votes && <VotesCard votes={incident.votes} />}
+                <ExecutionCard incident={incident} />
+                {incident.impact && <ImpactCard impact={incident.impact} />}
+                <SimilarCard incident={incident.summary} />
+                <AlertsCard alerts={incident.alerts} />
+              </div>
+            </div>
+          </>
+        )}
+      </Async>
+    </>
+  );
+}

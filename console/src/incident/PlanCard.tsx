@@ -1,0 +1,47 @@
+import type { Schemas } from "../api/client";
+import { Badge } from "../design/Badge";
+import { Card } from "../design/Card";
+import { Facts } from "../design/Facts";
+import { formatDuration, humanize } from "../design/format";
+import { Notice } from "../design/Notice";
+import { StatusItem } from "../design/StatusItem";
+import { PlanSteps } from "./PlanSteps";
+
+export function PlanCard({ incident: { plan, rejectedPlans } }: { incident: Schemas["IncidentDetail"] }) {
+  return (
+    <Card title="Plan" actions={plan && <Badge>{plan.risk} risk</Badge>}>
+      {plan ? (
+        <>
+          {plan.proposalOnly && (
+            <Notice>
+              <strong>Proposal only.</strong> {plan.proposalReason}
+            </Notice>
+          )}
+          <PlanSteps steps={plan.steps} />
+          <Facts
+            items={{
+              "Blast radius": plan.blastRadius,
+              "Needs approval": plan.approvalReason,
+              Verification: `Healthy for ${formatDuration(plan.settleSeconds)} within ${formatDuration(plan.verificationSeconds)}`,
+              Runbook: plan.runbook,
+            }}
+          />
+        </>
+      ) : (
+        <p className="muted">No fix is proposed.</p>
+      )}
+      {rejectedPlans.length > 0 && (
+        <details open={!plan}>
+          <summary>Rejected Runbooks ({rejectedPlans.length})</summary>
+          <ul className="divided">
+            {rejectedPlans.map(({ runbook, reason, message }, index) => (
+              <StatusItem key={index} name={runbook} status={humanize(reason)}>
+                {message}
+              </StatusItem>
+            ))}
+          </ul>
+        </details>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,26 @@
+import type { Schemas } from "../api/client";
+import { Diff } from "../design/Diff";
+import { Notice } from "../design/Notice";
+
+export function PlanSteps({ steps }: { steps: Schemas["StepView"][] }) {
+  return (
+    <ol className="stack">
+      {steps.map((step, index) => (
+        <li key={index} className="stack tight">
+          <div>
+            <strong>{step.summary}</strong>
+            <p className="muted small">
+              {step.action} · {step.target}
+            </p>
+          </div>
+          {step.diff.map((lines, hunk) => (
+            <Diff key={hunk} lines={lines} />
+          ))}
+          {!step.canUndo && step.verb !== "None" && (
+            <Notice tone="warn">This step cannot be undone{step.undoReason ? `: ${step.undoReason}` : "."}</Notice>
+          )}
+        </li>
+      ))}
+    </ol>
+  );
+}

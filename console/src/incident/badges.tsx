@@ -1,0 +1,29 @@
+import type { Schemas } from "../api/client";
+import { Badge } from "../design/Badge";
+import { humanize } from "../design/format";
+import { ToneIcon, type Tone } from "../design/ToneIcon";
+
+type Summary = Schemas["IncidentSummary"];
+
+const SEVERITY_TONES = { Critical: "bad", Warning: "warn", Info: "plain" } as const;
+
+/** Return the server's tone, with separate colours for waiting and running Incidents. */
+export function getDisplayTone({ approveBy, tone, isOpen, needsAttention }: Summary): Tone {
+  if (approveBy) return "warn";
+  if (needsAttention) return "bad";
+  return isOpen && tone === "plain" ? "info" : tone;
+}
+
+export function SeverityBadge({ severity }: { severity: Schemas["Severity"] }) {
+  return <Badge tone={SEVERITY_TONES[severity]}>{severity}</Badge>;
+}
+
+export function PhaseBadge({ incident }: { incident: Summary }) {
+  const tone = getDisplayTone(incident);
+  return (
+    <Badge tone={tone}>
+      <ToneIcon tone={tone} />
+      {humanize(incident.outcome ?? incident.phase)}
+    </Badge>
+  );
+}

@@ -1,0 +1,33 @@
+import { Link } from "wouter";
+import { incidentPath } from "../api/client";
+import { Badge } from "../design/Badge";
+import { humanize } from "../design/format";
+import { PhaseBadge, SeverityBadge } from "../incident/badges";
+import { Ago } from "../live/Ago";
+import type { HeldRow } from "./useHeldOrder";
+
+export function IncidentRow({ incident, isRemoved }: HeldRow) {
+  const { confidence, rootIncident, openedAt } = incident;
+  return (
+    <tr>
+      <td>
+        <Link href={incidentPath(incident)}>{incident.target || incident.name}</Link>
+        <p className="muted small">{[incident.namespace, incident.alert].filter(Boolean).join(" · ")}</p>
+      </td>
+      <td>
+        <SeverityBadge severity={incident.severity} />
+      </td>
+      <td>{isRemoved ? <Badge>No longer in this list</Badge> : <PhaseBadge incident={incident} />}</td>
+      <td data-label="Cause">
+        {humanize(incident.cause)}
+        {confidence !== null && <p className="muted small">{confidence}% confidence</p>}
+      </td>
+      <td data-label="Fix">
+        {incident.action}
+        {rootIncident && <p className="muted small">See {rootIncident}</p>}
+      </td>
+      <td data-label="Claimed by">{incident.claimedBy}</td>
+      <td className="muted">{openedAt && <Ago at={openedAt} />}</td>
+    </tr>
+  );
+}

@@ -1,0 +1,39 @@
+import { Async } from "../design/Async";
+import { formatDuration, formatMoney, formatNumber, NO_VALUE } from "../design/format";
+import { Stat } from "../design/Stat";
+import { useStatistics } from "./queries";
+import { Link } from "wouter";
+
+export function MonthStats() {
+  return (
+    <Async query={useStatistics()}>
+      {({ totals, preventedNote }) => (
+        <section className="month-stats" aria-label="This month">
+          <Stat
+            label="Handled this month"
+            value={formatNumber(totals.incidents)}
+            hint={`${formatNumber(totals.automatic)} without manual action`}
+          />
+          <Stat
+            label="Recovery time"
+            value={totals.medianRecoverySeconds === null ? NO_VALUE : formatDuration(totals.medianRecoverySeconds)}
+            hint="Median this month"
+          />
+          <Stat
+            label="Estimated cost"
+            value={totals.costs.map(({ value, currency }) => formatMoney(value, currency)).join(" + ") || NO_VALUE}
+            hint={
+              totals.costs.length ? <Link href="/executive">Basis and range</Link> : "No Incident has a cost estimate"
+            }
+          />
+          <Stat
+            label="Prevented"
+            value={
+              preventedNote ? <p className="stat-note muted small">{preventedNote}</p> : formatNumber(totals.prevented)
+            }
+          />
+        </section>
+      )}
+    </Async>
+  );
+}

@@ -1,0 +1,45 @@
+import { PageHeader } from "../design/PageHeader";
+import { ConnectionBadge } from "../live/ConnectionBadge";
+import { ConnectionNotice } from "../live/ConnectionNotice";
+import { useStream } from "../live/useStream";
+import { AgentsCard } from "./AgentsCard";
+import { Attention } from "./Attention";
+import { BreakerNotice } from "./BreakerNotice";
+import { DeliveryCard } from "./DeliveryCard";
+import { IncidentsCard } from "./IncidentsCard";
+import { LearningCard } from "./LearningCard";
+import { ModelsCard } from "./ModelsCard";
+import { MonthStats } from "./MonthStats";
+import { OperatorCard } from "./OperatorCard";
+import { PoliciesCard } from "./PoliciesCard";
+import { TriggerButton } from "./TriggerButton";
+import "./ops.css";
+
+export default function OpsPage() {
+  const connection = useStream();
+  return (
+    <>
+      <PageHeader title="Operations">
+        <ConnectionBadge connection={connection} />
+        <TriggerButton />
+      </PageHeader>
+      <ConnectionNotice connection={connection} />
+      <BreakerNotice />
+      <Attention />
+      <MonthStats />
+      <IncidentsCard />
+      <AgentsCard />
+      <div className="grid">
+        <OperatorCard />
+        <div className="stack">
+          <DeliveryCard />
+          <ModelsCard />
+        </div>
+        <div className="stack">
+          <PoliciesCard />
+          <LearningCard />
+        </div>
+      </div>
+    </>
+  );
+}
