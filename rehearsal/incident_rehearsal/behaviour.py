@@ -21,6 +21,17 @@ class Exit:
 
 
 @dataclass(frozen=True, slots=True)
+class DatabaseClient:
+    """A container's use of the PostgreSQL server behind a Service."""
+
+    service: str
+    sessions: int = 5
+    """Short-lived sessions that the container needs to serve its requests."""
+    leaked_per_second: float = 0.0
+    """Sessions that are left in an open transaction until the process exits."""
+
+
+@dataclass(frozen=True, slots=True)
 class Behaviour:
     """What one container does from its start on. Sizes in bytes, CPU in cores, times in seconds."""
 
@@ -52,6 +63,18 @@ class Behaviour:
     """Asked every few seconds; an Exit ends the container."""
     metrics: Mapping[str, Callable[[float], float]] = field(default_factory=dict)
     """Metrics that it exports, by name, as functions of its age."""
+    memory_growth_after: float = 0.0
+    """Age at which ``memory_growth`` starts."""
+    requests_per_second: Mapping[str, float] = field(default_factory=dict)
+    """Load that the container generates, by the name of a Service in its namespace."""
+    upstreams: tuple[str, ...] = ()
+    """Services that the container calls once for each request it receives."""
+    cpu_seconds_per_request: float = 0.004
+    database: DatabaseClient | None = None
+    max_connections: int = 0
+    """If positive, the container is a PostgreSQL server with this connection limit."""
+    written_bytes_per_second: float = 0.0
+    """Rate at which the container fills its persistent volume."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,6 +16,7 @@ from incident_commander.api.names import (
     statement_annotation,
     vote_annotation,
 )
+from incident_commander.history import records
 from incident_commander.ports import Object
 from incident_rehearsal.faults import Call
 from incident_rehearsal.objects import annotations_of, dig
@@ -25,7 +26,7 @@ _INCIDENTS = f"incidents.{GROUP}"
 _AGENTS = f"agents.{GROUP}"
 _POLICIES = (f"remediationpolicies.{GROUP}", f"notificationpolicies.{GROUP}")
 _EVENTS = "events"
-_MODEL_COSTS = "incident-commander-model-costs"
+_COORDINATOR_STATE = ("incident-commander-model-costs", *records.NAMES)
 _LEASES = "leases.coordination.k8s.io"
 
 _PATCHABLE = frozenset(
@@ -84,7 +85,7 @@ def _may_write(component: str, call: Call) -> bool:
     if component == "gateway":
         return request in (("create", _INCIDENTS, None), ("patch", _INCIDENTS, None))
     if component == "coordinator":
-        if (call.resource, call.namespace, call.name) == ("configmaps", OPERATOR_NAMESPACE, _MODEL_COSTS):
+        if (call.resource, call.namespace) == ("configmaps", OPERATOR_NAMESPACE) and call.name in _COORDINATOR_STATE:
             return call.verb in ("create", "patch")
         return (
             call.verb == "patch" and call.subresource == "status" and call.resource in (_INCIDENTS, _AGENTS, *_POLICIES)

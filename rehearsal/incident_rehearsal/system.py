@@ -13,6 +13,7 @@ from functools import partial
 from types import MappingProxyType
 from typing import Any
 
+from incident_agents.agent import Agent as Voter
 from incident_agents.assembly import build_agent
 from incident_agents.runner import AgentIdentity, AgentRunner
 from incident_commander.api.agent import Agent, AgentSpec
@@ -70,7 +71,11 @@ class RehearsedSystem:
         disabled_actions: frozenset[ActionName] = frozenset(),
         destinations: Mapping[str, Destination] = MappingProxyType({}),
         notify: Sequence[NotificationPolicy] = (),
+        key_seed: int | None = None,
+        wrap_agent: Callable[[Voter], Voter] = lambda agent: agent,
     ) -> None:
+        self._key_seed = world.seed if key_seed is None else key_seed
+        self._wrap_agent = wrap_agent
         self.world = world
         self.destinations = destinations
         self.rules = Rules(tuple(notify), build_default_policy(destinations))
@@ -123,13 +128,15 @@ class RehearsedSystem:
                 disabled_actions=self.disabled_actions,
                 history=Memory(cluster, clock.now, OPERATOR_NAMESPACE),
             )
-            return AgentRunner(agent, AgentIdentity(name, key_of(self.world.seed, name)), cluster, clock)
+            return AgentRunner(
+                self._wrap_agent(agent), AgentIdentity(name, key_of(self._key_seed, name)), cluster, clock
+            )
 
         return build
 
     def _install(self, role: Role) -> None:
         now = self.world.clock.now()
-        key = key_of(self.world.seed, role.value).public_key(now - timedelta(days=1), now + timedelta(days=365))
+        key = key_of(self._key_seed, role.value).public_key(now - timedelta(days=1), now + timedelta(days=365))
         spec = AgentSpec(role=role, service_account=f"agent-{role.value}", public_keys=[key])
         self.world.apply(AGENT, None, Agent(metadata=ObjectMeta(name=role.value), spec=spec).to_json())
 

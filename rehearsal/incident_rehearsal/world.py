@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import random
 from collections.abc import Mapping, Sequence
+from datetime import datetime
 from typing import Any
 
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE, NODE, Kind
@@ -13,7 +14,7 @@ from incident_commander.evidence.trim import LAST_APPLIED
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.behaviour import Registry
-from incident_rehearsal.clock import VirtualClock
+from incident_rehearsal.clock import EPOCH, VirtualClock
 from incident_rehearsal.cluster import Audit, RehearsedCluster
 from incident_rehearsal.controllers.autoscaler import AutoscalerController
 from incident_rehearsal.controllers.daemon_sets import DaemonSetController
@@ -40,9 +41,9 @@ ADMIN = "system:admin"
 class World:
     """Everything outside of the project, for one rehearsal. The same seed gives the same world to the byte."""
 
-    def __init__(self, seed: int, *, rules: Sequence[Rule] = DEFAULT_RULES) -> None:
+    def __init__(self, seed: int, *, rules: Sequence[Rule] = DEFAULT_RULES, start: datetime = EPOCH) -> None:
         self.seed = seed
-        self.clock = VirtualClock()
+        self.clock = VirtualClock(start)
         self.rng = random.Random(f"world/{seed}")
         self.api = ApiServer(self.clock, random.Random(f"api/{seed}"))
         self.faults = Faults()

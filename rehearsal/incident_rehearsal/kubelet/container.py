@@ -45,6 +45,9 @@ class Container:
     counted: Usage = field(default_factory=Usage)
     """Counters up to ``counted_at`` (seconds of age): when demand or limit changed."""
     counted_at: float = 0.0
+    load_cores: float = 0.0
+    """CPU demand caused by requests, in addition to the behaviour's."""
+    is_disk_full: bool = False
 
     @property
     def name(self) -> str:
@@ -153,9 +156,18 @@ class Container:
             self._later(_LOOK_SECONDS, self._look)
 
     def _chat(self) -> None:
-        self.log.append(self.behaviour.chatter)
-        del self.log[:-_LOG_LINES]
+        self.write_log(self.behaviour.chatter)
         self._later(self.behaviour.chatter_seconds, self._chat)
+
+    def write_log(self, *lines: str) -> None:
+        """Append lines to the log and drop the oldest beyond its size limit."""
+        self.log += lines
+        del self.log[:-_LOG_LINES]
+
+    def set_load(self, cores: float) -> None:
+        """Set the CPU demand that requests cause from now on."""
+        self._count()
+        self.load_cores = cores
 
     def exit(self, end: Exit) -> None:
         """The process ends by itself."""
@@ -252,11 +264,16 @@ class Container:
     def cores(self) -> float:
         """CPU in use: the demand, up to the limit."""
         limit = self.limit("cpu")
-        return self.behaviour.cpu_cores if limit is None else min(self.behaviour.cpu_cores, limit)
+        return self.cpu_demand if limit is None else min(self.cpu_demand, limit)
+
+    @property
+    def cpu_demand(self) -> float:
+        """The cores that the container would use without a limit."""
+        return self.behaviour.cpu_cores + self.load_cores
 
     def usage(self) -> Usage:
         """What cAdvisor sees."""
-        demand, limit, memory_limit = self.behaviour.cpu_cores, self.limit("cpu"), self.limit("memory")
+        demand, limit, memory_limit = self.cpu_demand, self.limit("cpu"), self.limit("memory")
         seconds = self.age - self.counted_at
         periods = 0.0 if limit is None else seconds * 10
         throttled = 0.0 if limit is None or demand <= limit else periods * (1 - limit / demand)

@@ -23,7 +23,7 @@ class Usage:
 def memory_at(behaviour: Behaviour, age: float) -> float:
     """Working set in bytes at an age: a ramp up to the size, then growth up to the ceiling."""
     ramp = min(1.0, age / _RAMP_SECONDS)
-    grown = behaviour.memory_bytes + behaviour.memory_growth * max(0.0, age - _RAMP_SECONDS)
+    grown = behaviour.memory_bytes + behaviour.memory_growth * max(0.0, age - _get_growth_start(behaviour))
     return min(grown, max(behaviour.memory_ceiling, behaviour.memory_bytes)) * ramp
 
 
@@ -33,4 +33,8 @@ def time_of_exhaustion(behaviour: Behaviour, limit: float) -> float | None:
         return _RAMP_SECONDS * limit / behaviour.memory_bytes
     if behaviour.memory_growth <= 0 or behaviour.memory_ceiling < limit:
         return None
-    return _RAMP_SECONDS + (limit - behaviour.memory_bytes) / behaviour.memory_growth
+    return _get_growth_start(behaviour) + (limit - behaviour.memory_bytes) / behaviour.memory_growth
+
+
+def _get_growth_start(behaviour: Behaviour) -> float:
+    return max(_RAMP_SECONDS, behaviour.memory_growth_after)

@@ -37,8 +37,11 @@ class Prometheus:
         interval_seconds: float = 15.0,
     ) -> None:
         self._clock = clock
-        self._objects = KubeStateMetrics(store)
-        self._kubelet = kubelet
+        self.exporters: dict[str, Callable[[], Iterable[Scraped]]] = {
+            "kubelet": lambda: cadvisor(kubelet),
+            "kube-state-metrics": KubeStateMetrics(store).scrape,
+            "applications": lambda: applications(kubelet),
+        }
         self._alertmanager = alertmanager
         self._interval = interval_seconds
         self._rules: list[RuleState] = []
@@ -60,12 +63,7 @@ class Prometheus:
 
     def _scrape(self) -> None:
         moment = self._clock.now().timestamp()
-        sources: dict[str, Callable[[], Iterable[Scraped]]] = {
-            "kubelet": lambda: cadvisor(self._kubelet),
-            "kube-state-metrics": self._objects.scrape,
-            "applications": lambda: applications(self._kubelet),
-        }
-        for job, source in sources.items():
+        for job, source in self.exporters.items():
             up = job not in self.down_jobs
             self.tsdb.append(f"up/{job}", moment, [("up", {"job": job, "instance": f"{job}:8080"}, float(up))])
             self.tsdb.append(job, moment, source() if up else ())

@@ -108,6 +108,10 @@ class Service:
     config: str = ""
     """A ConfigMap that is read as the environment at the start."""
     strategy: str = "RollingUpdate"
+    port: int | None = 80
+    """The Service's port. None for a worker without a Service."""
+    claim: str = ""
+    """A PersistentVolumeClaim to mount at /data."""
 
     @classmethod
     def drawn(cls, world: World, program: Program, *, memory_mib: int = 0, **more: Any) -> Service:
@@ -136,7 +140,9 @@ class Service:
         """Create it all, at the first tag."""
         self.world.registry.publish(Image(self.repository, frozenset(self.tags), self.program))
         self.world.apply(DEPLOYMENT, self.namespace, self._deployment())
-        ports = [{"name": "http", "port": 80, "targetPort": "http"}]
+        if self.port is None:
+            return
+        ports = [{"name": "http", "port": self.port, "targetPort": "http"}]
         body = {"metadata": {"name": self.name}, "spec": {"selector": {"app": self.name}, "ports": ports}}
         self.world.apply(SERVICE, self.namespace, body)
 
@@ -194,4 +200,8 @@ class Service:
             container["env"] = [{"name": key, "value": value} for key, value in env.items()]
         if self.config:
             container["envFrom"] = [{"configMapRef": {"name": self.config}}]
-        return {"metadata": {"labels": {"app": self.name}}, "spec": {"containers": [container]}}
+        spec: dict[str, Any] = {"containers": [container]}
+        if self.claim:
+            container["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
+            spec["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": self.claim}}]
+        return {"metadata": {"labels": {"app": self.name}}, "spec": spec}

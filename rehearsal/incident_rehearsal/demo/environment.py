@@ -1,0 +1,91 @@
+"""The demo's cluster: nodes, alerting rules, storage and the installed operator."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+from incident_agents.agent import Agent
+from incident_commander.api import kinds
+from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.policy import Mode
+from incident_commander.api.role import Role
+from incident_commander.coordinator.accounts import Accounts
+from incident_commander.coordinator.policy_status import PolicyReviewer
+from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.dataplane.volumes import Volumes
+from incident_rehearsal.demo.lying_agent import LyingAgent
+from incident_rehearsal.identities import service_account
+from incident_rehearsal.objects import kube_time, name_of
+from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
+from incident_rehearsal.system import COORDINATOR, RehearsedSystem, policy
+from incident_rehearsal.world import World
+
+STORAGE_CLASS = "standard"
+LYING_ROLE = Role.PREDICTION
+_NODE_COUNT = 4
+_HEARTBEAT_SECONDS = 15
+_WORKLOAD_ALERTS = {"KubePodCrashLooping", "KubeContainerWaiting", "ContainerMemoryNearLimit", "ContainerOOMKilled"}
+_RULES = (
+    *(rule for rule in DEFAULT_RULES if rule.alert in _WORKLOAD_ALERTS),
+    Rule(
+        "HighErrorRate",
+        'sum by (namespace, pod) (rate(http_requests_total{code="503"}[1m])) '
+        "/ sum by (namespace, pod) (rate(http_requests_total[1m])) > 0.05",
+        120.0,
+        "critical",
+        "More than 5% of the requests to {{ $labels.namespace }}/{{ $labels.pod }} fail",
+    ),
+)
+_POLICY_FIELDS = {
+    "network_policies": "Enforced",
+    "limits": {"maxVolume": "100Gi", "maxConcurrent": 10, "maxPerHour": 100},
+    "approval": {"expiresAfterSeconds": 86400},
+}
+
+
+class Environment:
+    """A cluster without applications. All environments share the agents' keys, so Incidents can be copied."""
+
+    def __init__(self, seed: int, start: datetime) -> None:
+        self.world = world = World(seed, rules=_RULES, start=start)
+        self.volumes = Volumes(world)
+        Traffic(world)
+        for number in range(1, _NODE_COUNT + 1):
+            world.add_node(f"node-{number}", cpu="16", memory="64Gi")
+        storage_class = {"provisioner": "disk.csi.example", "allowVolumeExpansion": True}
+        world.apply(kinds.STORAGE_CLASS, None, {"metadata": {"name": STORAGE_CLASS}, **storage_class})
+        self._lied_about: set[str] = set()
+        sensitive = {"namespaces": ["checkout*", "payments*"]}
+        policies = [
+            policy(Mode.AUTO, name="default", **_POLICY_FIELDS),
+            policy(Mode.APPROVE, name="revenue-critical", match=sensitive, **_POLICY_FIELDS),
+        ]
+        self.system = RehearsedSystem(world, policies=policies, key_seed=0, wrap_agent=self._wrap_agent)
+        cluster, metrics = world.cluster(service_account(COORDINATOR)), world.metrics(service_account(COORDINATOR))
+        self.system.engine.add("accounts", lambda: Accounts(cluster, metrics, world.clock, OPERATOR_NAMESPACE))
+        self.policy_reviewer = PolicyReviewer(cluster, world.clock)
+        world.clock.every(_HEARTBEAT_SECONDS, self._renew_leases)
+
+    def compromise_agent(self, namespace: str) -> None:
+        """Make one agent lie about a namespace. An earlier quarantine is lifted first, as an administrator would."""
+        agent = self.world.api.get(kinds.AGENT, None, LYING_ROLE.value)
+        self.world.api.change_status(kinds.AGENT, agent, {})
+        self._lied_about.add(namespace)
+        # A lie needs no evidence gathering, so it arrives before the honest votes close the round.
+        self.system.engine.components[LYING_ROLE.value].runs_first = True
+
+    def remove_workloads(self, namespace: str) -> None:
+        """Delete a namespace's applications and keep its Incidents."""
+        for kind in (kinds.HORIZONTAL_POD_AUTOSCALER, kinds.DEPLOYMENT, kinds.SERVICE, kinds.PERSISTENT_VOLUME_CLAIM):
+            for obj in self.world.api.store.scan(kind, namespace):
+                self.world.api.delete(kind, namespace, name_of(obj))
+
+    def _wrap_agent(self, agent: Agent) -> Agent:
+        return LyingAgent(agent, self.world.api.store, self._lied_about) if agent.role is LYING_ROLE else agent
+
+    def _renew_leases(self) -> None:
+        spec = {"renewTime": kube_time(self.world.clock.now()), "leaseDurationSeconds": 3 * _HEARTBEAT_SECONDS}
+        for name in (f"agent-{role.value}" for role in Role):
+            metadata = {"name": name, "namespace": OPERATOR_NAMESPACE, "uid": name}
+            lease = kinds.LEASE.body(metadata=metadata, spec={**spec, "holderIdentity": name})
+            self.world.api.store.put(kinds.LEASE, lease)
