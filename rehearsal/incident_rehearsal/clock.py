@@ -43,10 +43,6 @@ class VirtualClock:
                 callback()
         self._now = max(self._now, until)
 
-    def skip_to(self, until: datetime) -> None:
-        """Jump ahead as if the cluster had been suspended: overdue callbacks run once, late."""
-        self._now = max(self._now, until)
-
     def every(self, seconds: float, callback: Callable[[], None]) -> None:
         """Call ``callback`` periodically, starting after one period."""
 

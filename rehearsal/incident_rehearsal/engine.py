@@ -67,8 +67,6 @@ class Component:
     planned: dict[Key, datetime] = field(default_factory=dict)
     failures: dict[Key, int] = field(default_factory=dict)
     recent: deque[tuple[datetime, Key]] = field(default_factory=deque)
-    runs_first: bool = False
-    """Whether the component wins every race against the others."""
 
 
 class Engine:
@@ -162,7 +160,7 @@ class Engine:
         choices = [(c, key) for c in self.components.values() if c.process is not None for key in sorted(c.ready)]
         if not choices:
             return False
-        component, key = self._order.choice([choice for choice in choices if choice[0].runs_first] or choices)
+        component, key = self._order.choice(choices)
         component.ready.discard(key)
         await self._reconcile(component, key)
         return True

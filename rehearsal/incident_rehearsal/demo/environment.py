@@ -9,7 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
 from incident_commander.api.role import Role
-from incident_commander.coordinator.accounts import Accounts
+from incident_commander.coordinator.accounts import ImpactRecorder
 from incident_commander.coordinator.policy_status import PolicyReviewer
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.dataplane.volumes import Volumes
@@ -31,7 +31,7 @@ _RULES = (
         "HighErrorRate",
         'sum by (namespace, pod) (rate(http_requests_total{code="503"}[1m])) '
         "/ sum by (namespace, pod) (rate(http_requests_total[1m])) > 0.05",
-        120.0,
+        300.0,
         "critical",
         "More than 5% of the requests to {{ $labels.namespace }}/{{ $labels.pod }} fail",
     ),
@@ -39,6 +39,7 @@ _RULES = (
 _POLICY_FIELDS = {
     "network_policies": "Enforced",
     "limits": {"maxVolume": "100Gi", "maxConcurrent": 10, "maxPerHour": 100},
+    "verification": {"windowSeconds": 240, "pollSeconds": 30},
     "approval": {"expiresAfterSeconds": 86400},
 }
 
@@ -62,7 +63,7 @@ class Environment:
         ]
         self.system = RehearsedSystem(world, policies=policies, key_seed=0, wrap_agent=self._wrap_agent)
         cluster, metrics = world.cluster(service_account(COORDINATOR)), world.metrics(service_account(COORDINATOR))
-        self.system.engine.add("accounts", lambda: Accounts(cluster, metrics, world.clock, OPERATOR_NAMESPACE))
+        self.system.engine.add("accounts", lambda: ImpactRecorder(cluster, metrics, world.clock, OPERATOR_NAMESPACE))
         self.policy_reviewer = PolicyReviewer(cluster, world.clock)
         world.clock.every(_HEARTBEAT_SECONDS, self._renew_leases)
 
@@ -71,8 +72,6 @@ class Environment:
         agent = self.world.api.get(kinds.AGENT, None, LYING_ROLE.value)
         self.world.api.change_status(kinds.AGENT, agent, {})
         self._lied_about.add(namespace)
-        # A lie needs no evidence gathering, so it arrives before the honest votes close the round.
-        self.system.engine.components[LYING_ROLE.value].runs_first = True
 
     def remove_workloads(self, namespace: str) -> None:
         """Delete a namespace's applications and keep its Incidents."""

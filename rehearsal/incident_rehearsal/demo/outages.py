@@ -156,7 +156,7 @@ OUTAGES: Mapping[str, Outage] = {
         Outage(
             "bad-release",
             "Bad release",
-            "A checkout release crashes at startup. The policy requires your approval for any fix.",
+            "A checkout release crashes at startup. The policy requires approval for any fix.",
             "checkout",
             500,
             _deploy_bad_release,

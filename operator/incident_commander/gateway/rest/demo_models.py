@@ -24,7 +24,7 @@ class DemoScenario(View):
     description: str
     state: Literal["idle", "running", "finished"]
     incidents: list[str]
-    """Namespace/name of the Incidents that it opened."""
+    """Namespace/name of the Incidents of its latest run."""
 
 
 class DemoState(View):
@@ -32,7 +32,9 @@ class DemoState(View):
 
     paused: bool
     speed: float
-    """Simulated seconds per real second."""
+    """Simulated seconds per real second. The time before an alert is skipped unless another Incident is in progress."""
+    idle: bool
+    """Whether the clock has stopped because nothing is in progress, or only an approval is awaited."""
     now: Timestamp
     scenarios: list[DemoScenario]
 
