@@ -24,7 +24,7 @@ STORAGE_CLASS = "standard"
 LYING_ROLE = Role.PREDICTION
 _NODE_COUNT = 4
 _HEARTBEAT_SECONDS = 15
-_WORKLOAD_ALERTS = {"KubePodCrashLooping", "KubeContainerWaiting", "ContainerMemoryNearLimit", "ContainerOOMKilled"}
+_WORKLOAD_ALERTS = {"KubePodCrashLooping", "KubeHpaMaxedOut", "ContainerMemoryNearLimit", "ContainerOOMKilled"}
 _RULES = (
     *(rule for rule in DEFAULT_RULES if rule.alert in _WORKLOAD_ALERTS),
     Rule(

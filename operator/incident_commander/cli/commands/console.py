@@ -59,6 +59,7 @@ def console(
 
 async def _serve(settings: Settings, host: str, port: int, *, demo: bool) -> None:
     from incident_commander.gateway.rest.pages import MISSING_PAGES, MISSING_PAGES_ADVICE, STATIC_DIRECTORY
+    from incident_commander.gateway.rest.recordings import ShippedRecordings
     from incident_commander.gateway.rest.server import open_listener
     from incident_commander.runtime.console import open_cluster_console, serve_console
     from incident_commander.runtime.log_setup import configure
@@ -71,7 +72,13 @@ async def _serve(settings: Settings, host: str, port: int, *, demo: bool) -> Non
         def announce(path: str) -> None:
             typer.echo(f"Console{' (simulated data)' if demo else ''}: {url}{path}")
 
-        console_app = open_cluster_console(settings, host, announce, None)
+        if demo:
+            from incident_rehearsal.demo.console import open_demo_console
+
+            typer.echo("Simulating past Incidents...", err=True)
+            console_app = open_demo_console(host)
+        else:
+            console_app = open_cluster_console(settings, host, announce, ShippedRecordings())
         async with console_app as application:
             if demo:
                 announce("/")
