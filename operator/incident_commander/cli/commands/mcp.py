@@ -1,0 +1,38 @@
+"""``incident-commander mcp``."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.cli.cluster_command import Work, on_cluster
+from incident_commander.cli.options import AlertmanagerOption, OperatorNamespaceOption, PrometheusOption, command, group
+
+app = group()
+
+
+@command(app, "incident-commander mcp --console-url https://incidents.example.com")
+@on_cluster
+def mcp(
+    ctx: typer.Context,
+    console_url: Annotated[
+        str | None,
+        typer.Option(envvar="INCIDENT_COMMANDER_CONSOLE_URL", help="URL of the web console, for links in results."),
+    ] = None,
+    operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
+    prometheus_url: PrometheusOption = None,
+    alertmanager_url: AlertmanagerOption = None,
+) -> Work:
+    """Serve read-only tools to an AI assistant.
+
+    Runs a Model Context Protocol server on standard input and output, with your kubeconfig's permissions. It cannot
+    approve, undo or change anything. Needs the `mcp` extra; see docs/mcp.md.
+    """
+    from incident_commander.cli.work.gather import Addresses, validate_url
+    from incident_commander.cli.work.mcp import serve_stdio
+
+    validate_url(ctx, "console_url", console_url)
+    addresses = Addresses.given(ctx, prometheus_url, alertmanager_url)
+    return lambda context: serve_stdio(context, addresses, operator_namespace, console_url)

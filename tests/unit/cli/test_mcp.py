@@ -1,0 +1,155 @@
+"""The MCP server, through the official SDK's client."""
+
+import json
+import sys
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+from aiohttp import test_utils, web
+from mcp import Client, StdioServerParameters
+
+from incident_commander.api import kinds
+from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.cli.options import ConnectionOptions
+from incident_commander.cli.work.gather import Addresses
+from incident_commander.cli.work.mcp import open_server
+from incident_commander.cli.work.session import CommandContext, Session
+from incident_commander.errors import Forbidden
+from incident_commander.gateway import mcp
+from incident_commander.gateway.truncation import truncate_json
+from tests.unit.cli.stage import Stage, incident, words
+from tests.unit.consensus.council import plan
+
+REF = {"namespace": "shop", "name": "web-crash"}
+PASSWORD = "hunter2hunter2"
+LEAK = f"cannot reach postgres://app:{PASSWORD}@db/shop"
+INCIDENT_TOOLS = {"show_incident", "get_timeline", "list_changes", "find_similar", "verify_certificate", "get_report"}
+
+
+@asynccontextmanager
+async def connect(stage: Stage) -> AsyncIterator[Client]:
+    where = ConnectionOptions(None, None, None)
+    context = CommandContext(Session(now=lambda: stage.now), await stage.connect(where), where)
+    async with (
+        open_server(context, Addresses(), OPERATOR_NAMESPACE, "https://console.example/") as server,
+        Client(server) as client,
+    ):
+        yield client
+
+
+async def call(client: Client, tool: str, **arguments: Any) -> Any:
+    result = await client.call_tool(tool, arguments)
+    assert not result.is_error, result.content
+    assert json.loads(result.content[0].text) == result.structured_content
+    return result.structured_content
+
+
+async def test_tools_redact_link_and_never_write() -> None:
+    stage, stored = Stage.of(), incident(message=LEAK).to_json()
+    stored["status"]["timeline"][0]["message"] = stored["status"]["hypotheses"][0]["summary"] = LEAK
+    stage.cluster.put(kinds.INCIDENT, stored)
+    async with connect(stage) as client:
+        tools = (await client.list_tools()).tools
+        results = {tool: await call(client, tool, **REF) for tool in INCIDENT_TOOLS}
+    assert {tool.name for tool in tools} == INCIDENT_TOOLS | {"list_incidents", "diagnose"}
+    assert all(tool.annotations.read_only_hint and tool.description for tool in tools)
+    assert {result["url"] for result in results.values()} == {"https://console.example/incidents/shop/web-crash"}
+    assert all("cannot reach" in str(results[tool]) for tool in ("show_incident", "get_timeline", "get_report"))
+    assert PASSWORD not in str(results)
+    assert results["verify_certificate"]["result"] == "Verified"
+    assert stage.cluster.writes == 0
+
+
+async def test_replaced_plan_fails_verification() -> None:
+    async with connect(Stage.of(incident(of=plan(summary="Another plan")))) as client:
+        assert (await call(client, "verify_certificate", **REF))["result"] == "Failed"
+
+
+async def test_diagnose_uses_the_requested_namespace() -> None:
+    stage = Stage.of()
+    claim = {
+        "metadata": {"name": "data", "namespace": "other", "uid": "1", "creationTimestamp": "2020-01-01T00:00:00Z"},
+        "spec": {"storageClassName": "missing-class"},
+        "status": {"phase": "Pending"},
+    }
+    stage.cluster.put(kinds.PERSISTENT_VOLUME_CLAIM, kinds.PERSISTENT_VOLUME_CLAIM.body(**claim))
+    async with connect(stage) as client:
+        report = await call(client, "diagnose", namespace="other", target="pvc/data")
+    assert "missing-class" in str(report["hypotheses"][0])
+
+
+async def test_size_limit_does_not_skip_rows(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(mcp, "MAX_RESULT_BYTES", 2500)
+    stage, stored, names = Stage.of(), incident().to_json(), [f"web-{index}" for index in range(9)]
+    for name in names:
+        stage.cluster.put(kinds.INCIDENT, stored | {"metadata": stored["metadata"] | {"name": name}})
+    stage.cluster.put(kinds.INCIDENT, stored | {"status": {"phase": "FromANewerVersion"}})
+    async with connect(stage) as client:
+        pages = [await call(client, "list_incidents")]
+        while cursor := pages[-1]["nextCursor"]:
+            pages.append(await call(client, "list_incidents", cursor=cursor))
+        assert (await call(client, "list_incidents", search="web-3"))["total"] == 1
+        assert (await call(client, "show_incident", namespace="shop", name="web-3"))["truncated"]
+    assert len(pages) > 1
+    assert [item["name"] for page in pages for item in page["items"]] == names[::-1]
+    assert "shop/web-crash" in pages[0]["gaps"][0]
+
+
+async def test_errors_are_redacted_and_explained() -> None:
+    stage = Stage.of()
+    stage.cluster.refuse["list", kinds.INCIDENT.resource] = Forbidden(LEAK)
+    async with connect(stage) as client:
+        for tool, arguments, expected in (
+            ("list_incidents", {}, "request this permission"),
+            ("list_incidents", {"cursor": "?"}, "nextCursor"),
+            ("show_incident", REF, "not found"),
+            ("show_incident", REF | {"name": "../secrets"}, "pattern"),
+            ("diagnose", {"namespace": "typo"}, "there is no namespace typo"),
+            ("diagnose", {"namespace": "shop", "target": "secret/db"}, "not a supported target kind"),
+        ):
+            result = await client.call_tool(tool, arguments)
+            assert result.is_error
+            assert expected in result.content[0].text
+            assert PASSWORD not in result.content[0].text
+
+
+@pytest.mark.parametrize(
+    "value", ["é" * 9000, ["line"] * 9000, [["x" * 900] * 20] * 20], ids=["text", "list", "nested"]
+)
+def test_truncation_keeps_short_fields(value: Any) -> None:
+    result = truncate_json({"name": "web", "value": value}, 5000)
+    assert len(json.dumps(result)) <= 5000
+    assert (result["name"], result["truncated"], bool(result["value"])) == ("web", True, True)
+
+
+def test_missing_extra_and_invalid_url_are_usage_errors(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(sys.modules, "mcp", None)
+    for arguments, expected in (((), "[mcp]"), (("--console-url=console",), "--console-url")):
+        result = Stage.of().run("mcp", *arguments)
+        assert (result.code, result.out) == (2, "")
+        assert expected in words(result.err)
+
+
+async def test_stdio_server_works_with_access_to_one_namespace(tmp_path: Path) -> None:
+    async def list_incidents(request: web.Request) -> web.Response:
+        if request.path.endswith("/namespaces/shop/incidents"):
+            return web.json_response({"metadata": {}, "items": [incident().to_json()]})
+        return web.json_response({"kind": "Status", "reason": "Forbidden", "message": "forbidden"}, status=403)
+
+    async with test_utils.RawTestServer(list_incidents) as api_server:
+        kubeconfig = {
+            "current-context": "test",
+            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test", "namespace": "shop"}}],
+            "clusters": [{"name": "test", "cluster": {"server": str(api_server.make_url(""))}}],
+            "users": [{"name": "test", "user": {"token": "test"}}],
+        }
+        (tmp_path / "kubeconfig").write_text(json.dumps(kubeconfig))
+        command = str(Path(sys.executable).with_name("incident-commander"))
+        server = StdioServerParameters(command=command, args=["mcp", f"--kubeconfig={tmp_path}/kubeconfig"])
+        async with Client(server) as client:
+            page = await call(client, "list_incidents", state="attention")
+    assert [item["name"] for item in page["items"]] == ["web-crash"]
+    assert "only shop" in page["gaps"][0]
