@@ -50,8 +50,8 @@ def examine_cluster(
     """Check a cluster before or after installation.
 
     Checks versions, CRDs, RBAC, admission policies, heartbeats, keys, clock skew, the gateway and its token,
-    Prometheus, kube-state-metrics, the Alertmanager route and language models, and suggests a fix for each problem.
-    Read-only. Exits with 1 if any check is FAIL or UNKNOWN.
+    Prometheus, kube-state-metrics, the Alertmanager route, the console and language models, and suggests a fix for each
+    problem. Read-only. Exits with 1 if any check is FAIL or UNKNOWN.
 
     In-cluster URLs (http://prometheus.monitoring.svc:9090) also work from a workstation, through the API server proxy.
     If Prometheus is unreachable, doctor reports whether the operator's queries succeed. It uses the operator's

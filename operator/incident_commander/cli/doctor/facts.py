@@ -130,6 +130,8 @@ class Facts:
     """The provider's status of each configured model."""
     sinks: Sequence[Sink] | Unread = ()
     """The audit sinks."""
+    console: Sequence[Finding] = ()
+    """The results of probing the web console."""
 
     def of(self, kind: Kind) -> Sequence[Object] | Unread:
         """Return the objects of a kind, or none if the API server does not serve it."""

@@ -12,7 +12,7 @@ from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.schemas import schemas
-from incident_commander.cli.doctor import audit, destinations, models, monitoring, needs
+from incident_commander.cli.doctor import audit, console, destinations, models, monitoring, needs
 from incident_commander.cli.doctor.facts import Facts, Permission, Token, Unread
 from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
 from incident_commander.cli.work.session import whoami
@@ -67,6 +67,7 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
     permissions = needs.list_installer_permissions(wanted.namespace)
     if installed:
         permissions = needs.list_operator_permissions(wanted.namespace) + needs.forbidden(wanted.namespace)
+        permissions += console.list_expected_permissions(facts)
     permissions += needs.setup_hook_permissions(wanted.namespace)
     reviews = await asyncio.gather(*(_review_access(cluster, slots, right) for right in permissions))
     facts = replace(
@@ -87,6 +88,7 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
             destinations=await read(lambda: destinations.names_of(cluster, wanted.namespace)),
             language_models=await models.check_models(cluster, web, facts.of(kinds.DEPLOYMENT), facts),
             sinks=await read(lambda: audit.read_sinks(cluster, wanted.namespace, facts.now)),
+            console=await console.probe_console(cluster, web, facts),
         )
     return await monitoring.add_monitoring_facts(facts, cluster, web, wanted)
 

@@ -12,6 +12,7 @@ from incident_commander.api.agent import Agent
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.cli.doctor import needs
 from incident_commander.cli.doctor.audit import check_audit_sinks
+from incident_commander.cli.doctor.console import check_console
 from incident_commander.cli.doctor.destinations import check_routing, notifications
 from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Unread, policy_of
 from incident_commander.cli.doctor.finding import Finding, fail, ok, unknown, warn
@@ -230,6 +231,7 @@ CHECKS = (
     notifications,
     check_routing,
     language_models,
+    check_console,
     check_audit_sinks,
 )
 
