@@ -1,6 +1,10 @@
-# Actions only: a new digest with its version beside it. The Python locks are renewed by .github/workflows/locks.yaml.
+# Updates actions and npm packages. The Python locks are renewed by .github/workflows/locks.yaml.
 version: 2
 updates:
+  - package-ecosystem: npm
+    directory: /console
+    schedule: {interval: weekly}
+    groups: {console: {update-types: [minor, patch]}}
   - package-ecosystem: github-actions
     directory: /
     schedule: {interval: weekly}

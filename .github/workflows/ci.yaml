@@ -1,4 +1,4 @@
-# Runs lint and tests on every Python version that the locked dependencies support, and the scenarios on kind.
+# Runs lint and tests on every Python version that the locked dependencies support, the browser tests, and the scenarios on kind.
 # Actions are pinned by commit, so moving a tag cannot change what runs.
 name: ci
 on:
@@ -30,6 +30,15 @@ jobs:
       - run: make lint
       - run: sudo apt-get update && sudo apt-get install --yes prometheus && sudo systemctl disable --now prometheus
       - run: make test-all
+  console:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    env: {CI: "true", CHROMIUM: /usr/bin/google-chrome}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
+        with: {python-version: "3.11"}
+      - run: make console-lint test-browser
   kind:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
