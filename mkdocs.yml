@@ -46,6 +46,7 @@ nav:
       - grafana.md
       - several-clusters.md
       - helm-and-server-side-apply.md
+      - console-install.md
       - install-special-cases.md
       - install-without-helm.md
       - keys.md
@@ -85,6 +86,7 @@ nav:
       - benchmarks.md
       - stability.md
       - api.md
+      - mcp.md
       - reference/actions.md
       - reference/agents.md
       - reference/built-in-runbooks.md

@@ -44,6 +44,13 @@ logLevel: info
 gateway:
   # -- Number of replicas. The gateway is stateless; two replicas tolerate a node failure.
   replicas: 2
+  autoscaling:
+    # -- Create a HorizontalPodAutoscaler, with gateway.replicas as the minimum. Requires metrics-server.
+    enabled: false
+    # -- Maximum number of replicas.
+    maxReplicas: 5
+    # -- Target CPU usage per pod. A pod uses at most about one core.
+    targetCpu: 500m
   # -- Resource requests and limits. Memory usage rises during an alert storm.
   resources:
     requests: {cpu: 50m, memory: 160Mi}
@@ -68,6 +75,94 @@ gateway:
         name: ""
         # -- Issuer or ClusterIssuer.
         kind: ClusterIssuer
+
+console:
+  # -- Run the web console and REST API; see docs/console-install.md.
+  enabled: false
+  # -- The address that users open, for example https://incidents.example.com. Sets the host of the Ingress or HTTPRoute, the OIDC redirect URI and the links in notifications. Leave it empty to use kubectl port-forward.
+  url: ""
+  # -- How the console acts as the user: token passes the user's bearer or OIDC ID token to the API server; impersonation is for an OIDC issuer that the API server does not trust.
+  auth: token
+  oidc:
+    # -- Issuer URL. If empty, users log in with a Kubernetes bearer token.
+    issuer: ""
+    # -- Client ID. Register console.url followed by /auth/callback as its redirect URI.
+    clientId: ""
+    # -- Scopes to request. Some providers also need groups.
+    scopes: [openid, email, profile]
+    clientSecret:
+      # -- Existing Secret with the client secret. Leave it empty for a public client.
+      name: ""
+      # -- Key within the Secret.
+      key: client-secret
+    caSecret:
+      # -- Existing Secret with the issuer's private CA (PEM). If empty, the public CAs are trusted.
+      name: ""
+      # -- Key within the Secret.
+      key: ca.crt
+  impersonation:
+    # -- Limit impersonation to the requests that the console makes. Requires the ConstrainedImpersonation feature gate (alpha in Kubernetes 1.35, beta in 1.36). If false, the console holds every permission of the listed users and groups.
+    constrained: true
+    # -- Users who may log in, including usernamePrefix. ["*"] allows every user of the issuer and requires constrained.
+    users: []
+    # -- Groups to pass on, including groupsPrefix. A user's other groups are dropped.
+    groups: []
+    # -- ID token claim with the username.
+    usernameClaim: email
+    # -- Prefix for usernames, for example "oidc:".
+    usernamePrefix: ""
+    # -- ID token claim with the groups.
+    groupsClaim: groups
+    # -- Prefix for groups.
+    groupsPrefix: ""
+  session:
+    # -- A session expires after this time without user input.
+    idleSeconds: 3600
+    # -- Maximum session lifetime.
+    maxSeconds: 28800
+    keySecret:
+      # -- Existing Secret with the cookie encryption key, at least 32 random characters. Required for several replicas. If empty, a restart logs all users out.
+      name: ""
+      # -- Key within the Secret.
+      key: key
+  # -- Number of replicas.
+  replicas: 1
+  autoscaling:
+    # -- Create a HorizontalPodAutoscaler, with console.replicas as the minimum. Requires metrics-server.
+    enabled: false
+    # -- Maximum number of replicas.
+    maxReplicas: 5
+    # -- Target CPU usage per pod. A pod uses at most about one core.
+    targetCpu: 500m
+  # -- Resource requests and limits.
+  resources:
+    requests: {cpu: 50m, memory: 160Mi}
+    limits: {memory: 512Mi}
+  # -- ServiceAccount annotations.
+  serviceAccountAnnotations: {}
+  service:
+    # -- Service type. The console serves plain HTTP, so terminate TLS in front of it.
+    type: ClusterIP
+    # -- Service port.
+    port: 8090
+    # -- Service annotations.
+    annotations: {}
+  ingress:
+    # -- Create an Ingress for the host in console.url.
+    enabled: false
+    # -- IngressClass. Defaults to the cluster's default class.
+    className: ""
+    # -- Secret with the host's TLS certificate. If empty, the ingress controller chooses the certificate.
+    tlsSecretName: ""
+    # -- Ingress annotations.
+    annotations: {}
+  httpRoute:
+    # -- Create a Gateway API HTTPRoute for the host in console.url.
+    enabled: false
+    # -- HTTPS listeners to attach to, for example [{name: public, namespace: gateways, sectionName: https}].
+    parentRefs: []
+    # -- HTTPRoute annotations.
+    annotations: {}
 
 incidents:
   keep:
@@ -261,6 +356,8 @@ networkPolicies:
   enabled: true
   # -- NetworkPolicyPeers allowed to post alerts. Empty allows all sources.
   alertsFrom: []
+  # -- NetworkPolicyPeers allowed to reach the console, such as the ingress controller. Empty allows all sources.
+  consoleFrom: []
   # -- NetworkPolicyPeers allowed to scrape metrics. Empty allows all sources.
   metricsFrom: []
   # -- API server ports, including both the Service port and the target port.

@@ -1,5 +1,5 @@
 {{/*
-One Deployment: {root, component, settings, args, port, scheme, env, volumes, mounts}.
+One Deployment: {root, component, settings, args, port, scheme, env, volumes, mounts, withoutMetrics}.
 component names the Deployment, its pods and its ServiceAccount; settings are its values (replicas, resources).
 */}}
 {{- define "incident-commander.deployment" -}}
@@ -15,7 +15,9 @@ metadata:
     {{- include "incident-commander.labels" $root | nindent 4 }}
     app.kubernetes.io/component: {{ .component }}
 spec:
+  {{- if not (.settings.autoscaling).enabled }}
   replicas: {{ $replicas }}
+  {{- end }}
   revisionHistoryLimit: 5
   # Start the new pod before stopping the old one. The new pod becomes leader when the old one releases the Lease.
   strategy:
@@ -37,7 +39,7 @@ spec:
         incidentcommander.io/voter: "true"
         {{- end }}
       {{- $annotations := merge (deepCopy $root.Values.podAnnotations) (.annotations | default dict) }}
-      {{- if $root.Values.metrics.scrapeAnnotations }}
+      {{- if and $root.Values.metrics.scrapeAnnotations (not .withoutMetrics) }}
       {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (toString .port) "prometheus.io/path" "/metrics" "prometheus.io/scheme" (lower .scheme) }}
       {{- $annotations = mergeOverwrite $annotations $scrape }}
       {{- end }}
@@ -335,6 +337,9 @@ mounts: []
 {{- $_ := set $found "volumes" (append $found.volumes (dict "name" "language-models" "projected" (dict "defaultMode" 0440 "sources" $sources))) -}}
 {{- $_ := set $found "mounts" (append $found.mounts (dict "name" "language-models" "mountPath" $folder "readOnly" true)) -}}
 {{- $_ := set $found.annotations "incidentcommander.io/language-models" (include "incident-commander.languageModels" $ | sha256sum) -}}
+{{- end -}}
+{{- if and (.Values.console).enabled .Values.console.url -}}
+{{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_CONSOLE_URL" "value" .Values.console.url)) -}}
 {{- end -}}
 {{- if .Values.notifications.people -}}
 {{- $folder := "/var/run/incident-commander/people" -}}

@@ -31,6 +31,9 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_PROMETHEUS_URL" "prometheus.url"
 -}}
 {{- range $name, $_ := .Values.extraEnv -}}
+{{- if and ($.Values.console).enabled (regexMatch "^INCIDENT_COMMANDER_CONSOLE_(AUTH|URL|SESSION_|OIDC_|IMPERSONATE_)" $name) -}}
+{{- fail (printf "extraEnv.%s: the chart sets this variable itself; use the console values" $name) -}}
+{{- end -}}
 {{- with get $set $name -}}
 {{- fail (printf "extraEnv.%s: the chart sets this variable itself; use %s" $name .) -}}
 {{- end -}}
@@ -70,5 +73,34 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- with .Values.notifications -}}
 {{- if and .tokenSecret.name (not .urlSecret.name) -}}
 {{- fail "notifications.tokenSecret.name is set and notifications.urlSecret.name is not; set it to the Secret with the webhook URL" -}}
+{{- end -}}
+{{- end -}}
+{{- with .Values.console -}}
+{{- if .enabled -}}
+{{- $impersonates := eq .auth "impersonation" -}}
+{{- if and (not .url) (or .ingress.enabled .httpRoute.enabled .oidc.issuer) -}}
+{{- fail "console.url is required for an Ingress, an HTTPRoute or OIDC; set it to the address that users open, such as https://incidents.example.com" -}}
+{{- end -}}
+{{- if and .httpRoute.enabled (not .httpRoute.parentRefs) -}}
+{{- fail "console.httpRoute.parentRefs is empty; name the Gateway, for example [{name: public, namespace: gateways}]" -}}
+{{- end -}}
+{{- if and (or (gt (int .replicas) 1) .autoscaling.enabled) (not .session.keySecret.name) -}}
+{{- fail "console.session.keySecret.name is required for several replicas, or each rejects the others' sessions; see docs/console-install.md" -}}
+{{- end -}}
+{{- if ne (empty .oidc.issuer) (empty .oidc.clientId) -}}
+{{- fail "console.oidc needs both issuer and clientId; set the missing one" -}}
+{{- end -}}
+{{- if and $impersonates (not (and .oidc.issuer .impersonation.users)) -}}
+{{- fail "console.auth is impersonation; set console.oidc.issuer and list console.impersonation.users" -}}
+{{- end -}}
+{{- if and (not $impersonates) (or .impersonation.users .impersonation.groups) -}}
+{{- fail "console.impersonation lists users or groups, which has no effect and does not restrict logins; set console.auth=impersonation or remove them" -}}
+{{- end -}}
+{{- if and (has "*" .impersonation.users) (not .impersonation.constrained) -}}
+{{- fail "console.impersonation.users has *, which would make the console a cluster administrator; list the users or set console.impersonation.constrained" -}}
+{{- end -}}
+{{- if and $impersonates .impersonation.constrained (semverCompare "<1.35.0-0" $.Capabilities.KubeVersion.Version) -}}
+{{- fail "console.impersonation.constrained needs Kubernetes 1.35 or later; set it to false, or use console.auth=token" -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}

@@ -79,8 +79,35 @@ spec:
             matchLabels:
               {{- include "incident-commander.selector" $ | nindent 14 }}
       {{- end }}
+{{- if ($.Values.console).enabled }}
 ---
-# Egress to Prometheus, for the coordinator and the agents.
+# Ingress to the console, and its egress to the OIDC provider.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: console
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" $ | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "incident-commander.selector" $ | nindent 6 }}
+      app.kubernetes.io/component: console
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{port: 8090, protocol: TCP}]
+      {{- with .consoleFrom }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+  {{- with $.Values.console.oidc.issuer }}
+  egress:
+    - ports: [{port: {{ include "incident-commander.urlPort" . }}, protocol: TCP}]
+  {{- end }}
+{{- end }}
+---
+# Egress to Prometheus, for the coordinator, the agents and the console.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

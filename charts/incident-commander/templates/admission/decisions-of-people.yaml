@@ -25,7 +25,8 @@ spec:
     - name: isOperator
       expression: >-
         request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:coordinator',
-        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway'] ||
+        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway',
+        'system:serviceaccount:{{ .Release.Namespace }}:console'] ||
         request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-')
     - name: approval
       expression: dyn(object).?spec.?approval

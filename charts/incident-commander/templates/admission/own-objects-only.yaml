@@ -23,7 +23,8 @@ spec:
     - name: is-of-the-operator
       expression: >-
         request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:coordinator',
-        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway'] ||
+        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway',
+        'system:serviceaccount:{{ .Release.Namespace }}:console'] ||
         request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-')
   variables:
     - name: account
@@ -55,7 +56,7 @@ spec:
       message: >-
         each component may only write its own ConfigMaps in {{ .Release.Namespace }}: incident-commander-circuit-breaker and
         incident-commander-attempts (executor), Incident records and language model costs (coordinator), its own change
-        journal (agent), none (gateway)
+        journal (agent), none (gateway, console)
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

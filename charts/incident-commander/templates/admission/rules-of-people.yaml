@@ -19,7 +19,8 @@ spec:
     - name: is-of-the-operator
       expression: >-
         request.userInfo.username in ['system:serviceaccount:{{ .Release.Namespace }}:coordinator',
-        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway'] ||
+        'system:serviceaccount:{{ .Release.Namespace }}:executor', 'system:serviceaccount:{{ .Release.Namespace }}:gateway',
+        'system:serviceaccount:{{ .Release.Namespace }}:console'] ||
         request.userInfo.username.startsWith('system:serviceaccount:{{ .Release.Namespace }}:agent-')
   validations:
     - expression: >-

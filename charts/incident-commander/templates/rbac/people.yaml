@@ -76,6 +76,25 @@ rules:
     resourceNames: {{ include "incident-commander.imported" . }}
     verbs: [get]
 ---
+# For the console's operations page.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: incident-commander-status-reader
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" . | nindent 4 }}
+rules:
+  # The circuit breaker and language model spending, which cover all namespaces.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [incident-commander-circuit-breaker, incident-commander-model-costs]
+    verbs: [get]
+  # Agent heartbeats.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [list]
+---
 # For incident-commander memory import and delete.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
