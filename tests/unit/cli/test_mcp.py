@@ -4,6 +4,7 @@ import json
 import sys
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -64,7 +65,7 @@ async def test_tools_redact_link_and_never_write() -> None:
 
 
 async def test_replaced_plan_fails_verification() -> None:
-    async with connect(Stage.of(incident(of=plan(summary="Another plan")))) as client:
+    async with connect(Stage.of(incident(of=plan("web:3")))) as client:
         assert (await call(client, "verify_certificate", **REF))["result"] == "Failed"
 
 
@@ -76,6 +77,15 @@ async def test_diagnose_uses_the_requested_namespace() -> None:
         "status": {"phase": "Pending"},
     }
     stage.cluster.put(kinds.PERSISTENT_VOLUME_CLAIM, kinds.PERSISTENT_VOLUME_CLAIM.body(**claim))
+    event = {
+        "metadata": {"name": "data.1", "namespace": "other"},
+        "involvedObject": {"kind": "PersistentVolumeClaim", "name": "data", "namespace": "other", "uid": "1"},
+        "type": "Warning",
+        "reason": "ProvisioningFailed",
+        "message": 'storageclass.storage.k8s.io "missing-class" not found',
+        "lastTimestamp": datetime.now(UTC).isoformat(),
+    }
+    stage.cluster.put(kinds.EVENT, kinds.EVENT.body(**event))
     async with connect(stage) as client:
         report = await call(client, "diagnose", namespace="other", target="pvc/data")
     assert "missing-class" in str(report["hypotheses"][0])
