@@ -26,7 +26,8 @@ spec:
     - name: isOperator
       expression: >-
         request.userInfo.username in ['system:serviceaccount:incident-commander:coordinator',
-        'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway'] ||
+        'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway',
+        'system:serviceaccount:incident-commander:console'] ||
         request.userInfo.username.startsWith('system:serviceaccount:incident-commander:agent-')
     - name: approval
       expression: dyn(object).?spec.?approval

@@ -24,7 +24,8 @@ spec:
     - name: is-of-the-operator
       expression: >-
         request.userInfo.username in ['system:serviceaccount:incident-commander:coordinator',
-        'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway'] ||
+        'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway',
+        'system:serviceaccount:incident-commander:console'] ||
         request.userInfo.username.startsWith('system:serviceaccount:incident-commander:agent-')
   variables:
     - name: account
@@ -54,7 +55,7 @@ spec:
       message: >-
         each component may only write its own ConfigMaps in incident-commander: incident-commander-circuit-breaker and
         incident-commander-attempts (executor), Incident records and language model costs (coordinator), its own change
-        journal (agent), none (gateway)
+        journal (agent), none (gateway, console)
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -3,7 +3,7 @@
 # update permission (ClusterRole incident-approver) may change only the decision fields: deleting a vote would stall a
 # round, and editing an alert would mislead the agents. Users with create but not update permission (incident-reporter, used
 # by Alertmanager) may only report a problem and its target. Users with update permission are not restricted here, and the
-# operator's ServiceAccounts have separate policies.
+# operator's ServiceAccounts have separate policies, except for the console, which is not exempt.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -20,7 +20,8 @@ spec:
     - name: is-of-the-operator
       expression: >-
         request.userInfo.username in ['system:serviceaccount:incident-commander:coordinator',
-        'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway'] ||
+        'system:serviceaccount:incident-commander:executor', 'system:serviceaccount:incident-commander:gateway',
+        'system:serviceaccount:incident-commander:console'] ||
         request.userInfo.username.startsWith('system:serviceaccount:incident-commander:agent-')
   validations:
     - expression: >-

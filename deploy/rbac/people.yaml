@@ -77,6 +77,25 @@ rules:
     resourceNames: [incident-commander-imported-0, incident-commander-imported-1, incident-commander-imported-2, incident-commander-imported-3]
     verbs: [get]
 ---
+# For the console's operations page.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: incident-commander-status-reader
+  namespace: incident-commander
+  labels:
+    app.kubernetes.io/part-of: incident-commander
+rules:
+  # The circuit breaker and language model spending, which cover all namespaces.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [incident-commander-circuit-breaker, incident-commander-model-costs]
+    verbs: [get]
+  # Agent heartbeats.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [list]
+---
 # For incident-commander memory import and delete.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
