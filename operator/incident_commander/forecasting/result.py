@@ -1,0 +1,77 @@
+"""The result of a forecast. This module does not import numpy."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import dataclass
+
+
+class Status(enum.StrEnum):
+    """The state of a resource, most urgent first."""
+
+    EXHAUSTED = "Exhausted"
+    WARNING = "Warning"
+    """Exhaustion within the horizon is likely enough to alert on."""
+    WATCH = "Watch"
+    """Exhaustion is forecast, but is too distant or too uncertain to alert on."""
+    NO_FORECAST = "NoForecast"
+    """The samples support no conclusion. Never treat this as healthy."""
+    STABLE = "Stable"
+
+
+class Reason(enum.StrEnum):
+    """The pattern behind a forecast, or why there is none."""
+
+    AT_LIMIT = "AtLimit"
+    GROWTH = "Growth"
+    CYCLE = "Cycle"
+    DEADLINE = "Deadline"
+    SAWTOOTH = "Sawtooth"
+    NO_GROWTH = "NoGrowth"
+    ERRATIC = "Erratic"
+    TOO_FEW_SAMPLES = "TooFewSamples"
+    RECENT_RESET = "RecentReset"
+    STALE = "Stale"
+    NO_LIMIT = "NoLimit"
+
+    @property
+    def description(self) -> str:
+        """A short phrase for display."""
+        return _DESCRIPTIONS[self]
+
+
+_DESCRIPTIONS = {
+    Reason.AT_LIMIT: "at the limit",
+    Reason.GROWTH: "steady growth",
+    Reason.CYCLE: "daily or weekly peak",
+    Reason.DEADLINE: "fixed expiry time",
+    Reason.SAWTOOTH: "resets before the limit",
+    Reason.NO_GROWTH: "no steady growth",
+    Reason.ERRATIC: "erratic near the limit",
+    Reason.TOO_FEW_SAMPLES: "too few samples",
+    Reason.RECENT_RESET: "too few samples since a reset",
+    Reason.STALE: "no recent samples",
+    Reason.NO_LIMIT: "no limit",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Exhaustion:
+    """The time at which the limit is reached and its 80 % interval, in Unix seconds."""
+
+    expected: float
+    earliest: float
+    latest: float
+
+
+@dataclass(frozen=True, slots=True)
+class Prediction:
+    """The forecast for one series. ``exhaustion`` is set for Exhausted, Warning and Watch.
+
+    ``growth_per_second`` is in the unit of the series, and is set if the reason is Growth.
+    """
+
+    status: Status
+    reason: Reason
+    exhaustion: Exhaustion | None = None
+    growth_per_second: float | None = None
