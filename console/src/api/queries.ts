@@ -58,7 +58,7 @@ export function useIncidents(query: IncidentFilters) {
   });
 }
 
-const INCIDENT_ROUTE = "/api/v1/incidents/{namespace}/{name}";
+export const INCIDENT_ROUTE = "/api/v1/incidents/{namespace}/{name}";
 
 export function useIncident({ namespace, name }: IncidentRef) {
   return useQuery({

@@ -1,4 +1,4 @@
-import { Activity, type LucideIcon } from "lucide-react";
+import { Activity, ChartColumn, Orbit, ScanSearch, type LucideIcon } from "lucide-react";
 import { lazy, type ComponentType } from "react";
 
 interface PageRoute {
@@ -11,4 +11,19 @@ interface PageRoute {
 export const ROUTES: PageRoute[] = [
   { paths: ["/ops"], page: lazy(() => import("../ops/OpsPage")), nav: { label: "Operations", icon: Activity } },
   { paths: ["/incidents/:namespace/:name"], page: lazy(() => import("../incident/IncidentPage")) },
+  {
+    paths: ["/transparency", "/transparency/:recording", "/transparency/:namespace/:name"],
+    page: lazy(() => import("../transparency/TransparencyPage")),
+    nav: { label: "Transparency", icon: ScanSearch },
+  },
+  {
+    paths: ["/executive", "/demo"],
+    page: lazy(() => import("../executive/ExecutivePage")),
+    nav: { label: "Executive", icon: ChartColumn },
+  },
+  {
+    paths: ["/scene", "/scene/:recording", "/scene/:namespace/:name"],
+    page: lazy(() => import("../scene/ScenePage")),
+    nav: { label: "3D view", icon: Orbit },
+  },
 ];

@@ -1,0 +1,38 @@
+import type { Schemas } from "../api/client";
+
+export function Headline({ totals, verdict }: { totals: Schemas["MonthTotals"]; verdict: string }) {
+  const percent = (100 * totals.automatic) / totals.incidents;
+  return (
+    <div className="card report-headline">
+      <svg viewBox="0 0 100 100" aria-hidden>
+        <circle cx={50} cy={50} r={44} />
+        <circle
+          cx={50}
+          cy={50}
+          r={44}
+          pathLength={100}
+          strokeDasharray={`${percent} 100`}
+          transform="rotate(-90 50 50)"
+        />
+        <text x={50} y={57}>
+          {Math.round(percent)}%
+        </text>
+      </svg>
+      <h2>{verdict}</h2>
+      <div className="stack tight">
+        <div className="outcome-bar">
+          {totals.outcomes.map(({ outcome, label, tone, count }) => (
+            <i key={outcome} data-tone={tone} title={`${label}: ${count}`} style={{ flexGrow: count }} />
+          ))}
+        </div>
+        <ul className="chart-legend" aria-label="Outcomes">
+          {totals.outcomes.map(({ outcome, label, tone, count }) => (
+            <li key={outcome} data-tone={tone}>
+              {label} <strong>{count}</strong>
+            </li>
+          ))}
+        </ul>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,48 @@
+import type { Schemas } from "../api/client";
+import { Card } from "../design/Card";
+import { Empty } from "../design/Empty";
+import { Costs } from "./Costs";
+import { Headline } from "./Headline";
+import { KeyFigures } from "./KeyFigures";
+import { ReportBlock } from "./ReportBlock";
+import { Trend } from "./Trend";
+import { VoteExample } from "./VoteExample";
+
+export function MonthReport({ statistics }: { statistics: Schemas["StatisticsView"] }) {
+  const { totals, trend, report } = statistics;
+  return (
+    <>
+      {totals.incidents ? (
+        <>
+          <Headline totals={totals} verdict={report.verdict} />
+          <KeyFigures statistics={statistics} />
+        </>
+      ) : (
+        <div className="card">
+          <Empty title={report.verdict}>An Incident is counted after it ends.</Empty>
+        </div>
+      )}
+      <div className="report-overview">
+        {trend.length > 0 && (
+          <div className="stack">
+            <Trend months={trend} />
+            {totals.incidents > 0 && <Costs costs={totals.costs} />}
+          </div>
+        )}
+        <VoteExample />
+      </div>
+      <div className="report-sections">
+        {report.sections.map(({ title, blocks }) => (
+          <Card key={title} title={title}>
+            {blocks.map((block, index) => (
+              <ReportBlock key={index} block={block} label={title} />
+            ))}
+          </Card>
+        ))}
+      </div>
+      <p className="muted small">
+        {report.footer} The numbers are those of <code>incident-commander report month</code>.
+      </p>
+    </>
+  );
+}

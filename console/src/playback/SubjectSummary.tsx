@@ -1,0 +1,33 @@
+import { Link } from "wouter";
+import { incidentPath } from "../api/client";
+import { Badge } from "../design/Badge";
+import { Notice } from "../design/Notice";
+import type { SubjectData } from "./subject";
+
+/** The final or current verdict, and where the data comes from. */
+export function SubjectSummary({
+  data: {
+    info,
+    incident: { summary },
+  },
+}: {
+  data: SubjectData;
+}) {
+  return (
+    <Notice tone={summary.tone}>
+      <div className="row spread">
+        <p>
+          <strong>{summary.verdict}</strong> <span className="muted">· {summary.target}</span>
+        </p>
+        {info ? (
+          <p className="row small">
+            <Badge tone="info">Recording</Badge>
+            {info.source}
+          </p>
+        ) : (
+          <Link href={incidentPath(summary)}>Open Incident</Link>
+        )}
+      </div>
+    </Notice>
+  );
+}
