@@ -75,7 +75,7 @@ class IncidentIndex:
             return
         try:
             summary = build_summary(Incident.model_validate(obj))
-            self._stage(key, Row(summary, summary.model_dump_json(), version))
+            self._stage(key, Row(summary, summary.model_dump_json(by_alias=True), version))
         except Exception as error:  # noqa: BLE001 one namespace's object must not break the console for all
             _log.warning("Omitting an unreadable Incident", namespace=namespace, name=name, error=type(error).__name__)
             self._stage(key, None)
