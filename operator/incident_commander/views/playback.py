@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Literal, NamedTuple
 
-from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry
+from incident_commander.api.incident import Incident, Outcome, Phase, RecordedVote, TimelineEntry
 from incident_commander.api.meta import Timestamp
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.reasons import Reason
@@ -30,6 +30,7 @@ _AUTHORS: dict[str, str] = {
     Reason.PLANNED: Role.RESOLUTION,
 }
 """The role whose statement a timeline entry reports."""
+_DURING_ROUND = frozenset({FIRED, RESOLVED, Reason.AGENT_QUARANTINED, Reason.STATEMENT_REFUSED})
 _TONES: dict[str, Tone] = {
     **dict.fromkeys((RESOLVED, Decision.APPROVE, Reason.QUORUM_REACHED, Reason.APPLIED, Reason.VERIFIED), Tone.GOOD),
     **dict.fromkeys((FIRED, Decision.REJECT, Reason.QUORUM_REJECTED, Reason.AGENT_QUARANTINED), Tone.BAD),
@@ -158,11 +159,20 @@ def _list_events(incident: Incident) -> list[_Event]:
                 entry = TimelineEntry(at=at, actor=role, reason=statement.type, message=statement.message)
                 events.insert(index, _Event(entry, agents.get(role)))
     if (index := _find_last(events, Reason.ROUND_OPENED)) is not None:
-        for vote in sorted(status.consensus.votes, key=lambda vote: vote.at, reverse=True):
-            at = min([max(vote.at, events[index].entry.at), *(event.entry.at for event in events[index + 1 :])])
-            entry = TimelineEntry(at=at, actor=vote.agent, reason=vote.decision, message=vote.message or vote.reason)
-            events.insert(index + 1, _Event(entry, vote.agent, _VOTE_ACTIVITIES[vote.decision]))
+        _insert_votes(events, index, status.consensus.votes)
     return events
+
+
+def _insert_votes(events: list[_Event], opened: int, votes: list[RecordedVote]) -> None:
+    """Insert votes by time, between the event at index ``opened`` and the one that ended the round."""
+    index = opened + 1
+    for vote in sorted(votes, key=lambda vote: vote.at):
+        while index < len(events) and events[index].entry.reason in _DURING_ROUND and events[index].entry.at <= vote.at:
+            index += 1
+        at = min([max(vote.at, events[opened].entry.at), *(event.entry.at for event in events[index:])])
+        entry = TimelineEntry(at=at, actor=vote.agent, reason=vote.decision, message=vote.message or vote.reason)
+        events.insert(index, _Event(entry, vote.agent, _VOTE_ACTIVITIES[vote.decision]))
+        index += 1
 
 
 def _find_last(events: list[_Event], *reasons: str) -> int | None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import Model, Timestamp
-from incident_commander.api.outcomes import Tone
+from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.statement import Severity
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.reports.verdicts import get_outage_end, verdict
@@ -36,7 +36,7 @@ class IncidentSummary(Model):
     approve_by: Timestamp | None
     """The approval deadline, while a plan awaits approval."""
     needs_attention: bool = False
-    """Whether the Incident awaits approval, or was escalated and the problem persists."""
+    """Whether the Incident awaits approval, or was escalated or left unfixed and the outage continues."""
     is_open: bool = False
     """Whether the Incident is in progress or needs attention."""
 
@@ -45,7 +45,8 @@ def build_summary(incident: Incident) -> IncidentSummary:
     """Build the redacted summary of an Incident."""
     meta, spec, status = incident.metadata, incident.spec, incident.status
     text, tone = verdict(incident)
-    is_unresolved = status.phase is Phase.ESCALATED and get_outage_end(incident) is None
+    is_left_unfixed = status.outcome is not None and OUTCOMES[status.outcome].applies_no_fix and bool(spec.alerts)
+    is_unresolved = (status.phase is Phase.ESCALATED or is_left_unfixed) and get_outage_end(incident) is None
     summary = IncidentSummary(
         namespace=meta.namespace or "",
         name=meta.name,

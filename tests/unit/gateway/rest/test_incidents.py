@@ -13,6 +13,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.errors import Forbidden, Unavailable
 from incident_commander.evidence.promql import Matcher, selectors
+from incident_commander.views.playback import build_playback
 from incident_commander.views.summary import build_summary
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW, UID
@@ -145,3 +146,29 @@ async def test_playback_shows_a_quarantine_from_when_it_happened_and_reports_dro
     ]
     assert (quarantined[0], quarantined[-1]) == ([], [liar])
     assert "3 of its 70" in playback["gaps"][0]
+
+
+def test_a_recommendation_needs_attention_until_its_alert_resolves() -> None:
+    stored = incident(Phase.CLOSED, outcome="Recommended").to_json()
+    assert build_summary(Incident.model_validate(stored)).needs_attention
+    alert = stored["spec"]["alerts"][0]
+    alert |= {"status": "resolved", "endsAt": alert["startsAt"]}
+    assert not build_summary(Incident.model_validate(stored)).is_open
+
+
+def test_votes_keep_their_time_but_never_follow_the_quorum() -> None:
+    stored = incident().to_json()
+    status = stored["status"]
+    status["timeline"] = [
+        {"at": NOW + timedelta(seconds=seconds), "actor": "coordinator", "reason": reason, "phase": phase}
+        for seconds, reason, phase in (
+            (1, "RoundOpened", "Voting"),
+            (3, "StatementRefused", None),
+            (6, "QuorumReached", None),
+        )
+    ]
+    for vote, seconds in zip(status["consensus"]["votes"], (0, 2, 4, 4, 5, 9), strict=True):
+        vote["at"] = NOW + timedelta(seconds=seconds)
+    frames = build_playback(Incident.model_validate(stored)).frames
+    assert [(frame.at - NOW).seconds for frame in frames if frame.agent] == [1, 2, 4, 4, 5, 6]
+    assert (frames[-1].reason, frames[-1].approvals) == ("QuorumReached", 6)
