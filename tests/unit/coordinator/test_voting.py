@@ -94,6 +94,14 @@ class TestVoting:
         assert [(a, q.offence) for a, q in transition.quarantines] == [("detection", Offence.EQUIVOCATION)]
         assert board.status.phase is not Phase.EXECUTING
 
+    def test_an_offence_enters_the_timeline_once(self) -> None:
+        board = Board()
+        board.voting()
+        earlier = {"detection": (board.vote(Role.DETECTION, Decision.REJECT),)}
+        for _ in range(3):
+            assert board.step(vote_envelopes=board.ballots(2), earlier_votes=earlier).quarantines
+        assert [entry.reason for entry in board.status.timeline].count("AgentQuarantined") == 1
+
     def test_votes_of_another_round_or_plan_do_not_count(self) -> None:
         board = Board()
         board.voting()

@@ -135,7 +135,9 @@ def _collect_votes(view: View, draft: Draft) -> tuple[list[RecordedVote], list[t
         offence = offence_in(view, agent, envelope)
         if offence is not None:
             draft.quarantines.append((agent, offence))
-            draft.tell(Reason.AGENT_QUARANTINED, f"{agent}: {offence.message}", warning=True)
+            message = f"{agent}: {offence.message}"[:1024]
+            if all(entry.message != message for entry in view.incident.status.timeline):
+                draft.tell(Reason.AGENT_QUARANTINED, message, warning=True)
             continue
         try:
             vote = accept_vote(
