@@ -57,7 +57,7 @@ def _deploy_memory_leak(env: Environment, namespace: str) -> InjectFault:
 
 def _deploy_api_overload(env: Environment, namespace: str) -> InjectFault:
     Application(
-        env.world, namespace, "catalogue-api", Behaviour(cpu_cores=0.01, cpu_seconds_per_request=0.002), cpu="150m"
+        env.world, namespace, "catalogue-api", Behaviour(cpu_cores=0.001, cpu_seconds_per_request=0.002), cpu="200m"
     )
     cpu = {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 80}}
     spec = {
@@ -68,7 +68,7 @@ def _deploy_api_overload(env: Environment, namespace: str) -> InjectFault:
     }
     env.world.apply(kinds.HORIZONTAL_POD_AUTOSCALER, namespace, {"metadata": {"name": "catalogue-api"}, "spec": spec})
     edge = _deploy_client(env, namespace, "catalogue-api", 60)
-    return lambda: edge.change(requests_per_second={"catalogue-api": 260})
+    return lambda: edge.change(requests_per_second={"catalogue-api": 315})
 
 
 def _deploy_storage_failure(env: Environment, namespace: str) -> InjectFault:
@@ -124,7 +124,7 @@ OUTAGES: Mapping[str, Outage] = {
         Outage(
             "ddos",
             "DDoS",
-            "A compromised crawler in the cluster floods the search service with twenty times its normal traffic.",
+            "A compromised crawler in the cluster floods the search service. The team's Runbook allows blocking it.",
             "search",
             150,
             _deploy_ddos,
@@ -140,7 +140,7 @@ OUTAGES: Mapping[str, Outage] = {
         Outage(
             "api-overload",
             "API overload",
-            "A sale quadruples legitimate traffic, and the API's autoscaler reaches its maximum.",
+            "A sale brings five times the normal traffic, and the API's autoscaler reaches its maximum.",
             "catalogue",
             260,
             _deploy_api_overload,
