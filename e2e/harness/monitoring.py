@@ -39,6 +39,10 @@ class Monitoring:
             if alert["labels"].get("namespace") == namespace or alert["labels"].get("node") in nodes
         ]
 
+    async def has_series(self, query: str) -> bool:
+        """Return True if an instant query has a result."""
+        return bool((await self._ask("query", query=query))["data"]["result"])
+
     async def ready(self, say: Teller) -> None:
         """Wait until Prometheus scrapes kube-state-metrics and the kubelet."""
 

@@ -94,8 +94,11 @@ class Stage(Workbench):
 
     # Waits and assertions
 
-    async def incident(self, seconds: float = FIRING_SECONDS) -> str:
-        """Wait for a new Incident to leave Pending and return its name. Dependent Incidents stay Pending."""
+    async def incident(self, seconds: float = FIRING_SECONDS, *, phase: str | None = None) -> str:
+        """Wait for a new Incident to leave Pending, or to reach ``phase``, and return its name.
+
+        A dependent Incident may start diagnosis and return to Pending when its root appears; ``phase`` skips it.
+        """
 
         async def ask() -> str:
             found = [i for i in await self.incidents() if i["metadata"]["name"] not in self.seen]
@@ -103,8 +106,10 @@ class Stage(Workbench):
                 alerts = await self.monitoring.alerts(self.namespace, self.nodes)
                 raise NotYet(f"no Incident; alerts: {', '.join(alerts) or 'none'}")
             decided = [i for i in found if i.get("status", {}).get("phase", "Pending") != "Pending"]
+            if phase is not None and self.recorder is None:
+                decided = [i for i in decided if i["status"]["phase"] == phase]
             if not decided:
-                raise NotYet(f"{len(found)} pending")
+                raise NotYet(", ".join(i.get("status", {}).get("phase", "Pending") for i in found))
             return str(decided[0]["metadata"]["name"])
 
         name = await wait_for("an alert to become an Incident", ask, seconds=seconds, say=self.say)

@@ -126,6 +126,7 @@ class Suite:
             ("apis/autoscaling/v2", "horizontalpodautoscalers"),
             ("apis/batch/v1", "cronjobs"),
             ("apis/apps/v1", "deployments"),
+            ("apis/apps/v1", "statefulsets"),
         ):
             await self.api.delete(f"/{group}/namespaces/{namespace}/{resource}")
 

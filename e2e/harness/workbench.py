@@ -52,6 +52,10 @@ class Workbench:
         """The scenario's namespace."""
         return self.variables["NAMESPACE"]
 
+    async def kubectl(self, *arguments: str) -> None:
+        """Run kubectl as the administrator in the scenario's namespace."""
+        await run("kubectl", "--namespace", self.namespace, *arguments)
+
     # Set-up
 
     async def add(self, file: str) -> None:

@@ -123,6 +123,13 @@ groups:
           description: >-
             The PersistentVolume claimed by {{ $labels.persistentvolumeclaim }} in namespace {{ $labels.namespace }} is only
             {{ $value | humanizePercentage }} free.
+      - alert: ApplicationUnhealthy
+        # Uses the application's own metric, so that a scenario can interrupt scraping without affecting others.
+        expr: max by (namespace, pod) (application_healthy) == 0
+        for: 9s
+        labels: {severity: critical}
+        annotations:
+          summary: Pod {{ $labels.namespace }}/{{ $labels.pod }} reports that it is unhealthy.
       - alert: WebIsWrong
         # Wrong on purpose: it says that a workload is sick, and looks at something else.
         expr: |

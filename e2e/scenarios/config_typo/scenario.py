@@ -2,29 +2,20 @@
 
 from __future__ import annotations
 
-import asyncio
-
-from e2e.harness.commands import run
+from e2e.harness.config_map import check_setting, deploy_with_setting, edit_and_restart
 from e2e.harness.stage import Stage
 
 LETTER = "g"
-JOURNAL_DELAY_SECONDS = 5
 
 
 async def play(stage: Stage) -> None:
-    kubectl = ("kubectl", "--namespace", stage.namespace)
-    await run(*kubectl, "create", "configmap", "settings", "--from-literal=WORKERS=4")
-    await stage.deploy()
-    await asyncio.sleep(JOURNAL_DELAY_SECONDS)
-    await run(*kubectl, "patch", "configmap", "settings", "--patch", '{"data": {"WORKERS": "4x"}}')
-    await run(*kubectl, "rollout", "restart", "deployment/api")
-    stage.broken("WORKERS=4x, then a restart")
+    await deploy_with_setting(stage, "WORKERS", "4", "api")
+    await edit_and_restart(stage, "WORKERS", "4x", "api")
 
     name = await stage.incident()
     incident = await stage.ended(name, "Resolved", "Remediated")
     stage.diagnosed(incident, "ConfigurationChanged")
     stage.attempted(incident, "RevertChange", "RestartRollout")
-    data = (await stage.api.get(f"/api/v1/namespaces/{stage.namespace}/configmaps/settings"))["data"]
-    stage.check(data == {"WORKERS": "4"}, "WORKERS is 4", str(data))
+    await check_setting(stage, "WORKERS", "4")
     await stage.available("api")
     await stage.verified_offline(incident)

@@ -2,29 +2,20 @@
 
 from __future__ import annotations
 
-import asyncio
-
-from e2e.harness.commands import run
+from e2e.harness.config_map import check_setting, deploy_with_setting, edit_and_restart
 from e2e.harness.stage import Stage
 
 LETTER = "g"
-JOURNAL_DELAY_SECONDS = 5
 
 
 async def play(stage: Stage) -> None:
-    kubectl = ("kubectl", "--namespace", stage.namespace)
-    await run(*kubectl, "create", "configmap", "settings", "--from-literal=DATASET_MB=8")
-    await stage.deploy()
-    await asyncio.sleep(JOURNAL_DELAY_SECONDS)
-    await run(*kubectl, "patch", "configmap", "settings", "--patch", '{"data": {"DATASET_MB": "30"}}')
-    await run(*kubectl, "rollout", "restart", "deployment/api")
-    stage.broken("DATASET_MB=30, then a restart")
+    await deploy_with_setting(stage, "DATASET_MB", "8")
+    await edit_and_restart(stage, "DATASET_MB", "30", "api")
 
     name = await stage.incident()
     incident = await stage.ended(name, "Resolved", "Remediated")
     stage.diagnosed(incident, "MemoryLimitTooLow")
     stage.attempted(incident, "SetResources")
-    data = (await stage.api.get(f"/api/v1/namespaces/{stage.namespace}/configmaps/settings"))["data"]
-    stage.check(data == {"DATASET_MB": "30"}, "DATASET_MB is 30", str(data))
+    await check_setting(stage, "DATASET_MB", "30")
     await stage.available("api")
     await stage.verified_offline(incident)
