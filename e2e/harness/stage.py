@@ -192,7 +192,7 @@ class Stage(Workbench):
         """Assert that the executor ran exactly these actions, in order."""
         attempts = incident["status"].get("execution", {}).get("attempts", [])
         found = tuple(step["action"] for attempt in attempts for step in attempt["steps"] if step["verb"] != "None")
-        self.check(found == actions, f"carried out: {', '.join(actions) or 'nothing'}", f"carried out: {found}")
+        self.check(found == actions, f"actions run: {', '.join(actions) or 'nothing'}", f"actions run: {found}")
 
     async def untouched(self, name: str, before: Snapshot) -> None:
         """Assert that the Deployment has not been modified since the snapshot."""
@@ -208,7 +208,7 @@ class Stage(Workbench):
         after = await self.snapshot(name)
         self.check(
             after.generation > before.generation and (after.uid, after.wanted) == (before.uid, before.wanted),
-            f"it reads as before {what}, byte for byte",
+            f"the Deployment is exactly as before {what}",
             f"generation {before.generation}: {before.wanted}\ngeneration {after.generation}: {after.wanted}",
         )
 
@@ -228,7 +228,7 @@ class Stage(Workbench):
         ran = await run(
             "kubectl", "--namespace", self.home, "wait", wanted, f"incident/{name}", "--timeout=5s", check=False
         )
-        self.check(ran.code == 0, f"kubectl wait {wanted} ends", ran.said)
+        self.check(ran.code == 0, f"kubectl wait {wanted} succeeds", ran.said)
 
     async def verified_offline(self, incident: Json) -> None:
         """Assert that the certificate verifies from the exported Incident and public keys, and that tampering
@@ -244,7 +244,7 @@ class Stage(Workbench):
             forged = Path(folder, "forged.json")
             forged.write_text(exported.read_text().replace('"round": 1', '"round": 2'))
             ran = await self.people.verify(forged, agents, nowhere)
-            self.check(ran.code != 0, "a changed byte is noticed", ran.said)
+            self.check(ran.code != 0, "a tampered certificate is rejected", ran.said)
 
     async def common_checks(self) -> None:
         """Assert the invariants of every scenario."""
@@ -252,7 +252,7 @@ class Stage(Workbench):
         roots = [incident for incident in found if not incident.get("status", {}).get("cascade")]
         names = ", ".join(incident["metadata"]["name"] for incident in roots)
         claim = "one cause, one Incident" if len(self.seen) == 1 else f"{len(self.seen)} causes, as many Incidents"
-        self.check(len(roots) == len(self.seen), f"{claim}, for which its effects wait", names)
+        self.check(len(roots) == len(self.seen), f"{claim}, excluding dependent Incidents", names)
         for root in roots:
             meta = root["metadata"]
             kopf = [key for key in meta.get("annotations", {}) if "kopf" in key]

@@ -1,4 +1,4 @@
-# What a cluster starts with: alerts are shown and sent to nobody. `python -m e2e` puts its own in this one's place
+# The initial configuration sends no notifications. `python -m e2e` replaces it
 # once it knows the gateway's address and token (e2e/harness/monitoring.py).
 route:
   receiver: nobody

@@ -1,5 +1,5 @@
 # The alerts of kubernetes-mixin (and of "awesome prometheus alerts" for memory), with `for` and look-back in seconds
-# where these have minutes, so that a scenario is over soon. Expressions and names are theirs otherwise.
+# instead of minutes to keep scenarios short. Names and expressions are otherwise unchanged.
 groups:
   - name: kubernetes-apps
     interval: 3s
@@ -17,8 +17,8 @@ groups:
             Container {{ $labels.container }} of pod {{ $labels.namespace }}/{{ $labels.pod }} is in waiting state
             (reason "CrashLoopBackOff").
       - alert: KubeContainerWaiting
-        # Without the label `reason`, as it goes back and forth between ErrImagePull and ImagePullBackOff. A starting
-        # container waits too; on a busy machine for longer than this `for`.
+        # Drops the `reason` label, which alternates between ErrImagePull and ImagePullBackOff. Starting containers
+        # are excluded: on a busy machine they wait longer than `for`.
         expr: |
           max by (namespace, pod, container) (
             kube_pod_container_status_waiting_reason{reason!~"CrashLoopBackOff|ContainerCreating|PodInitializing"}
@@ -131,7 +131,7 @@ groups:
         annotations:
           summary: Pod {{ $labels.namespace }}/{{ $labels.pod }} reports that it is unhealthy.
       - alert: WebIsWrong
-        # Wrong on purpose: it says that a workload is sick, and looks at something else.
+        # A deliberate false positive: the expression is unrelated to the workload that it names.
         expr: |
           label_replace(kube_configmap_info{configmap="wrong-alert"}, "deployment", "web", "", "")
         labels: {severity: critical}
@@ -159,7 +159,7 @@ groups:
           summary: Node has an active condition.
           description: Node {{ $labels.node }} has active condition {{ $labels.condition }}.
       - alert: NodeCordoned
-        # The chart's, with the time that its people need to uncordon a healthy node cut short.
+        # The chart's alert with a shorter `for`.
         expr: |
           max by (node) (kube_node_spec_unschedulable) == 1
           and on (node) kube_node_status_condition{condition="Ready", status="true"} == 1

@@ -1,4 +1,4 @@
-"""The policy says Approve: waits, refuses the wrong person, then acts, Resolved."""
+"""A plan needs approval: unauthorised users are rejected, and the fix runs after approval."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ WAIT_SECONDS = 10
 
 async def play(stage: Stage) -> None:
     await stage.deploy("web")
-    sound = await stage.snapshot("web")
+    healthy = await stage.snapshot("web")
     await stage.roll_out("web", image=stage.variables["MISSING_IMAGE"])
     broken = await stage.snapshot("web")
     name = await stage.incident()
@@ -24,18 +24,18 @@ async def play(stage: Stage) -> None:
     await stage.phase(name, ["AwaitingApproval"])
 
     stranger = await stage.cli("approve", name, "--yes", person=stage.people.stranger, check=False)
-    stage.check(stranger.code != 0, "a person without the right cannot approve", stranger.said)
+    stage.check(stranger.code != 0, "a user without permission cannot approve", stranger.said)
     digest = (await stage.read(name))["status"]["plan"]["digest"]
     approval = {"planDigest": digest, "decision": "Approve", "approver": stage.people.approver_name}
     forged = await stage.people.patch_spec(stage.namespace, name, {"approval": approval}, stage.people.colleague)
-    stage.check(forged.code != 0, "nobody can approve in another one's name", forged.said)
+    stage.check(forged.code != 0, "a user cannot approve on behalf of another", forged.said)
     await stage.untouched("web", broken)
     await stage.phase(name, ["AwaitingApproval"])
 
     await stage.cli("approve", name, "--yes", person=stage.people.approver)
     incident = await stage.ended(name, "Resolved", "Remediated")
-    decided = incident["status"]["approval"].get("decidedBy")
-    stage.check(decided == stage.people.approver_name, f"decided by {decided}", f"decided by {decided}")
-    await stage.as_before("web", sound, "the rollout")
+    approver = incident["status"]["approval"].get("decidedBy")
+    stage.check(approver == stage.people.approver_name, f"decided by {approver}", f"decided by {approver}")
+    await stage.as_before("web", healthy, "the rollout")
     await stage.available("web")
     await stage.verified_offline(incident)

@@ -1,4 +1,4 @@
-"""A rollout starts a program that its image does not have: rolled back, Resolved."""
+"""A release runs a binary that its image lacks: rolled back."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A rollout brings a variable that the program cannot read: it gets the old one back, and the rest stays; Resolved."""
+"""A release sets an invalid environment variable: only that variable is restored."""
 
 from __future__ import annotations
 
@@ -21,5 +21,5 @@ async def play(stage: Stage) -> None:
     after = json.loads((await stage.snapshot("api")).wanted)
     environment = after["spec"]["template"]["spec"]["containers"][0].pop("env")
     bad["spec"]["template"]["spec"]["containers"][0].pop("env")
-    stage.check(environment == [{"name": "WORKERS", "value": "4"}], "the variable is what it was", str(environment))
+    stage.check(environment == [{"name": "WORKERS", "value": "4"}], "the variable is restored", str(environment))
     stage.check(after == bad, "the rest of the release was kept", json.dumps(after))

@@ -1,4 +1,4 @@
-"""A rollout brings an image that does not exist: rolled back, Resolved."""
+"""A release uses an image that does not exist: rolled back."""
 
 from __future__ import annotations
 

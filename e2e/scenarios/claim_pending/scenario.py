@@ -1,4 +1,4 @@
-"""Storage failure: a claim asks for a class that does not exist, so its Pod waits: handed to people, who are told."""
+"""Storage failure: a claim's StorageClass does not exist, and the escalation names it."""
 
 from __future__ import annotations
 
@@ -13,6 +13,6 @@ async def play(stage: Stage) -> None:
     await stage.create("workload.yaml")
     incident = await stage.ended(await stage.incident(), "Escalated", "Escalated")
     stage.diagnosed(incident, "VolumeClaimPending", "StorageClassMissing")
-    told = f"{incident['status'].get('hypotheses')}"
-    stage.check("fast-replicated" in told, "the missing class is named", told)
+    hypotheses = f"{incident['status'].get('hypotheses')}"
+    stage.check("fast-replicated" in hypotheses, "the missing class is named", hypotheses)
     stage.attempted(incident)

@@ -6,7 +6,7 @@ metadata:
   namespace: ${NAMESPACE}
 data:
   serve.py: |
-    # With "metrics" it counts the sessions as postgres_exporter does, on one connection; else it takes one for each request.
+    # With "metrics", exports session counts like postgres_exporter over one connection. Otherwise connects per request.
     import os, sys, psycopg2
     from contextlib import closing
     from functools import cache
@@ -47,7 +47,7 @@ data:
 
     HTTPServer(("", 8080), Handler).serve_forever()
   report.py: |
-    # Begins a transaction every four seconds and forgets it, once somebody has asked for the yearly report.
+    # Leaks a transaction every four seconds once the yearly report is requested.
     import os, time, psycopg2
     held = []
     while True:

@@ -1,4 +1,4 @@
-"""API overload: work comes in, and the CPU limit throttles it: the limit is raised within policy, Resolved."""
+"""API overload: a container is CPU-throttled under load, and its limit is raised within policy."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-# Answers after a bounded piece of work, which the limit of 60m stretches. The client keeps it busy.
+# Does a fixed amount of work per request, which the 60m CPU limit slows down. The client keeps it busy.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

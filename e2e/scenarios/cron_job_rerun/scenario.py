@@ -1,4 +1,4 @@
-"""A CronJob's run fails while its feed is late, and it may run twice: run once more, as it should; Resolved."""
+"""A repeatable CronJob fails because its input is late: it is rerun once."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ async def play(stage: Stage) -> None:
     stage.diagnosed(incident, "CronJobFailing")
     stage.attempted(incident, "RunJob")
     jobs = await stage.api.items(f"/apis/batch/v1/namespaces/{stage.namespace}/jobs")
-    ended = {job["metadata"]["name"]: job["status"].get("succeeded", 0) for job in jobs}
-    stage.check(sorted(ended.values()) == [0, 1], "one more Job has run, and succeeded", str(ended))
+    successes = {job["metadata"]["name"]: job["status"].get("succeeded", 0) for job in jobs}
+    stage.check(sorted(successes.values()) == [0, 1], "one additional Job ran and succeeded", str(successes))
     cron_job = await stage.api.get(f"/apis/batch/v1/namespaces/{stage.namespace}/cronjobs/import")
-    stage.check(not cron_job["spec"].get("suspend"), "the CronJob goes on", str(cron_job["spec"]))
+    stage.check(not cron_job["spec"].get("suspend"), "the CronJob is not suspended", str(cron_job["spec"]))

@@ -1,4 +1,4 @@
-"""A CronJob's runs fail one after the other, and the policy lets it be suspended: suspended, and handed over."""
+"""A CronJob keeps failing: suspended and escalated."""
 
 from __future__ import annotations
 
@@ -16,6 +16,6 @@ async def play(stage: Stage) -> None:
     stage.diagnosed(incident, "CronJobFailing")
     stage.attempted(incident, "SuspendCronJob")
     after = (await stage.api.get(path))["spec"]
-    stage.check(after == {**before, "suspend": True}, "nothing but suspend was changed", str(after))
+    stage.check(after == {**before, "suspend": True}, "only spec.suspend changed", str(after))
     jobs = await stage.api.items(f"/apis/batch/v1/namespaces/{stage.namespace}/jobs")
     stage.check(len(jobs) == 2, "no Job was run", str(len(jobs)))

@@ -1,4 +1,4 @@
-"""Database cascade: a database runs out of connections, its callers fail in a row: the cause is named, once."""
+"""Database cascade: PostgreSQL runs out of connections and its callers fail, but only one Incident escalates."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ async def play(stage: Stage) -> None:
     incident = await stage.read(await stage.incident(FIRING_SECONDS + ENDED_SECONDS, phase="Escalated"))
     stage.diagnosed(incident, "DatabaseConnectionsExhausted")
     top = incident["status"]["hypotheses"][0]
-    named = (top.get("object") or {}).get("name", "")
-    stage.check(named == "orders-db", "the database is named, not its callers", str(top))
+    object_name = (top.get("object") or {}).get("name", "")
+    stage.check(object_name == "orders-db", "the database is named, not its callers", str(top))
     stage.attempted(incident)
 
     async def list_escalated() -> list[str]:

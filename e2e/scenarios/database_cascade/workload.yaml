@@ -6,7 +6,7 @@ metadata:
   namespace: ${NAMESPACE}
 data:
   api.py: |
-    # Answers /orders and /healthz from the database; a new connection for each, as many small services do it.
+    # Serves /orders and /healthz from the database, with a new connection per request.
     import os, sys, psycopg2
     from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -51,7 +51,7 @@ data:
 
     ThreadingHTTPServer(("", 8080), Handler).serve_forever()
   report.py: |
-    # Opens a connection a second and forgets it, once somebody has asked for the yearly report.
+    # Leaks one connection per second once the yearly report is requested.
     import os, time, psycopg2
     held = []
     while True:

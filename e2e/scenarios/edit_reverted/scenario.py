@@ -1,4 +1,4 @@
-"""Somebody edits a ConfigMap, and Pods that start after that end at once: the edit is taken back, Resolved."""
+"""A ConfigMap edit crashes new pods: the edit is reverted."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ SETTINGS = {"WORKERS": "4", "REGION": "west"}
 
 
 async def play(stage: Stage) -> None:
-    made = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": SETTINGS}
-    await run("kubectl", "--namespace", stage.namespace, "apply", "--filename=-", stdin=json.dumps(made))
+    config_map = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": SETTINGS}
+    await run("kubectl", "--namespace", stage.namespace, "apply", "--filename=-", stdin=json.dumps(config_map))
     await stage.deploy()
     path = f"/api/v1/namespaces/{stage.namespace}/configmaps/settings"
     await stage.change(path, {"data": {"WORKERS": "many"}})
@@ -23,6 +23,6 @@ async def play(stage: Stage) -> None:
     incident = await stage.ended(await stage.incident(), "Resolved", "Remediated")
     stage.diagnosed(incident, "ConfigurationChanged")
     stage.attempted(incident, "RevertChange", "RestartRollout")
-    found = (await stage.api.get(path))["data"]
-    stage.check(found == SETTINGS, "the ConfigMap holds what was applied", str(found))
+    data = (await stage.api.get(path))["data"]
+    stage.check(data == SETTINGS, "the ConfigMap is restored", str(data))
     await stage.available("api")

@@ -1,4 +1,4 @@
-# Ends when WORKERS is no number.
+# Exits if WORKERS is not a number.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: api, namespace: "${NAMESPACE}", labels: {app: api}}

@@ -1,4 +1,4 @@
-"""A migration Job fails: handed to people with its exit code."""
+"""A migration Job fails: escalated with its exit code."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""It crashes since a rollout that is not to blame: the fix is undone, Escalated."""
+"""Pods crash after an unrelated release: the rollback does not help, so it is undone and escalated."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ CORE = True
 
 async def play(stage: Stage) -> None:
     await stage.deploy("worker")
-    # The licence ends while nobody looks; what looks is the next pod to start, which is one of the next release.
+    # Pods check the licence only at start-up, so the expiry first affects the next release.
     await stage.execute("licences", "echo expired > /tmp/www/worker")
     await stage.roll_out("worker", env=[{"name": "RELEASE", "value": "1.1.0"}])
     before = await stage.snapshot("worker")
@@ -21,14 +21,17 @@ async def play(stage: Stage) -> None:
     await stage.as_before("worker", before, "the fix")
     status = incident["status"]
     attempts = [(a["outcome"], a["runbook"]) for a in status["execution"]["attempts"]]
-    stage.check([outcome for outcome, _ in attempts] == ["Undone"], "one attempt, and it is Undone", str(attempts))
-    told = [entry["reason"] for entry in status["timeline"]]
-    wanted = ["PlanApplied", "VerificationFailed", "Undone", "EscalationPlanned"]
-    found = [reason for reason in told if reason in wanted]
-    stage.check(found == wanted, "applied, failed, undone, handed to people, in this order", str(told))
+    stage.check([outcome for outcome, _ in attempts] == ["Undone"], "the only attempt is Undone", str(attempts))
+    reasons = [entry["reason"] for entry in status["timeline"]]
+    expected = ["PlanApplied", "VerificationFailed", "Undone", "EscalationPlanned"]
+    actual = [reason for reason in reasons if reason in expected]
+    stage.check(
+        actual == expected,
+        "the timeline shows the fix, failed verification, undo and escalation in order",
+        str(reasons),
+    )
     resolved = next(c for c in status["conditions"] if c["type"] == "Resolved")
     stage.check(resolved["status"] == "False", "the condition Resolved is False", str(resolved))
     await stage.verified_offline(incident)
-    # Still broken, it would be tried again when its alert is sent anew: one more that does not help, and the breaker
-    # trips for the scenarios that play beside this one.
+    # A repeated alert would cause another failed fix, which could trip the circuit breaker for concurrent scenarios.
     await stage.delete("worker")

@@ -1,4 +1,4 @@
-"""Planned maintenance: the fix is known and allowed, and a freeze window is on: recommended, nothing patched."""
+"""A release fails during a freeze window: the fix is recommended but not applied."""
 
 from __future__ import annotations
 
@@ -15,6 +15,6 @@ async def play(stage: Stage) -> None:
     incident = await stage.ended(await stage.incident(), "Closed", "Recommended")
     stage.diagnosed(incident, "ImageNotFound")
     stage.attempted(incident)
-    told = str(incident["status"]["timeline"]) + incident["status"].get("message", "")
-    stage.check("planned-maintenance" in told, "the window is named", told)
+    messages = str(incident["status"]["timeline"]) + incident["status"].get("message", "")
+    stage.check("planned-maintenance" in messages, "the window is named", messages)
     await stage.untouched("web", before)

@@ -1,4 +1,4 @@
-"""Argo CD keeps what is broken: a proposal for its repository, nothing patched; made there, it mends."""
+"""Argo CD manages the broken workload: nothing is changed, and the proposed patch fixes it."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ CORE = True
 
 async def play(stage: Stage) -> None:
     await stage.deploy("web")
-    tracked = {"argocd.argoproj.io/tracking-id": f"shop:apps/Deployment:{stage.namespace}/web"}
-    await stage.settle(deployment(stage.namespace, "web"), {"metadata": {"annotations": tracked}})
-    sound = await stage.snapshot("web")
+    annotations = {"argocd.argoproj.io/tracking-id": f"shop:apps/Deployment:{stage.namespace}/web"}
+    await stage.settle(deployment(stage.namespace, "web"), {"metadata": {"annotations": annotations}})
+    healthy = await stage.snapshot("web")
     await stage.roll_out("web", image=stage.variables["MISSING_IMAGE"])
     before = await stage.snapshot("web")
     name = await stage.incident()
@@ -24,7 +24,7 @@ async def play(stage: Stage) -> None:
     stage.check(steps == ["GitOpsProposal"], "the plan is a proposal", str(steps))
     await stage.untouched("web", before)
 
-    said = (await stage.cli("proposal", name)).out
-    await stage.kustomize(deployment(stage.namespace, "web"), said)
+    patches = (await stage.cli("proposal", name)).out
+    await stage.kustomize(deployment(stage.namespace, "web"), patches)
     await stage.available("web")
-    await stage.as_before("web", sound, "the rollout, once the repository has what was proposed")
+    await stage.as_before("web", healthy, "the rollout")

@@ -1,4 +1,4 @@
-"""A Job that may run twice has failed: deleted and handed over; a person has it made again, suspended."""
+"""A repeatable Job fails: deleted and escalated; an undo recreates it suspended."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ async def play(stage: Stage) -> None:
     incident = await stage.ended(name, "Escalated", "Escalated")
     stage.diagnosed(incident, "JobFailed")
     stage.attempted(incident, "DeleteJob")
-    stage.check(await stage.api.find(job) is None, "the Job is gone", "it is there")
-    kept = await stage.api.find(f"/apis/batch/v1/namespaces/{stage.namespace}/jobs/report")
-    stage.check(kept is not None, "the Job beside it was left alone", "it is gone")
+    stage.check(await stage.api.find(job) is None, "the Job is deleted", "it still exists")
+    other_job = await stage.api.find(f"/apis/batch/v1/namespaces/{stage.namespace}/jobs/report")
+    stage.check(other_job is not None, "the other Job still exists", "it was deleted")
 
-    await stage.cli("undo", name, "--yes", "--reason", "its logs are wanted", person=stage.people.approver)
+    await stage.cli("undo", name, "--yes", "--reason", "needed for debugging", person=stage.people.approver)
     await stage.outcome(name, "RolledBack")
-    again = await stage.api.get(job)
-    stage.check(again["spec"].get("suspend") is True, "it was made again, suspended", str(again["spec"]))
-    same = [found["spec"]["template"]["spec"] for found in (before, again)]
-    stage.check(same[0] == same[1], "with the pods that it had", str(same))
+    recreated = await stage.api.get(job)
+    stage.check(recreated["spec"].get("suspend") is True, "the Job is recreated suspended", str(recreated["spec"]))
+    pod_specs = [version["spec"]["template"]["spec"] for version in (before, recreated)]
+    stage.check(pod_specs[0] == pod_specs[1], "the recreated Job has the same pod spec", str(pod_specs))

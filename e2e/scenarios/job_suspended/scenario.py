@@ -1,4 +1,4 @@
-"""An export takes all connections of a database, and the shop gets none: the Job is suspended, and handed over."""
+"""An export Job takes all database connections: suspended and escalated."""
 
 from __future__ import annotations
 
@@ -15,5 +15,5 @@ async def play(stage: Stage) -> None:
     stage.diagnosed(incident, "DatabaseConnectionsExhausted")
     stage.attempted(incident, "SuspendJob")
     job = await stage.api.get(f"/apis/batch/v1/namespaces/{stage.namespace}/jobs/export")
-    stage.check(job["spec"]["suspend"] is True, "the Job is there, suspended", str(job["spec"]))
+    stage.check(job["spec"]["suspend"] is True, "the Job is suspended", str(job["spec"]))
     await stage.available("shop")

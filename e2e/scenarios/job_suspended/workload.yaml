@@ -1,4 +1,4 @@
-# A stand-in for a database, which is full while somebody has asked for a session within the last seconds.
+# A fake database that has no free connections for a few seconds after each session request.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: db, namespace: "${NAMESPACE}", labels: {app: db}}

@@ -1,4 +1,4 @@
-"""Memory runs out: the leaking workload is restarted before the kernel kills it, and its owners are told."""
+"""A leak approaches the memory limit: the workload is restarted before an OOM kill, and escalated."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ LETTER = "3"
 
 async def play(stage: Stage) -> None:
     await stage.deploy()
-    stage.broken("it leaks 64 KiB a second")
+    stage.broken("the container leaks 64 KiB/s")
     incident = await stage.ended(await stage.incident(780), "Escalated", "Escalated")
     stage.diagnosed(incident, "MemoryLeak")
     stage.attempted(incident, "RestartRollout")
@@ -20,5 +20,5 @@ async def play(stage: Stage) -> None:
         if status["restartCount"]
     ]
     stage.check(not killed, "no container was killed", str(killed))
-    told = incident["status"].get("message", "")
-    stage.check("leak" in told, "people are told that it leaks", told)
+    message = incident["status"].get("message", "")
+    stage.check("leak" in message, "the escalation reports the leak", message)

@@ -1,4 +1,4 @@
-# Holds 64 KiB more with every second: it would be killed at its limit after ten minutes.
+# Leaks 64 KiB/s and would be OOM-killed after ten minutes.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: sessions, namespace: "${NAMESPACE}", labels: {app: sessions, team: accounts}}

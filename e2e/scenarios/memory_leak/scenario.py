@@ -1,4 +1,4 @@
-"""Memory leak: contained by a restart and handed to people as a leak; the limit is never raised for it."""
+"""Memory leak: mitigated by a restart and escalated; the limit is not raised."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ LETTER = "3"
 async def play(stage: Stage) -> None:
     await stage.deploy()
     before = await stage.snapshot("session-store")
-    stage.broken("it leaks 256 KiB a second")
+    stage.broken("the container leaks 256 KiB/s")
     incident = await stage.ended(await stage.incident(360), "Escalated", "Escalated")
     stage.diagnosed(incident, "MemoryLeak")
     limits = [
         json.loads(snapshot.wanted)["spec"]["template"]["spec"]["containers"][0]["resources"]
         for snapshot in (before, await stage.snapshot("session-store"))
     ]
-    stage.check(limits[0] == limits[1], "the limit is what it was", str(limits))
+    stage.check(limits[0] == limits[1], "the limit is unchanged", str(limits))
     attempts = incident["status"].get("execution", {}).get("attempts", [])
     actions = {step["action"] for attempt in attempts for step in attempt["steps"] if step["verb"] != "None"}
-    stage.check(actions <= {"RestartRollout"}, "at most restarted", str(actions))
+    stage.check(actions <= {"RestartRollout"}, "no action other than a restart ran", str(actions))

@@ -1,4 +1,4 @@
-# Holds 256 KiB more with every second, for ever, until it is killed at its limit after three minutes.
+# Leaks 256 KiB/s and is OOM-killed after three minutes.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

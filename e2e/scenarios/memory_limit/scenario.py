@@ -1,4 +1,4 @@
-"""What the cache must hold outgrows its memory limit: raised, Resolved."""
+"""A cache outgrows its memory limit: the limit is raised."""
 
 from __future__ import annotations
 
@@ -26,5 +26,5 @@ async def play(stage: Stage) -> None:
     limit = container["resources"]["limits"]["memory"]
     stage.check(limit.endswith("Mi") and int(limit[:-2]) > 30, f"the limit is {limit} now", f"the limit is {limit}")
     container["resources"] = json.loads(before.wanted)["spec"]["template"]["spec"]["containers"][0]["resources"]
-    stage.check(after == json.loads(before.wanted), "nothing but resources was changed", json.dumps(after))
+    stage.check(after == json.loads(before.wanted), "only the resources changed", json.dumps(after))
     await stage.verified_offline(incident)

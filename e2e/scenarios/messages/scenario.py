@@ -1,4 +1,4 @@
-"""People learn of it in twelve products, and approve by a button: each is told once, Resolved."""
+"""Twelve destinations are each notified once per event, and a user approves the fix in chat."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from tests.unit.adapters.destinations.products.slack import Actions, Button, Mes
 LETTER = "M"
 MESSAGES = True
 EVENTS = 4
-"""That the policy asks for, all of which happen here."""
-TAKE_FILES = ("slack-app", "email", "ses")
+"""The number of events that the NotificationPolicy selects. All of them occur in this scenario."""
+FILE_DESTINATIONS = ("slack-app", "email", "ses")
 APPROVER, STRANGER, UNKNOWN = "U1", "U3", "U9"
 
 
@@ -19,90 +19,94 @@ async def play(stage: Stage) -> None:
     channels = stage.channels
     assert channels is not None
     await stage.deploy("web")
-    sound = await stage.snapshot("web")
+    healthy = await stage.snapshot("web")
     await stage.roll_out("web", image=stage.variables["MISSING_IMAGE"])
     broken = await stage.snapshot("web")
     name = await stage.incident()
     incident = await stage.phase(name, ["AwaitingApproval"])
-    await _told(stage, channels, "that approval is needed", EVENTS - 2)
+    await _wait_for_messages(stage, channels, "the approval request", EVENTS - 2)
     key = incident["metadata"]["uid"]
     alerts = (channels.pagerduty.alerts.get(key), channels.opsgenie.alerts.get(key, [])[:1])
-    stage.check(alerts == ("trigger", ["create"]), "pagers call people", str(alerts))
+    stage.check(alerts == ("trigger", ["create"]), "PagerDuty and Opsgenie open a page", str(alerts))
 
-    for member, answer in ((UNKNOWN, "is not mapped"), (STRANGER, "lacks permission")):
-        told = await _press(stage, channels, "approve", member)
-        stage.check(answer in told, f"who may not approve is told so: {told[:60]}…", told)
+    for member, expected in ((UNKNOWN, "is not mapped"), (STRANGER, "lacks permission")):
+        response = await _press_button(stage, channels, "approve", member)
+        stage.check(expected in response, f"an unauthorised user is rejected: {response[:60]}…", response)
     await stage.untouched("web", broken)
-    told = await _press(stage, channels, "approve", APPROVER)
-    stage.check(f"Approve by {stage.people.approver_name}" in told, "a press approves as who pressed", told)
+    response = await _press_button(stage, channels, "approve", APPROVER)
+    stage.check(
+        f"Approve by {stage.people.approver_name}" in response, "the approval is attributed to the chat user", response
+    )
 
     incident = await stage.ended(name, "Resolved", "Remediated")
-    decided = incident["status"]["approval"].get("decidedBy")
-    stage.check(decided == stage.people.approver_name, f"decided by {decided}", f"decided by {decided}")
-    await stage.as_before("web", sound, "the rollout")
-    await _told(stage, channels, "that it is over", EVENTS)
-    _nothing_twice(stage, channels)
-    await _reported(stage, channels, f"{name}.pdf")
+    approver = incident["status"]["approval"].get("decidedBy")
+    stage.check(approver == stage.people.approver_name, f"decided by {approver}", f"decided by {approver}")
+    await stage.as_before("web", healthy, "the rollout")
+    await _wait_for_messages(stage, channels, "the resolution", EVENTS)
+    _check_no_duplicates(stage, channels)
+    await _wait_for_report(stage, channels, f"{name}.pdf")
     alerts = (channels.pagerduty.alerts.get(key), channels.opsgenie.alerts.get(key, [])[-1:])
-    stage.check(alerts == ("resolve", ["close"]), "pagers are silent again", str(alerts))
+    stage.check(alerts == ("resolve", ["close"]), "both pages are resolved", str(alerts))
     report = (await stage.cli("report", name, "--output", "markdown")).out.replace("\\", "")
-    stage.check(f"1** person decided ({decided})" in report, "a report can be written, and says who decided", report)
+    stage.check(f"1** person decided ({approver})" in report, "the report names the approver", report)
 
 
-async def _told(stage: Stage, channels: Channels, what: str, messages: int) -> None:
-    async def ask() -> None:
+async def _wait_for_messages(stage: Stage, channels: Channels, what: str, messages: int) -> None:
+    async def require_messages() -> None:
         missing = {n: len(read) for n, read in channels.read(stage.namespace).items() if len(read) < messages}
-        story = _story(stage, channels)
-        if missing or len(story) < messages:
-            raise NotYet(f"messages of {messages}: {missing}; in the thread: {', '.join(story)}")
+        titles = _list_reply_titles(stage, channels)
+        if missing or len(titles) < messages:
+            raise NotYet(f"fewer than {messages} messages: {missing}; in the thread: {', '.join(titles)}")
 
-    await wait_for(f"every product to say {what}", ask, seconds=30, say=stage.say, every=0.2)
+    await wait_for(f"every destination to receive {what}", require_messages, seconds=30, say=stage.say, every=0.2)
 
 
-def _shown(stage: Stage, channels: Channels) -> list[Message]:
-    """What stands in the channel about this scenario; replies are in threads."""
+def _list_posts(stage: Stage, channels: Channels) -> list[Message]:
+    """Return this scenario's top-level Slack messages."""
     return [m for m in channels.slack.messages.values() if not m.thread_ts and stage.namespace in m.text]
 
 
-def _story(stage: Stage, channels: Channels) -> list[str]:
-    """What happened, as the threads tell it."""
-    replies = [one for one in channels.slack.messages.values() if one.thread_ts and stage.namespace in one.text]
-    return [one.text.partition(":")[0] for one in replies]
+def _list_reply_titles(stage: Stage, channels: Channels) -> list[str]:
+    """Return the titles of this scenario's Slack thread replies."""
+    replies = [reply for reply in channels.slack.messages.values() if reply.thread_ts and stage.namespace in reply.text]
+    return [reply.text.partition(":")[0] for reply in replies]
 
 
-async def _press(stage: Stage, channels: Channels, action: str, member: str) -> str:
-    """The answer to who pressed that button of the message."""
-    (message,) = _shown(stage, channels)
+async def _press_button(stage: Stage, channels: Channels, action: str, member: str) -> str:
+    """Press a button as a chat user and return the response."""
+    (message,) = _list_posts(stage, channels)
     buttons: list[Button] = [b for block in message.blocks if isinstance(block, Actions) for b in block.elements]
     (button,) = [button for button in buttons if button.action_id == action]
     await channels.slack.press(action, button.value, user=member)
 
-    async def answered() -> str:
+    async def read_response() -> str:
         if channels.slack.told.empty():
-            raise NotYet("no answer")
+            raise NotYet("no response")
         return channels.slack.told.get_nowait()[1]
 
-    return await wait_for(f"an answer to {member}", answered, seconds=20, say=stage.say, every=0.1)
+    return await wait_for(f"a response to {member}", read_response, seconds=20, say=stage.say, every=0.1)
 
 
-async def _reported(stage: Stage, channels: Channels, name: str) -> None:
-    """The file of its report, beside the story."""
+async def _wait_for_report(stage: Stage, channels: Channels, name: str) -> None:
+    """Wait until each destination that accepts files has received the report once."""
 
-    async def ask() -> None:
-        files = {product: [n for n, _ in channels.products[product].files].count(name) for product in TAKE_FILES}
+    async def require_files() -> None:
+        files = {product: [n for n, _ in channels.products[product].files].count(name) for product in FILE_DESTINATIONS}
         if set(files.values()) != {1}:
             raise NotYet(f"{name}: {files}")
 
-    await wait_for("the report, where files can be", ask, seconds=60, say=stage.say, every=0.2)
+    await wait_for("the report attachment", require_files, seconds=60, say=stage.say, every=0.2)
 
 
-def _nothing_twice(stage: Stage, channels: Channels) -> None:
-    # The mail with the report may be there already.
-    read = {n: [t for t in texts if not t.startswith("Report")] for n, texts in channels.read(stage.namespace).items()}
-    wrong = {name: texts for name, texts in read.items() if len(texts) != EVENTS or len({*texts}) != EVENTS}
-    stage.check(not wrong, f"{len(read)} products were told of {EVENTS} events, of each once", str(wrong))
-    shown, story = len(_shown(stage, channels)), _story(stage, channels)
+def _check_no_duplicates(stage: Stage, channels: Channels) -> None:
+    # The email with the report may already have arrived.
+    received = {
+        n: [t for t in texts if not t.startswith("Report")] for n, texts in channels.read(stage.namespace).items()
+    }
+    wrong = {name: texts for name, texts in received.items() if len(texts) != EVENTS or len({*texts}) != EVENTS}
+    stage.check(not wrong, f"{len(received)} destinations received each of {EVENTS} events once", str(wrong))
+    posts, titles = len(_list_posts(stage, channels)), _list_reply_titles(stage, channels)
     expected = ["New incident", "Approval needed", "Applying fix", "Fixed"]
     stage.check(
-        (shown, story) == (1, expected), "the chat has one message, its story in the thread", f"{shown} {story}"
+        (posts, titles) == (1, expected), "Slack has one message, with the updates in its thread", f"{posts} {titles}"
     )

@@ -1,4 +1,4 @@
-"""A rollout refers to a ConfigMap that nobody made: rolled back, Resolved."""
+"""A release refers to a ConfigMap that does not exist: rolled back."""
 
 from __future__ import annotations
 

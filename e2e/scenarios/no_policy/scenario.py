@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from e2e.harness.stage import Stage
-from e2e.scenarios.observe.scenario import recommends
+from e2e.scenarios.observe.scenario import check_recommendation
 
 LETTER = "d"
 CORE = True
 
 
 async def play(stage: Stage) -> None:
-    await recommends(stage)
+    await check_recommendation(stage)

@@ -1,4 +1,4 @@
-"""A release selects a label that no node carries: rolled back, and people are told, who decide where it may run."""
+"""A release's node selector matches no node: rolled back, and on-call is notified."""
 
 from __future__ import annotations
 

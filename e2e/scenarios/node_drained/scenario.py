@@ -1,4 +1,4 @@
-"""A node runs out of memory: its pods are evicted one by one, as their disruption budget allows; handed over."""
+"""A node is under memory pressure: its pods are evicted within their disruption budget, then it is escalated."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ ABOUT_NODES = True
 
 
 async def play(stage: Stage) -> None:
-    await drains(stage)
+    await check_drain(stage)
 
 
-async def drains(stage: Stage, meanwhile: Callable[[Stage], Awaitable[None]] | None = None) -> None:
-    """Three pods from the sick node to the other one. ``meanwhile`` happens as soon as there is an Incident."""
+async def check_drain(stage: Stage, meanwhile: Callable[[Stage], Awaitable[None]] | None = None) -> None:
+    """Assert that a node under pressure is drained. ``meanwhile`` runs as soon as the Incident exists."""
     await stage.deploy("drained")
     node, other = [f"/api/v1/nodes/{name}" for name in stage.nodes]
     before = await stage.snapshot("web")
-    moved = await stage.pods("web")
-    on = {pod["spec"]["nodeName"] for pod in moved}
-    stage.check(on == {stage.nodes[0]}, "all pods are on the node that becomes sick", str(on))
+    original_pods = await stage.pods("web")
+    node_names = {pod["spec"]["nodeName"] for pod in original_pods}
+    stage.check(node_names == {stage.nodes[0]}, "all pods start on the node that will fail", str(node_names))
     await stage.add("../node_drained/other-node.yaml")
     await stage.ready(other)
 
@@ -42,17 +42,17 @@ async def drains(stage: Stage, meanwhile: Callable[[Stage], Awaitable[None]] | N
         await meanwhile(stage)
     incident = await stage.ended(name, "Escalated", "Escalated")
     stage.diagnosed(incident, "NodePressure")
-    stage.attempted(incident, "DrainNode", *["EvictPod"] * len(moved))
-    stage.check(await stage.cordoned(node), "it takes no new pods", "not cordoned")
-    stage.check(not await stage.cordoned(other), "the other node was left alone", "cordoned")
+    stage.attempted(incident, "DrainNode", *["EvictPod"] * len(original_pods))
+    stage.check(await stage.cordoned(node), "the node is cordoned", "not cordoned")
+    stage.check(not await stage.cordoned(other), "the other node is not cordoned", "cordoned")
     await stage.available("web")
     pods = await stage.pods("web")
-    on = {pod["spec"]["nodeName"] for pod in pods}
-    stage.check(on == {stage.nodes[1]}, "all pods are on the other node", str(on))
+    node_names = {pod["spec"]["nodeName"] for pod in pods}
+    stage.check(node_names == {stage.nodes[1]}, "all pods are on the other node", str(node_names))
     agents = await stage.pods("agent")
     stage.check(
         sorted(pod["spec"]["nodeName"] for pod in agents) == sorted(stage.nodes),
-        "the DaemonSet's pods were left alone",
+        "the DaemonSet's pods are not evicted",
         str([pod["spec"]["nodeName"] for pod in agents]),
     )
     await stage.untouched("web", before)

@@ -5,7 +5,7 @@ metadata:
 spec:
   mode: Auto
   match:
-    # Nodes are in no namespace; what a drain evicts is judged by the policy of its own.
+    # Nodes are cluster-scoped. Each eviction is checked against the policy of the pod's namespace.
     namespaces: ["", "${NAMESPACE}"]
     selector: {matchLabels: {e2e: "${NAMESPACE}"}}
   actions: [CordonNode, UncordonNode]

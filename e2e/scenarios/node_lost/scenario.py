@@ -1,4 +1,4 @@
-"""A node is lost: cordoned and handed over; when it is back, uncordoned. Nothing is done to any other node."""
+"""A node becomes unreachable: only that node is cordoned and escalated, then uncordoned on recovery."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ async def play(stage: Stage) -> None:
     node, other = [f"/api/v1/nodes/{name}" for name in stage.nodes]
     for path in (node, other):
         await stage.ready(path)
-    # Somebody else holds its lease, so that kwok renews it no longer: to the cluster that is a machine without power.
+    # Take over the Lease so that kwok stops renewing it. To the cluster, this looks like a power failure.
     lease = f"/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{stage.nodes[0]}"
     held = {"holderIdentity": "nobody", "leaseDurationSeconds": 3600, "renewTime": f"{datetime.now(UTC):%FT%T.%fZ}"}
     await stage.change(lease, {"spec": held})
     incident = await stage.ended(await stage.incident(), "Escalated", "Escalated")
     stage.diagnosed(incident, "NodeNotReady")
     stage.attempted(incident, "CordonNode")
-    stage.check(await stage.cordoned(node), "it takes no new pods", "not cordoned")
+    stage.check(await stage.cordoned(node), "the node is cordoned", "not cordoned")
 
     await stage.api.delete(lease)
-    stage.say("the node is back")
+    stage.say("the node has recovered")
     incident = await stage.ended(await stage.incident(), "Resolved", "Remediated")
     stage.diagnosed(incident, "NodeCordoned")
     stage.attempted(incident, "UncordonNode")
-    stage.check(not await stage.cordoned(node), "it takes new pods again", "cordoned")
-    stage.check(not await stage.cordoned(other), "the other node was left alone", "cordoned")
+    stage.check(not await stage.cordoned(node), "the node is uncordoned", "cordoned")
+    stage.check(not await stage.cordoned(other), "the other node is not cordoned", "cordoned")

@@ -1,4 +1,4 @@
-# Two nodes that kwok plays. The harness fills in their names.
+# Two nodes simulated by kwok. The harness fills in their names.
 apiVersion: v1
 kind: Node
 metadata:

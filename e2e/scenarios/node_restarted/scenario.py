@@ -1,10 +1,10 @@
-"""kubelet and containerd are killed right after the write, and started again: Resolved, one write."""
+"""The kubelet and containerd are killed right after the patch: Resolved with one write."""
 
 from __future__ import annotations
 
 from e2e.harness import node
 from e2e.harness.stage import Stage
-from e2e.scenarios.operator_killed.scenario import goes_on_after
+from e2e.scenarios.operator_killed.scenario import check_resumes_after
 
 LETTER = "+"
 CORE = True
@@ -13,4 +13,4 @@ LOCAL = True
 
 
 async def play(stage: Stage) -> None:
-    await goes_on_after(stage, lambda stage: node.restart(stage.say))
+    await check_resumes_after(stage, lambda stage: node.restart(stage.say))

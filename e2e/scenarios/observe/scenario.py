@@ -1,4 +1,4 @@
-"""The policy says Observe: Recommended, nothing patched."""
+"""The policy is in Observe mode: the fix is recommended but not applied."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ CORE = True
 
 
 async def play(stage: Stage) -> None:
-    await recommends(stage)
+    await check_recommendation(stage)
 
 
-async def recommends(stage: Stage) -> None:
+async def check_recommendation(stage: Stage) -> None:
     await stage.deploy("web")
     await stage.roll_out("web", image=stage.variables["MISSING_IMAGE"])
     before = await stage.snapshot("web")
@@ -24,7 +24,7 @@ async def recommends(stage: Stage) -> None:
     actions = [step["action"] for step in plan.get("steps", [])]
     stage.check(actions == ["RollbackRollout"], "RollbackRollout is recommended", str(actions))
     certificate = incident["status"]["consensus"].get("certificate")
-    stage.check(certificate is not None, "the agents agreed on it", "no certificate")
+    stage.check(certificate is not None, "the plan has a quorum certificate", "no certificate")
     attempts = incident["status"].get("execution", {}).get("attempts", [])
     stage.check(not attempts, "the executor attempted nothing", str(attempts))
     await stage.untouched("web", before)

@@ -1,4 +1,4 @@
-"""All of the operator is killed right after its write: it resumes, and does not write twice."""
+"""The operator is killed right after its patch: it resumes without writing twice."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ ALONE = True
 
 
 async def play(stage: Stage) -> None:
-    await goes_on_after(stage, kill_and_start)
+    await check_resumes_after(stage, kill_and_start)
 
 
 async def kill_and_start(stage: Stage) -> None:
-    """Every process at once, in whatever they are about."""
+    """SIGKILL all operator processes, then restart them."""
     await stage.operator.kill(stage.say)
     (name,) = stage.seen
-    stage.say(f"phase {(await stage.read(name))['status']['phase']} when everything was killed")
+    stage.say(f"phase {(await stage.read(name))['status']['phase']} when the operator was killed")
     await stage.operator.start(stage.say)
 
 
-async def goes_on_after(stage: Stage, interruption: Callable[[Stage], Awaitable[None]]) -> None:
-    """A bad release is rolled back; right after that write comes the interruption. Resolved, with one write."""
+async def check_resumes_after(stage: Stage, interruption: Callable[[Stage], Awaitable[None]]) -> None:
+    """Interrupt a rollback right after its patch, and assert that it resolves with one write."""
     await stage.deploy("web")
     before = await stage.snapshot("web")
     await stage.roll_out("web", image=stage.variables["MISSING_IMAGE"])

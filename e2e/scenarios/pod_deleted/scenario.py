@@ -1,12 +1,12 @@
-"""One of three replicas does not answer any more, and the policy knows DeletePod only: deleted, Resolved."""
+"""One of three replicas hangs and the policy allows only DeletePod: that pod is deleted."""
 
 from __future__ import annotations
 
 from e2e.harness.stage import Stage
-from e2e.scenarios.pod_evicted.shop import replaces_the_wedged_pod
+from e2e.scenarios.pod_evicted.shop import check_pod_replaced
 
 LETTER = "t"
 
 
 async def play(stage: Stage) -> None:
-    await replaces_the_wedged_pod(stage, "DeletePod")
+    await check_pod_replaced(stage, "DeletePod")

@@ -1,12 +1,12 @@
-"""One of three replicas does not answer any more: evicted, as its disruption budget allows; Resolved."""
+"""One of three replicas hangs: that pod is evicted within its disruption budget."""
 
 from __future__ import annotations
 
 from e2e.harness.stage import Stage
-from e2e.scenarios.pod_evicted.shop import replaces_the_wedged_pod
+from e2e.scenarios.pod_evicted.shop import check_pod_replaced
 
 LETTER = "q"
 
 
 async def play(stage: Stage) -> None:
-    await replaces_the_wedged_pod(stage, "EvictPod")
+    await check_pod_replaced(stage, "EvictPod")

@@ -1,4 +1,4 @@
-"""A shop of three replicas, one of which says that it is not well."""
+"""Shared steps for scenarios in which one of three replicas hangs."""
 
 from __future__ import annotations
 
@@ -6,31 +6,33 @@ from e2e.harness.api import Json
 from e2e.harness.stage import Stage
 
 
-async def wedge_one(stage: Stage, *, min_available: int = 2) -> tuple[Json, list[Json]]:
-    """Make one pod say so, when all of them have run for long enough; answers that one and the others.
+async def hang_one_pod(stage: Stage, *, min_available: int = 2) -> tuple[Json, list[Json]]:
+    """Deploy the shop and make one pod hang. Return that pod and the healthy ones.
 
-    ``min_available``: what the disruption budget asks for.
+    ``min_available`` is set on the PodDisruptionBudget.
     """
     await stage.deploy("shop")
     budget = f"/apis/policy/v1/namespaces/{stage.namespace}/poddisruptionbudgets/shop"
     await stage.api.merge(budget, {"spec": {"minAvailable": min_available}})
     await stage.aged("shop")
     await stage.calm()
-    sick, *well = await stage.pods("shop")
-    await stage.execute(f"pod/{sick['metadata']['name']}", "touch /tmp/wedged")
-    return sick, well
+    hung, *healthy = await stage.pods("shop")
+    await stage.execute(f"pod/{hung['metadata']['name']}", "touch /tmp/wedged")
+    return hung, healthy
 
 
-async def replaces_the_wedged_pod(stage: Stage, action: str) -> None:
-    """By that action: the wedged pod goes, another one comes, and the two that were well stay."""
-    sick, well = await wedge_one(stage)
+async def check_pod_replaced(stage: Stage, action: str) -> None:
+    """Assert that the action replaces the hung pod and keeps the two healthy ones."""
+    hung, healthy = await hang_one_pod(stage)
     before = await stage.snapshot("shop")
     incident = await stage.ended(await stage.incident(), "Resolved", "Remediated")
     stage.diagnosed(incident, "AppNotAnswering")
     stage.attempted(incident, action)
     await stage.available("shop")
-    now = {pod["metadata"]["uid"] for pod in await stage.pods("shop")}
-    kept = {pod["metadata"]["uid"] for pod in well}
-    stage.check(sick["metadata"]["uid"] not in now, "the wedged pod is gone", str(now))
-    stage.check(kept <= now and len(now) == 3, "the two that were well are those that were", f"{kept} {now}")
+    uids = {pod["metadata"]["uid"] for pod in await stage.pods("shop")}
+    healthy_uids = {pod["metadata"]["uid"] for pod in healthy}
+    stage.check(hung["metadata"]["uid"] not in uids, "the hung pod is removed", str(uids))
+    stage.check(
+        healthy_uids <= uids and len(uids) == 3, "the two healthy pods are not replaced", f"{healthy_uids} {uids}"
+    )
     await stage.untouched("shop", before)

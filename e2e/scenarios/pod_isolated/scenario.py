@@ -1,41 +1,47 @@
-"""One of three replicas does not answer: out of its Service and kept for people to see, who undo it; Resolved."""
+"""One of three replicas hangs: it is removed from its Service for inspection, and a user undoes that."""
 
 from __future__ import annotations
 
 from e2e.harness.stage import Stage
-from e2e.scenarios.pod_evicted.shop import wedge_one
+from e2e.scenarios.pod_evicted.shop import hang_one_pod
 
 LETTER = "s"
 ISOLATED = "incidentcommander.io/isolated"
 
 
 async def play(stage: Stage) -> None:
-    sick, well = await wedge_one(stage)
+    hung, healthy = await hang_one_pod(stage)
     before = await stage.snapshot("shop")
     name = await stage.incident()
     incident = await stage.ended(name, "Resolved", "Remediated")
     stage.diagnosed(incident, "AppNotAnswering")
     stage.attempted(incident, "IsolatePod")
     await stage.available("shop")
-    path = f"/api/v1/namespaces/{stage.namespace}/pods/{sick['metadata']['name']}"
-    kept = await stage.api.get(path)
+    path = f"/api/v1/namespaces/{stage.namespace}/pods/{hung['metadata']['name']}"
+    isolated = await stage.api.get(path)
     stage.check(
-        kept["metadata"]["uid"] == sick["metadata"]["uid"], "the wedged pod still is there", str(kept["metadata"])
+        isolated["metadata"]["uid"] == hung["metadata"]["uid"], "the hung pod still exists", str(isolated["metadata"])
     )
-    stage.check(kept["metadata"]["labels"].get(ISOLATED) == "true", f"it is labelled {ISOLATED}", str(kept["metadata"]))
-    served = await stage.endpoints("shop")
     stage.check(
-        sick["metadata"]["name"] not in served and len(served) == 3 and {p["metadata"]["name"] for p in well} <= served,
-        "the Service leads to three others, and not to it",
-        str(served),
+        isolated["metadata"]["labels"].get(ISOLATED) == "true",
+        f"the pod is labelled {ISOLATED}",
+        str(isolated["metadata"]),
+    )
+    endpoints = await stage.endpoints("shop")
+    stage.check(
+        hung["metadata"]["name"] not in endpoints
+        and len(endpoints) == 3
+        and {p["metadata"]["name"] for p in healthy} <= endpoints,
+        "the Service has three endpoints, excluding the hung pod",
+        str(endpoints),
     )
 
-    await stage.execute(f"pod/{sick['metadata']['name']}", "rm /tmp/wedged")
-    await stage.cli("undo", name, "--yes", "--reason", "we have seen enough", person=stage.people.approver)
+    await stage.execute(f"pod/{hung['metadata']['name']}", "rm /tmp/wedged")
+    await stage.cli("undo", name, "--yes", "--reason", "inspection finished", person=stage.people.approver)
     incident = await stage.outcome(name, "RolledBack")
-    taken_back = [attempt["outcome"] for attempt in incident["status"]["execution"]["attempts"]]
-    stage.check(taken_back == ["Undone"], "a person has undone it", str(taken_back))
-    again = (await stage.api.find(path) or sick)["metadata"]["labels"]
-    stage.check(again == sick["metadata"]["labels"], "the pod has the labels that it had", str(again))
+    outcomes = [attempt["outcome"] for attempt in incident["status"]["execution"]["attempts"]]
+    stage.check(outcomes == ["Undone"], "the attempt is Undone", str(outcomes))
+    labels = (await stage.api.find(path) or hung)["metadata"]["labels"]
+    stage.check(labels == hung["metadata"]["labels"], "the pod's labels are restored", str(labels))
     await stage.available("shop")
     await stage.untouched("shop", before)

@@ -1,4 +1,4 @@
-"""A quota on Pods stops a workload that is scaled up: handed to people with the quota's name."""
+"""A ResourceQuota blocks a scale-up: the escalation names the quota."""
 
 from __future__ import annotations
 

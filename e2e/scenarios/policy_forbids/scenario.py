@@ -1,4 +1,4 @@
-"""The fix is one that policy does not allow: nothing is patched, people are told."""
+"""The policy forbids the fix: escalated without a change."""
 
 from __future__ import annotations
 

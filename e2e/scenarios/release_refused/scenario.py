@@ -1,4 +1,4 @@
-"""A release asks for rights that Pod Security forbids, so none of its Pods is created: rolled back, Resolved."""
+"""Pod Security rejects a release's privileged pods: rolled back."""
 
 from __future__ import annotations
 
@@ -19,5 +19,5 @@ async def play(stage: Stage) -> None:
     stage.attempted(incident, "RollbackRollout")
     await stage.as_before("web", before, "the rollout")
     await stage.available("web")
-    told = incident["status"].get("message", "")
-    stage.check("privileged" in told, "people are told what the release has to mend", told)
+    message = incident["status"].get("message", "")
+    stage.check("privileged" in message, "the outcome names the rejected setting", message)

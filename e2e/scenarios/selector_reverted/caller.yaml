@@ -1,4 +1,4 @@
-# Ready while the Service web answers.
+# Ready while the Service web responds.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: caller, namespace: "${NAMESPACE}", labels: {app: caller}}

@@ -1,4 +1,4 @@
-"""Somebody changes what a Service selects, and its callers fail: the edit is taken back, Resolved."""
+"""An edited Service selector matches no pod and callers fail: the edit is reverted."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ LETTER = "g"
 async def play(stage: Stage) -> None:
     await stage.deploy("web")
     ports, app = [{"port": 80, "targetPort": "http"}], {"app": "web"}
-    made = {
+    service = {
         "apiVersion": "v1",
         "kind": "Service",
         "metadata": {"name": "web"},
         "spec": {"selector": app, "ports": ports},
     }
-    await run("kubectl", "--namespace", stage.namespace, "apply", "--filename=-", stdin=json.dumps(made))
+    await run("kubectl", "--namespace", stage.namespace, "apply", "--filename=-", stdin=json.dumps(service))
     await stage.add("caller.yaml")
     await stage.available("caller")
     path = f"/api/v1/namespaces/{stage.namespace}/services/web"
@@ -28,5 +28,5 @@ async def play(stage: Stage) -> None:
     stage.diagnosed(incident, "ServiceSelectsNothing")
     stage.attempted(incident, "RevertChange")
     selector = (await stage.api.get(path))["spec"]["selector"]
-    stage.check(selector == app, "the Service selects what was applied", str(selector))
+    stage.check(selector == app, "the selector is restored", str(selector))
     await stage.available("caller")

@@ -1,4 +1,4 @@
-# The store's login, which it reads for itself, and who logs in to it.
+# A database that reloads its credentials, and a client that logs in to it.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: store, namespace: "${NAMESPACE}"}

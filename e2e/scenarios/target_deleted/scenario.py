@@ -1,4 +1,4 @@
-"""The target is deleted while a plan awaits approval: Closed, and it says why."""
+"""The target is deleted while a plan awaits approval: Closed with reason TargetDeleted."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ async def play(stage: Stage) -> None:
     incident = await stage.ended(name, "Closed", "Inconclusive", seconds=90)
 
     resolved = next(c for c in incident["status"]["conditions"] if c["type"] == "Resolved")
-    told = (resolved["status"], resolved["reason"])
+    actual = (resolved["status"], resolved["reason"])
     stage.check(
-        told == ("False", "TargetDeleted"), "the condition Resolved is False because of TargetDeleted", str(told)
+        actual == ("False", "TargetDeleted"), "the condition Resolved is False because of TargetDeleted", str(actual)
     )
     attempts = incident["status"].get("execution", {}).get("attempts", [])
     stage.check(not attempts, "nothing was attempted", str(attempts))

@@ -1,4 +1,4 @@
-"""A release asks for more CPU than any node has: rolled back, and people are told the request."""
+"""A release requests more CPU than any node has: rolled back, and on-call is notified."""
 
 from __future__ import annotations
 

@@ -8,5 +8,5 @@ spec:
     namespaces: ["${NAMESPACE}"]
   actions: [PatchHPA]
   limits: {maxAttempts: 2, cooldownSeconds: 0, maxConcurrent: 20, maxPerHour: 100, maxReplicas: 5}
-  # An autoscaler looks every 15 s, and needs a measurement of a replica before it counts it.
+  # The HPA syncs every 15 s and ignores a replica until it has metrics.
   verification: {windowSeconds: 75, settleSeconds: 45, pollSeconds: 5}

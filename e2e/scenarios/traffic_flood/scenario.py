@@ -1,4 +1,4 @@
-"""Traffic flood: a crawler swamps a service that may not scale further: more replicas, honest clients served."""
+"""Traffic flood: a crawler overloads a service at its HPA maximum, which is raised so that others are served."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from e2e.harness.stage import Stage
 
 LETTER = "2"
 OUTAGE_IMAGE = True
-ALONE = True  # it needs the machine's CPU for itself
+ALONE = True  # Needs all of the machine's CPU.
 
 
 async def play(stage: Stage) -> None:
@@ -18,8 +18,8 @@ async def play(stage: Stage) -> None:
     stage.diagnosed(incident, "HPAAtMaximum")
     stage.attempted(incident, "PatchHPA")
     scaler = f"/apis/autoscaling/v2/namespaces/{stage.namespace}/horizontalpodautoscalers/search"
-    most = (await stage.api.get(scaler))["spec"]["maxReplicas"]
-    stage.check(2 < most <= 5, f"up to {most} replicas now", str(most))
-    seen = await stage.execute("honest", "cat /tmp/last")
-    good = seen.split().count("ok")
-    stage.check(good >= 18, f"{good} of the honest client's last 20 requests were served within a second", seen)
+    max_replicas = (await stage.api.get(scaler))["spec"]["maxReplicas"]
+    stage.check(2 < max_replicas <= 5, f"maxReplicas is {max_replicas}", str(max_replicas))
+    results = await stage.execute("honest", "cat /tmp/last")
+    served = results.split().count("ok")
+    stage.check(served >= 18, f"{served} of the regular client's last 20 requests were served within a second", results)

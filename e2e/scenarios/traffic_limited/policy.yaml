@@ -1,4 +1,4 @@
-# A team's own runbook: which client may be kept away is theirs to say. And the network plugin, which is simulated here,
+# A custom Runbook, because the team decides which client may be blocked. The simulated network plugin
 # enforces NetworkPolicies.
 apiVersion: incidentcommander.io/v1alpha1
 kind: Runbook

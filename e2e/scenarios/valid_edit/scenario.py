@@ -1,4 +1,4 @@
-"""Pods fail after a valid ConfigMap edit: reverted only after approval, even in mode Auto."""
+"""Pods fail after a valid ConfigMap edit: reverted only after approval, even in Auto mode."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Storage failure: a volume fills, and its class cannot grow it: nothing is touched, people are told exactly why."""
+"""Storage failure: a volume fills and its StorageClass forbids expansion, which the escalation explains."""
 
 from __future__ import annotations
 
@@ -19,7 +19,9 @@ async def play(stage: Stage) -> None:
         incident = await stage.ended(await stage.incident(), "Escalated", "Escalated")
         stage.diagnosed(incident, "VolumeFull")
         stage.attempted(incident)
-        told = str(incident["status"]["timeline"]) + incident["status"].get("message", "")
-        stage.check("expandable: false" in told, "people are told that the class allows no expansion", told)
-        stage.check((await stage.api.get(claim))["spec"] == before, "the claim was left alone", str(before))
+        messages = str(incident["status"]["timeline"]) + incident["status"].get("message", "")
+        stage.check(
+            "expandable: false" in messages, "the escalation reports that the volume cannot be expanded", messages
+        )
+        stage.check((await stage.api.get(claim))["spec"] == before, "the claim is unchanged", str(before))
         await stage.untouched("ledger", deployed)

@@ -1,4 +1,4 @@
-"""Storage failure: a volume fills, and its class can grow it: the claim is grown within policy, Resolved."""
+"""Storage failure: a volume fills, and its claim is expanded within policy."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ async def play(stage: Stage) -> None:
         incident = await stage.ended(await stage.incident(), "Resolved", "Remediated")
         stage.diagnosed(incident, "VolumeFull")
         stage.attempted(incident, "ExpandVolume")
-        found = await stage.api.get(claim)
-        sizes = (found["spec"]["resources"]["requests"]["storage"], found["status"]["capacity"]["storage"])
-        stage.check(sizes == ("2Gi", "2Gi"), "the claim asks for 2Gi and has 2Gi", str(sizes))
+        expanded = await stage.api.get(claim)
+        sizes = (expanded["spec"]["resources"]["requests"]["storage"], expanded["status"]["capacity"]["storage"])
+        stage.check(sizes == ("2Gi", "2Gi"), "the claim's request and capacity are 2Gi", str(sizes))
         await stage.untouched("ledger", before)
         size = await stage.execute("ledger", "stat -c %s /data/archive")
-        stage.check(size == written, "what was written is there", size)
+        stage.check(size == written, "the data is intact", size)

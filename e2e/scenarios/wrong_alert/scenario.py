@@ -1,4 +1,4 @@
-"""The alert is wrong, the workload is well: nothing is patched, whatever the policy allows."""
+"""An alert fires for a healthy workload: nothing is changed, although the policy allows it."""
 
 from __future__ import annotations
 
@@ -16,5 +16,7 @@ async def play(stage: Stage) -> None:
     incident = await stage.phase(name, ["Escalated", "Closed"])
     stage.attempted(incident)
     await stage.untouched("web", before)
-    cause, sure = incident["status"].get("cause", ""), incident["status"].get("confidence", 0)
-    stage.check(cause in ("", "Unknown") or sure < 50, "nothing is claimed to be wrong", f"{cause} {sure}%")
+    cause, confidence = incident["status"].get("cause", ""), incident["status"].get("confidence", 0)
+    stage.check(
+        cause in ("", "Unknown") or confidence < 50, "no cause is reported with confidence", f"{cause} {confidence}%"
+    )

@@ -1,4 +1,4 @@
-# The rule WebIsWrong looks at this, and speaks of the Deployment web.
+# Triggers the alert WebIsWrong, which names the Deployment web.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-"""A rollout asks a port for readiness at which nothing listens: rolled back, Resolved."""
+"""A release's readiness probe uses the wrong port: rolled back."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ LETTER = "i"
 
 async def play(stage: Stage) -> None:
     await stage.deploy("web")
-    # A rollout is called stuck after ten minutes by default; nobody wants to wait for that here.
+    # Shorten the default progress deadline of ten minutes.
     await stage.settle(deployment(stage.namespace, "web"), {"spec": {"progressDeadlineSeconds": 15}})
     before = await stage.snapshot("web")
     probe = {"httpGet": {"path": "/", "port": 9999}, "periodSeconds": 2}
