@@ -18,8 +18,8 @@ from incident_commander.history.words.story import began_at
 from incident_commander.history.words.text import span
 from incident_commander.ports import ChangeHistory
 
-_TIMEOUT_SECONDS = 1.0
-"""The longest that reading the change journal may delay a notification."""
+_TIMEOUT_SECONDS = 3.0
+"""The longest that reading the change journal may delay a notification. It takes at least four requests."""
 _REPORTED_EDITS = ("Changed", "Restarted")
 _ANONYMOUS_MANAGERS = ("", "unknown")
 """Field manager names of clients that do not identify themselves."""
