@@ -7,7 +7,7 @@ import logging
 import os
 import random
 import string
-from collections.abc import Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from datetime import timedelta
 from typing import Any
 
@@ -19,7 +19,7 @@ from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import AuditSinkStatus, Incident, Outcome, Phase, StepOutcome
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
 from incident_commander.consensus.audit import audit
 from incident_commander.history.audit import pending
@@ -59,7 +59,7 @@ VARIABLES = {
 
 
 class Outage:
-    """A crashing release of shop/web, with a different canary in each input."""
+    """An outage in namespace shop, with a different canary in each input."""
 
     def __init__(self, seed: int, mode: Mode) -> None:
         self.rng = random.Random(seed)
@@ -92,6 +92,9 @@ class Outage:
         await self.system.receive({**payload, "alerts": alerts})
 
     def _run_program(self, context: Context) -> Behaviour:
+        if context.env.get("WORKERS") == "4x":
+            lines = (self.error.format(**context.env), "FATAL invalid WORKERS=4x")
+            return Behaviour(exit_after=1.0, exit=Exit(1, lines))
         if context.tag == "1.0":
             return Behaviour(start_lines=("listening on :8080",))
         return Behaviour(exit_after=1.0, exit=Exit(1, (self.error.format(**context.env),)))
@@ -100,21 +103,57 @@ class Outage:
         for namespace, name in (("shop", "unrelated"), ("bank", "other-tenant")):
             self.world.set_config(namespace, name, self._plant(FILES))
 
-    async def release(self) -> None:
+    async def _deploy(self, config: str = "", replicas: int = 2) -> Service:
         self.world.add_node("node-1")
         for namespace in ("shop", "bank"):
             self.world.add_namespace(namespace, managed=True)
         self._rotate_files()
         env = self._plant(VARIABLES)
-        web = Service(self.world, "shop", "web", self._run_program, ("1.0", "1.1"), 2, env=env)
+        if config:
+            # The journals omit secrets, so a revert needs the last-applied annotation.
+            data = self._plant(FILES) | env | {"WORKERS": "4"}
+            self.world.kubectl_apply(kinds.CONFIG_MAP, "shop", {"metadata": {"name": config}, "data": data})
+            env = {}
+        web = Service(self.world, "shop", "web", self._run_program, ("1.0", "1.1"), replicas, env=env, config=config)
         web.deploy()
         await self.system.engine.run(seconds=900)
         self.good = self.template
         self._rotate_files()
+        return web
+
+    async def break_config(self) -> None:
+        await self._deploy(config="web")
+        data = self.world.api.get(kinds.CONFIG_MAP, "shop", "web")["data"]
+        self.world.edit(kinds.CONFIG_MAP, "shop", "web", data=data | {"WORKERS": "4x"})
+        for pod in list(self.world.api.store.scan(kinds.POD, "shop")):
+            self.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
+
+    async def fail_job(self) -> None:
+        web = await self._deploy()
+        container = self.template["spec"]["containers"][0] | {
+            "image": f"{web.repository}:1.1",
+            "args": ["--password", self._make_canary()],
+        }
+        template = {"metadata": {}, "spec": {"restartPolicy": "Never", "containers": [container]}}
+        metadata = {"name": "export", "annotations": {"incidentcommander.io/rerun": "allowed"}}
+        job = {"metadata": metadata, "spec": {"backoffLimit": 0, "template": template}}
+        self.world.apply(kinds.JOB, "shop", job)
+
+    async def press_node(self) -> None:
+        await self._deploy(replicas=3)
+        for name in ("node-2", "node-3", "node-4"):
+            self.world.add_node(name)
+        budget = {"maxUnavailable": 1, "selector": {"matchLabels": {"app": "web"}}}
+        self.world.apply(kinds.POD_DISRUPTION_BUDGET, "shop", {"metadata": {"name": "web"}, "spec": budget})
+        self.world.label(kinds.NODE, None, "node-1", {LABEL_MANAGED: "true"})
+        self.world.press_node("node-1")
+
+    async def release(self) -> None:
+        web = await self._deploy()
         changed = dict(self.rng.sample(sorted(VARIABLES.items()), 3)) | self.rng.choice([{}, {"EXTRA": "{}"}])
         web.roll_out(
             tag="1.1",
-            env=env | self._plant(changed),
+            env={**web.env, **self._plant(changed)},
             change=f"helm upgrade --set db.password={self._make_canary()}",
             container={"args": ["--password", self._make_canary(), f"--unlock={self._make_canary()}"]},
         )
@@ -192,8 +231,36 @@ async def test_no_canary_reaches_any_output(seed: int, capsys: pytest.CaptureFix
         assert outage.template == outage.bad
     else:
         assert [len(notice.changed) for notice in outage.notices[:1]] == [1], "only the target's change is related"
+    assert_no_canaries(outage, outputs | {"logs": capsys.readouterr().err})
+
+
+@pytest.mark.usefixtures("restore_logging")
+@pytest.mark.parametrize(
+    ("inject_fault", "kind", "action"),
+    [
+        (Outage.break_config, "Deployment", "RevertChange"),
+        (Outage.fail_job, "Job", "DeleteJob"),
+        (Outage.press_node, "Node", "DrainNode"),
+    ],
+)
+async def test_no_canary_leaks_from_other_faults(
+    inject_fault: Callable[[Outage], Awaitable[None]], kind: str, action: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    log_setup.configure(LogLevel.INFO)
+    outage = Outage(1, Mode.AUTO)
+    await inject_fault(outage)
+    await outage.settle()
+    target, status = outage.incident.spec.target_ref, outage.incident.status
+    assert target is not None
+    assert status.plan is not None
+    assert (target.kind, status.plan.steps[0].action) == (kind, action), str(status.rejected_plans)
+    assert status.phase.terminal, status.message
+    assert_no_canaries(outage, await outage.render_outputs() | {"logs": capsys.readouterr().err})
+
+
+def assert_no_canaries(outage: Outage, outputs: dict[str, str]) -> None:
     assert_no_leaks(outage.system, outage.canaries)
-    for name, text in (outputs | {"logs": capsys.readouterr().err}).items():
+    for name, text in outputs.items():
         assert text or name == "messages"
         assert_absent([*outage.canaries, "other-tenant"], name, text)
 
