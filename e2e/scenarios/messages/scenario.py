@@ -29,7 +29,7 @@ async def play(stage: Stage) -> None:
     alerts = (channels.pagerduty.alerts.get(key), channels.opsgenie.alerts.get(key, [])[:1])
     stage.check(alerts == ("trigger", ["create"]), "PagerDuty and Opsgenie open a page", str(alerts))
 
-    for member, expected in ((UNKNOWN, "is not mapped"), (STRANGER, "lacks permission")):
+    for member, expected in ((UNKNOWN, "is not mapped"), (STRANGER, "lacks permission in namespace")):
         response = await _press_button(stage, channels, "approve", member)
         stage.check(expected in response, f"an unauthorised user is rejected: {response[:60]}…", response)
     await stage.untouched("web", broken)
