@@ -87,10 +87,14 @@ def test_what_a_product_says_in_an_event_leads_to_its_remedy(reason: str, said: 
 
 def test_a_container_that_is_not_made_for_want_of_a_profile_is_told_where_it_belongs() -> None:
     made = shop()
-    said = 'cannot load seccomp profile "/var/lib/kubelet/seccomp/web.json": no such file or directory'
+    path = "/var/snap/microk8s/common/var/lib/kubelet/seccomp/profiles/shop/web.json"
+    said = f'cannot load seccomp profile "{path}": no such file or directory'
     made.pods["orders"]["status"]["containerStatuses"] = [waiting("CreateContainerError", said)]
     top = made.diagnose().hypotheses[0]
+    assert "shop/web.json" in top.facts["remedy"]
     assert "cannot load seccomp profile" in top.summary
+    assert "cannot be created" in top.summary
+    assert "command" not in top.summary
     assert "Install it under /var/lib/kubelet/seccomp" in top.facts["remedy"]
 
 

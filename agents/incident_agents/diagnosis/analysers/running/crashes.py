@@ -245,13 +245,18 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     if _cannot_start(worst.code, worst.reason, worst.message) or (error and error.cause is Cause.BAD_COMMAND):
         evident = error is not None or worst.reason in _START_REASONS or bool(_CANNOT_START.search(worst.message))
         command_changed = since_rollout and {"command", "args", "image"} & set(changed)
+        problem = (
+            f"container {name} cannot be created"
+            if worst.reason == "CreateContainerError"
+            else f"the command of container {name} cannot be run"
+        )
         return build_workload_finding(
             Cause.BAD_COMMAND,
             workload,
             unhealthy,
             name,
             confidence=(85 if evident else 72) + (7 if command_changed else 0),
-            summary=f"the command of container {name} cannot be run ({exit_status}){detail}{rollout_note}",
+            summary=f"{problem} ({exit_status}){detail}{rollout_note}",
             evidence=evidence,
             facts=facts,
         )

@@ -50,6 +50,7 @@ from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.sieve import Sieve
 
 ANY = "*"
+_MAX_NAME_LENGTH = 60
 _FULL_STOP = re.compile(r"(?<=\w)\.$")
 _GENERIC_CATALOGUES = ("migrations", "stores", "programs")
 """Catalogues that apply to any application. They are matched last, after the product-specific ones."""
@@ -122,13 +123,19 @@ class KnownErrorMatch:
     @property
     def meaning(self) -> str:
         """The entry's ``means`` text in parentheses, to append to the quoted line. Empty if it has none."""
-        return f" ({self.error.means.replace('{it}', self.named[:60])})" if self.error.means else ""
+        return f" ({self.error.means.replace('{it}', _shorten_name(self.named))})" if self.error.means else ""
 
     @property
     def advice(self) -> dict[str, str]:
         """The ``remedy`` and ``avoid`` facts, with placeholders filled in."""
-        facts = {"remedy": self.error.remedy.replace("{it}", (self.named or self.error.named)[:60])}
+        facts = {"remedy": self.error.remedy.replace("{it}", _shorten_name(self.named or self.error.named))}
         return facts | {"avoid": self.error.avoid} if self.error.avoid else facts
+
+
+def _shorten_name(name: str) -> str:
+    """Elide the middle of a long name, because a truncated path would look like a different path."""
+    half = _MAX_NAME_LENGTH // 2
+    return name if len(name) <= _MAX_NAME_LENGTH else f"{name[: half - 1]}…{name[-half:]}"
 
 
 def read(path: Path) -> Iterable[KnownError]:
