@@ -13,6 +13,7 @@ from incident_commander.cli.commands import (
     decisions,
     diagnose,
     doctor,
+    forecast,
     incidents,
     memory,
     notify,
@@ -35,7 +36,7 @@ Exit codes:
 """
 
 
-_USER_COMMANDS = (doctor.app, diagnose.app, bundle.app, incidents.app, report.app, decisions.app)
+_USER_COMMANDS = (doctor.app, diagnose.app, forecast.app, bundle.app, incidents.app, report.app, decisions.app)
 _GROUPS = {
     "audit": audit.app,
     "breaker": decisions.breaker,

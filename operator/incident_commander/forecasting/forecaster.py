@@ -89,7 +89,7 @@ def forecast_rows(history: History, rows: Indexes, horizon_seconds: float) -> Fo
     """Forecast at each of the sampled indexes ``rows``, using only the samples up to that index."""
     resets = find_resets(history)
     growth, rate = estimate_growth(history, resets, rows, horizon_seconds)
-    may_reset, sawtooth = predict_reset(history, resets, rows, growth.expected)
+    may_reset, sawtooth = predict_reset(history, resets, rows, growth)
     growth = Estimates(
         np.where(sawtooth, np.inf, growth.expected), growth.earliest, growth.latest, growth.confident & ~may_reset
     )
@@ -117,7 +117,7 @@ def _select(condition: Mask, preferred: Estimates, fallback: Estimates) -> Estim
 
 
 def _is_erratic(history: History, horizon_seconds: float) -> bool:
-    """Return True if recent usage came within one standard deviation of the limit."""
+    """Return True if usage recently came within a standard deviation of the limit, or rose by more than is left."""
     count = max(MIN_SAMPLES, min(int(horizon_seconds / history.step), len(history.usage) // 4))
     recent = history.usage[-count:]
-    return bool(recent.max() + recent.std() >= 1)
+    return bool(recent.max() + recent.std() >= 1 or 2 * recent[-1] - recent[0] >= 1)

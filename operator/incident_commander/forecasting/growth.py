@@ -22,15 +22,16 @@ from incident_commander.forecasting.resets import Resets
 
 _BLOCKS = 5
 _MIN_RISE = 1e-7
-_MIN_RISE_TO_DECLINE = 3.0
+_MIN_RISE_TO_DECLINE = 5.0
 _MIN_RISE_TO_NOISE = 6.0
 _DECLINE_MEMORY_BLOCKS = 200
 _MIN_EVENNESS = 0.2
+"""The smallest rise between blocks, as a fraction of the mean rise."""
 _MAX_WINDOWS_AHEAD = 10.0
-_MAX_EXTRAPOLATED_ERROR = 0.2
+_MAX_EXTRAPOLATED_ERROR = 0.15
 _MIN_SPREAD = 0.1
-_SPREAD_PER_VARIATION = 1.0
 _MAX_CONFIDENT_ERROR = 0.1
+"""A warning waits until the interval extends at most this fraction of the horizon past the expected time."""
 
 
 def estimate_growth(
@@ -55,9 +56,10 @@ def estimate_growth(
     log_steps = (weights * np.log(steps)).sum(axis=0)
     error = np.sqrt((weights * (variation**2 + (np.log(steps) - log_steps) ** 2)).sum(axis=0))
     expected = np.where(steady.any(axis=0), np.exp(log_steps) * history.step, np.inf)
-    spread = np.exp(_MIN_SPREAD + _SPREAD_PER_VARIATION * error)
-    windows_ahead = np.exp(log_steps) / np.maximum(lengths.max(axis=0), 1)
-    confident = (windows_ahead <= _MAX_WINDOWS_AHEAD) & (windows_ahead * error <= _MAX_EXTRAPOLATED_ERROR)
+    spread = np.exp(_MIN_SPREAD + error)
+    windows_ahead = np.exp(log_steps) / np.maximum(lengths, 1)
+    in_reach = (windows_ahead <= _MAX_WINDOWS_AHEAD) & (windows_ahead * variation <= _MAX_EXTRAPOLATED_ERROR)
+    confident = (steady & in_reach).any(axis=0)
     confident &= (expected * (spread - 1) <= _MAX_CONFIDENT_ERROR * horizon_seconds) & (expected <= horizon_seconds)
     return Estimates(expected, expected / spread, expected * spread, confident), (weights * rates).sum(axis=0)
 

@@ -6,12 +6,22 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from incident_commander.forecasting.history import Floats, History, Indexes, Mask, delay, rolling_mean
+from incident_commander.forecasting.history import (
+    SUSTAINED_SAMPLES,
+    Estimates,
+    Floats,
+    History,
+    Indexes,
+    Mask,
+    delay,
+    remove_spikes,
+    rolling_mean,
+)
 
 _MIN_DROP_RATIO = 0.03
 _MIN_DROP_TO_NOISE = 8.0
 _NOISE_SAMPLES = 48
-_FULL_RATIO = 0.99
+_FULL_RATIO = 0.98
 _PEAK_TOLERANCE = 0.02
 _PERIOD_TOLERANCE = 0.03
 
@@ -40,7 +50,7 @@ def find_resets(history: History) -> Resets:
     previous = delay(usage, 1)
     drops = previous - usage
     noise = delay(rolling_mean(np.clip(drops, 0, _MIN_DROP_RATIO), _NOISE_SAMPLES), 1)
-    lasting_drops = np.minimum(previous, delay(usage, 3)) - usage
+    lasting_drops = remove_spikes(previous) - usage
     positions = np.flatnonzero(lasting_drops > _MIN_DROP_RATIO + _MIN_DROP_TO_NOISE * noise)
     indexes, peaks = history.sampled[positions], previous[positions]
     removed = np.zeros(len(usage))
@@ -51,7 +61,7 @@ def find_resets(history: History) -> Resets:
     return Resets(indexes, peaks, peaks + last_rise >= _FULL_RATIO, accumulated)
 
 
-def predict_reset(history: History, resets: Resets, rows: Indexes, seconds_left: Floats) -> tuple[Mask, Mask]:
+def predict_reset(history: History, resets: Resets, rows: Indexes, growth: Estimates) -> tuple[Mask, Mask]:
     """Return where a reset before exhaustion is possible, and where repeated resets make it expected.
 
     Evenly spaced resets follow a schedule. Others are assumed to recur at the same level, until usage passes it.
@@ -69,5 +79,6 @@ def predict_reset(history: History, resets: Resets, rows: Indexes, seconds_left:
     scheduled &= ~resets.exhausted[recent].all(axis=0)
     turning_level = np.where(resets.exhausted[recent], -np.inf, resets.peaks[recent]).max(axis=0)
     below_turn = (count >= 1) & (history.usage[rows] <= turning_level + _PEAK_TOLERANCE)
-    possible = np.where(scheduled, steps_to_next * history.step <= seconds_left, below_turn)
-    return possible, possible & (count >= 2) & ~resets.exhausted[recent[:2]].any(axis=0)
+    possible = np.where(scheduled, (steps_to_next - SUSTAINED_SAMPLES) * history.step <= growth.latest, below_turn)
+    expected = np.where(scheduled, steps_to_next * history.step <= growth.earliest, below_turn)
+    return possible, expected & (count >= 2) & ~resets.exhausted[recent[:2]].any(axis=0)

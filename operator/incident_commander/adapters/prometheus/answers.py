@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+import json
 import math
 from collections.abc import Mapping
 from typing import Any
 
+from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.ports import Series
 
+_INVALID_QUERY = "bad_data"
+"""``errorType`` of a query that cannot be parsed; our other parameters are always right."""
+DENY_PARTIAL_RESPONSE = {"partial_response": "false", "deny_partial_response": "1"}
+"""Thanos and VictoriaMetrics would leave a store's data out without an error; others ignore these parameters."""
 _QUERY_WARNING_PREFIX = "PromQL "
 """Prefix of warnings about the expression (``util/annotations``). Other warnings indicate failed stores."""
 
@@ -20,6 +26,23 @@ def explain_partial_response(answer: Mapping[str, Any]) -> str:
     warnings = [str(warning) for warning in answer.get("warnings") or []]
     gaps = [warning for warning in warnings if not warning.startswith(_QUERY_WARNING_PREFIX)]
     return "; ".join(gaps[:3]) or ("a storage node did not respond (isPartial)" if answer.get("isPartial") else "")
+
+
+def parse_response(base: str, name: str, status: int, body: bytes) -> dict[str, Any]:
+    """Decode the response to the query ``name``. Raises ``MetricsUnavailable`` if it failed or is partial."""
+    try:
+        response = json.loads(body)
+    except ValueError:
+        response = None
+    if not isinstance(response, dict) or "status" not in response:
+        excerpt = body[:200].decode("utf-8", "replace").strip()
+        raise MetricsUnavailable(f"{base}: {status}, not a Prometheus API response: {excerpt!r}")
+    if response["status"] != "success":
+        message = f"{base}: {name}: {status} {response.get('errorType')}: {response.get('error')}"
+        raise QueryRefused(message) if response.get("errorType") == _INVALID_QUERY else MetricsUnavailable(message)
+    if gap := explain_partial_response(response):
+        raise MetricsUnavailable(f"{base}: {name}: partial response: {gap}")
+    return response
 
 
 def parse_result(data: Mapping[str, Any]) -> list[Series]:

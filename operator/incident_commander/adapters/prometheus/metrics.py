@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
 from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Any
@@ -12,7 +11,7 @@ import aiohttp
 import structlog
 
 from incident_commander.adapters.prometheus.access import PrometheusAccess
-from incident_commander.adapters.prometheus.answers import explain_partial_response, parse_result
+from incident_commander.adapters.prometheus.answers import DENY_PARTIAL_RESPONSE, parse_response, parse_result
 from incident_commander.adapters.prometheus.transport import PrometheusHttp
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.evidence.promql import inject_label_matchers
@@ -24,10 +23,6 @@ _MAX_CONCURRENT_QUERIES = 8
 _PAUSE_SECONDS = 0.3
 _TRANSIENT_STATUSES = frozenset({502, 503, 504})
 """Statuses from a proxy or a starting Prometheus, which are retried once."""
-_INVALID_QUERY = "bad_data"
-"""``errorType`` of a query that cannot be parsed; our other parameters are always right."""
-_DENY_PARTIAL_RESPONSE = {"partial_response": "false", "deny_partial_response": "1"}
-"""Thanos and VictoriaMetrics would leave a store's data out without an error; others ignore these parameters."""
 _SHOWN_VALUES = 5
 
 _log = structlog.get_logger("incident_commander.adapters.prometheus")
@@ -95,7 +90,7 @@ class PrometheusMetrics:
             promql = inject_label_matchers(query.promql, self._labels) if self._labels else query.promql
         except QueryRefused as error:
             raise QueryRefused(f"{query.name}: cannot be restricted to this cluster's series: {error}") from error
-        form = {"query": promql, "timeout": f"{self._timeout:g}s", **_DENY_PARTIAL_RESPONSE, **times}
+        form = {"query": promql, "timeout": f"{self._timeout:g}s", **DENY_PARTIAL_RESPONSE, **times}
         async with self._slots:
             response = await self._send(query.name, f"api/v1/{endpoint}", form)
             try:
@@ -128,21 +123,7 @@ class PrometheusMetrics:
             raise MetricsUnavailable(f"{self._http.base}: {name} timed out after {self._timeout:g} s") from error
         except (aiohttp.ClientError, OSError, ValueError) as error:
             raise MetricsUnavailable(f"{self._http.base}: {type(error).__name__}: {error}") from error
-        return self._parse_response(name, status, body)
-
-    def _parse_response(self, name: str, status: int, body: bytes) -> dict[str, Any]:
-        try:
-            response = json.loads(body)
-        except ValueError:
-            response = None
-        if not isinstance(response, dict) or "status" not in response:
-            excerpt = body[:200].decode("utf-8", "replace").strip()
-            raise MetricsUnavailable(f"{self._http.base}: {status}, not a Prometheus API response: {excerpt!r}")
-        if response["status"] != "success":
-            message = f"{self._http.base}: {name}: {status} {response.get('errorType')}: {response.get('error')}"
-            raise QueryRefused(message) if response.get("errorType") == _INVALID_QUERY else MetricsUnavailable(message)
-        if gap := explain_partial_response(response):
-            raise MetricsUnavailable(f"{self._http.base}: {name}: partial response: {gap}")
+        response = parse_response(str(self._http.base), name, status, body)
         if response.get("warnings"):
             _log.warning("Prometheus warned", query=name, warnings=response["warnings"][:3])
         return response

@@ -1,0 +1,1 @@
+"""Input, reports and rendering for ``incident-commander forecast``."""

@@ -1,0 +1,99 @@
+"""Read usage series from Prometheus or from a file."""
+
+from __future__ import annotations
+
+import os
+from contextlib import closing
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from incident_commander.adapters.prometheus.access import PrometheusAccess
+from incident_commander.adapters.prometheus.bulk import BulkPrometheus, parse_matrix
+from incident_commander.cli.work.failure import CommandError, ExitCode
+from incident_commander.cli.work.progress import progress
+from incident_commander.cli.work.session import console
+from incident_commander.errors import MetricsUnavailable, QueryRefused
+from incident_commander.forecasting.catalogue import Resource
+from incident_commander.forecasting.usage import Usage, join_limits
+from incident_commander.settings import Settings
+
+_STEPS_SECONDS = (15, 30, 60, 120, 300, 900, 3600, 10800)
+"""Each divides a day, so that earlier days line up."""
+_MAX_POINTS = 4032
+_RECENT_SECONDS = 3600
+_MAX_TIMESTAMP = 1e11
+
+
+@dataclass(slots=True)
+class Dataset:
+    """The series to forecast. ``recent`` repeats their last hour at a finer step; ``absent`` resources have none."""
+
+    scope: str
+    now: float
+    series: list[Usage] = field(default_factory=list)
+    recent: list[Usage] = field(default_factory=list)
+    absent: list[str] = field(default_factory=list)
+
+
+def read_file(path: Path, limit: float | str) -> Dataset:
+    """Read a saved range query response. Its latest sample is taken as the present."""
+    try:
+        series = join_limits(Resource("file", "", limit), parse_matrix(path.read_bytes()), ())
+        if any(abs(usage.points[:, 0]).max() > _MAX_TIMESTAMP for usage in series):
+            raise ValueError("timestamps must be Unix seconds")
+    except (OSError, ValueError) as error:
+        advice = "pass an uncompressed JSON response of Prometheus's /api/v1/query_range"
+        raise CommandError(f"read {path}", str(error), advice, ExitCode.USAGE) from error
+    return Dataset(str(path), max((float(usage.points[-1, 0]) for usage in series), default=0), series)
+
+
+def read_prometheus(
+    url: str | None,
+    resources: list[Resource],
+    namespace: str | None,
+    *,
+    now: int,
+    history_seconds: int,
+    timeout_seconds: int,
+    with_recent: bool,
+) -> Dataset:
+    """Query each resource. Any failure raises ``CommandError``, because a partial list would look healthy."""
+    if not url:
+        advice = "pass --prometheus-url, for example http://localhost:9090 after `kubectl port-forward`"
+        raise CommandError("forecast", "no Prometheus URL is set", advice, ExitCode.USAGE)
+    settings = Settings.from_environment(os.environ)
+    labels = settings.cluster_labels if settings.prometheus_shared else None
+    client = BulkPrometheus(url, PrometheusAccess.of(settings), labels=labels, timeout_seconds=timeout_seconds)
+    dataset = Dataset(f"namespace {namespace}" if namespace else "the cluster", now)
+    with closing(client), progress(console(stderr=True), "querying Prometheus"):
+        for resource in resources:
+            seconds = _RECENT_SECONDS if resource.deadline else history_seconds
+            series = _query_resource(client, resource, namespace, now, seconds)
+            dataset.series += series
+            if not series:
+                dataset.absent.append(resource.name)
+            elif with_recent and _choose_step(seconds) > _choose_step(_RECENT_SECONDS):
+                dataset.recent += _query_resource(client, resource, namespace, now, _RECENT_SECONDS)
+    return dataset
+
+
+def _choose_step(seconds: int) -> int:
+    return next(step for step in _STEPS_SECONDS if seconds <= step * _MAX_POINTS)
+
+
+def _query_resource(
+    client: BulkPrometheus, resource: Resource, namespace: str | None, now: int, seconds: int
+) -> list[Usage]:
+    step = _choose_step(seconds)
+    start = now - seconds // step * step
+    operation = f"read the {resource.name} series from Prometheus"
+    try:
+        usages = client.query_range(resource.build_usage_query(namespace), start, now, step)
+        limit_query = resource.build_limit_query(namespace)
+        limits = client.query_range(limit_query, start, now, step) if usages and limit_query else []
+    except QueryRefused as error:
+        raise CommandError(operation, str(error), "correct the PromQL in --query or --limit", ExitCode.USAGE) from error
+    except MetricsUnavailable as error:
+        advice = "check --prometheus-url; if Prometheus is slow, raise --timeout or narrow --history or --resource"
+        raise CommandError(operation, str(error), advice, ExitCode.CLUSTER) from error
+    return join_limits(resource, usages, limits)

@@ -1,0 +1,111 @@
+"""Run forecasts or backtests over a dataset and print the result."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+
+from pydantic.alias_generators import to_camel
+
+from incident_commander.cli.forecast import terminal
+from incident_commander.cli.forecast.sources import Dataset
+from incident_commander.cli.options import Output, PageOutput
+from incident_commander.cli.work.failure import CommandError, ExitCode
+from incident_commander.cli.work.output import print_data
+from incident_commander.cli.work.session import console
+from incident_commander.forecasting.backtest import run_backtest, summarise_backtests
+from incident_commander.forecasting.history import MIN_SAMPLES
+from incident_commander.forecasting.result import Exhaustion, Prediction, Status
+from incident_commander.forecasting.usage import Usage, forecast_resource
+
+_NO_DATA_ADVICE = "check the namespace, query or file; docs/forecasting.md lists the exporters that each resource needs"
+
+
+def print_forecast(dataset: Dataset, horizon_seconds: int, output: PageOutput) -> ExitCode:
+    """Print the forecast of each series, most urgent first."""
+    if not dataset.series:
+        raise CommandError("forecast", f"found no series in {dataset.scope}", _NO_DATA_ADVICE, ExitCode.NOT_FOUND)
+    recent = {_identify(usage): usage for usage in dataset.recent}
+    rows = [
+        (
+            usage,
+            forecast_resource(
+                usage, now=dataset.now, horizon_seconds=horizon_seconds, recent=recent.get(_identify(usage))
+            ),
+        )
+        for usage in dataset.series
+    ]
+    rows.sort(key=lambda row: _rank_urgency(*row))
+    if output in (PageOutput.TABLE, PageOutput.WIDE):
+        terminal.show_forecasts(console(), dataset, rows, horizon_seconds, wide=output is PageOutput.WIDE)
+    else:
+        forecasts = [
+            {
+                **_serialise_series(usage),
+                "status": prediction.status.value,
+                "reason": prediction.reason.value,
+                "current": usage.current,
+                "limit": usage.limit,
+                "growthPerSecond": prediction.growth_per_second,
+                **_serialise_exhaustion(prediction.exhaustion),
+            }
+            for usage, prediction in rows
+        ]
+        print_data(console(), {"at": dataset.now, "forecasts": forecasts, "noMetrics": dataset.absent}, Output(output))
+    statuses = {prediction.status for _, prediction in rows}
+    if statuses == {Status.NO_FORECAST}:
+        return ExitCode.NOT_FOUND
+    return ExitCode.NO if statuses & {Status.EXHAUSTED, Status.WARNING} else ExitCode.DONE
+
+
+def print_backtest(dataset: Dataset, horizon_seconds: int, output: PageOutput) -> ExitCode:
+    """Print the warnings that the forecaster would have given, and their outcomes."""
+    rows = [
+        (usage, result)
+        for usage in dataset.series
+        if (result := run_backtest(usage.points, usage.limits, horizon_seconds))
+    ]
+    if not rows:
+        cause = f"no series in {dataset.scope} has a limit and at least {MIN_SAMPLES} samples"
+        raise CommandError("run a backtest", cause, _NO_DATA_ADVICE, ExitCode.NOT_FOUND)
+    if output in (PageOutput.TABLE, PageOutput.WIDE):
+        terminal.show_backtests(console(), dataset, rows, horizon_seconds, wide=output is PageOutput.WIDE)
+        return ExitCode.DONE
+    summary = asdict(summarise_backtests([result for _, result in rows]))
+    warnings = [
+        {
+            **_serialise_series(usage),
+            "at": warning.at,
+            **_serialise_exhaustion(warning.exhaustion),
+            "outcome": warning.outcome.value,
+            "actual": warning.actual,
+        }
+        for usage, result in rows
+        for warning in result.warnings
+    ]
+    report = {
+        "summary": {to_camel(key): value for key, value in summary.items()},
+        "warnings": warnings,
+        "skippedSeries": len(dataset.series) - len(rows),
+        "noMetrics": dataset.absent,
+    }
+    print_data(console(), report, Output(output))
+    return ExitCode.DONE
+
+
+def _identify(usage: Usage) -> tuple[str, frozenset[tuple[str, str]]]:
+    return usage.resource.name, frozenset(usage.labels.items())
+
+
+def _rank_urgency(usage: Usage, prediction: Prediction) -> tuple[int, float, float]:
+    expected = prediction.exhaustion.expected if prediction.exhaustion else 0
+    return list(Status).index(prediction.status), expected, -usage.current / usage.limit if usage.limit else 0
+
+
+def _serialise_series(usage: Usage) -> dict[str, object]:
+    return {"series": usage.name, "resource": usage.resource.name, "labels": dict(usage.labels)}
+
+
+def _serialise_exhaustion(exhaustion: Exhaustion | None) -> dict[str, float | None]:
+    if exhaustion is None:
+        return dict.fromkeys(("exhaustedAt", "earliest", "latest"))
+    return {"exhaustedAt": exhaustion.expected, "earliest": exhaustion.earliest, "latest": exhaustion.latest}

@@ -1,0 +1,85 @@
+"""Pair usage series with their limits, and forecast them according to their resource."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+
+import numpy as np
+
+from incident_commander.forecasting.catalogue import Resource
+from incident_commander.forecasting.forecaster import forecast_deadline, forecast_usage
+from incident_commander.forecasting.history import Floats, Points, clean_points
+from incident_commander.forecasting.result import Prediction, Reason, Status
+
+LabelledPoints = tuple[Mapping[str, str], Points]
+_MAX_DEADLINE_AGE_SECONDS = 1800
+
+
+@dataclass(frozen=True, slots=True)
+class Usage:
+    """One non-empty series of a resource. ``limits`` holds the limit at each point, or NaN if there is none."""
+
+    resource: Resource
+    labels: Mapping[str, str]
+    points: Floats
+    limits: Floats
+
+    @property
+    def name(self) -> str:
+        """The values of the resource's labels, else the ``id`` label, else the series in PromQL notation."""
+        if self.resource.labels:
+            return "/".join(self.labels.get(label, "") for label in self.resource.labels if label != "namespace")
+        pairs = ",".join(f'{key}="{value}"' for key, value in sorted(self.labels.items()) if key != "__name__")
+        return self.labels.get("id") or f"{self.labels.get('__name__', '')}{{{pairs}}}"
+
+    @property
+    def current(self) -> float:
+        """The latest value."""
+        return float(self.points[-1, 1])
+
+    @property
+    def limit(self) -> float | None:
+        """The latest limit. Exporters report zero for unlimited."""
+        return float(self.limits[-1]) if self.limits[-1] > 0 else None
+
+
+def _identify_series(labels: Mapping[str, str]) -> frozenset[tuple[str, str]]:
+    """Return the labels on which series match: all except the metric name, as in PromQL."""
+    return frozenset(pair for pair in labels.items() if pair[0] != "__name__")
+
+
+def join_limits(resource: Resource, usages: Iterable[LabelledPoints], limits: Iterable[LabelledPoints]) -> list[Usage]:
+    """Give each usage series its limit. A limit series without labels applies to all of them."""
+    limits_by_labels = {_identify_series(labels): clean_points(points) for labels, points in limits}
+    constant = resource.limit if isinstance(resource.limit, int | float) else np.nan
+    joined = []
+    for labels, raw_points in usages:
+        points = clean_points(raw_points)
+        limit = limits_by_labels.get(_identify_series(labels), limits_by_labels.get(frozenset()))
+        if limit is None or not len(limit):
+            limit = np.array([[0.0, constant]])
+        in_force = np.maximum(np.searchsorted(limit[:, 0], points[:, 0], side="right") - 1, 0)
+        if len(points):
+            joined.append(Usage(resource, labels, points, limit[in_force, 1]))
+    return joined
+
+
+def forecast_resource(usage: Usage, *, now: float, horizon_seconds: float, recent: Usage | None = None) -> Prediction:
+    """Forecast one series. ``recent`` is its last part at a finer step, which reveals new pods and fast leaks.
+
+    A short window mistakes every morning for a leak, so it overrides the long one only at a record high.
+    """
+    horizon = max(horizon_seconds, usage.resource.min_horizon_seconds)
+    if usage.resource.deadline:
+        if now - usage.points[-1, 0] > _MAX_DEADLINE_AGE_SECONDS:
+            return Prediction(Status.NO_FORECAST, Reason.STALE)
+        return forecast_deadline(usage.current, now=now, horizon_seconds=horizon)
+    long_term = forecast_usage(usage.points, usage.limit, now=now, horizon_seconds=horizon)
+    if recent is None:
+        return long_term
+    short_term = forecast_usage(recent.points, recent.limit, now=now, horizon_seconds=horizon)
+    if long_term.reason in (Reason.TOO_FEW_SAMPLES, Reason.RECENT_RESET) or short_term.reason is Reason.STALE:
+        return short_term
+    earlier_peak = usage.points[usage.points[:, 0] < recent.points[0, 0], 1].max(initial=-np.inf)
+    return short_term if short_term.status is Status.WARNING and recent.current > earlier_peak else long_term

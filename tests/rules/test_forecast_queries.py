@@ -1,0 +1,89 @@
+"""``forecast`` and every catalogue query against a real Prometheus with backfilled samples."""
+
+import json
+import socket
+import subprocess
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+from typer.testing import CliRunner
+
+from incident_commander.cli.commands.forecast import app
+from incident_commander.cli.work.session import Session
+from incident_commander.forecasting.catalogue import load_catalogue
+from tests.rules import promtool
+
+NOW = 1_750_003_140
+GI = 2**30
+SHOP = 'namespace="shop",'
+LEAK, SAWTOOTH = SHOP + 'pod="cart-6d5f7c9b8-x2k4q",container="app"', SHOP + 'pod="search-0",container="jvm"'
+PVC, POD, HPA = SHOP + 'persistentvolumeclaim="data-db-0"', SHOP + 'pod="db-0"', SHOP + 'horizontalpodautoscaler="web"'
+DISK, QUOTA = 'instance="node-1",mountpoint="/",fstype="ext4"', SHOP + 'resourcequota="team",resource="pods"'
+# Functions receive the minutes relative to NOW.
+SERIES = [
+    ("container_memory_working_set_bytes", LEAK, lambda m: GI * (0.7 + max(m, -20) / 100)),
+    ("container_memory_working_set_bytes", SAWTOOTH, lambda m: GI * (0.3 + (m - 2) % 20 / 40)),
+    ("kube_pod_container_resource_limits", LEAK + ',resource="memory"', GI),
+    ("container_spec_memory_limit_bytes", SAWTOOTH, GI),
+    ("kubelet_volume_stats_capacity_bytes", PVC, 10 * GI),
+    ("kubelet_volume_stats_available_bytes", PVC, lambda m: GI * (2 - m / 60)),
+    ("kubelet_volume_stats_inodes_used", PVC, 900),
+    ("kubelet_volume_stats_inodes", PVC, 6553600),
+    ("node_filesystem_size_bytes", DISK, 100 * GI),
+    ("node_filesystem_avail_bytes", DISK, 40 * GI),
+    ("kube_resourcequota", QUOTA + ',type="used"', 20),
+    ("kube_resourcequota", QUOTA + ',type="hard"', 20),
+    ("kube_horizontalpodautoscaler_status_desired_replicas", HPA, 3),
+    ("kube_horizontalpodautoscaler_spec_max_replicas", HPA, 10),
+    ("pg_stat_activity_count", POD + ',state="idle"', 30),
+    ("pg_settings_max_connections", POD, 100),
+    ("mysql_global_status_threads_connected", POD, 5),
+    ("mysql_global_variables_max_connections", POD, 151),
+    ("hikaricp_connections_active", POD + ',pool="main"', 2),
+    ("hikaricp_connections_max", POD + ',pool="main"', 10),
+    ("go_sql_in_use_connections", POD + ',db_name="main"', 2),
+    ("go_sql_max_open_connections", POD + ',db_name="main"', 10),
+    ("certmanager_certificate_expiration_timestamp_seconds", f'exported_{SHOP}namespace="pki",name="tls"', NOW + 86400),
+    ("slo:period_error_budget_remaining:ratio", SHOP + 'sloth_service="web",sloth_slo="up"', lambda m: 0.5 - m / 9000),
+]
+
+
+@pytest.fixture
+def prometheus_url(tmp_path):
+    tool = Path(promtool.required())
+    lines = [
+        f"{name}{{{labels}}} {value(offset / 60) if callable(value) else value} {NOW + offset}\n"
+        for name, labels, value in SERIES
+        for offset in range(-6000, 1, 30)
+    ]
+    (tmp_path / "samples").write_text("".join(lines) + "# EOF\n")
+    (tmp_path / "prometheus.yml").write_text("{}")
+    subprocess.run([tool, "tsdb", "create-blocks-from", "openmetrics", "samples", "data"], cwd=tmp_path, check=True)
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    options = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
+    with subprocess.Popen([tool.with_name("prometheus"), *options], cwd=tmp_path, stderr=subprocess.PIPE) as server:
+        try:
+            assert any(b"Server is ready" in line for line in server.stderr)
+            yield f"http://{address}"
+        finally:
+            server.kill()
+
+
+def test_every_resource_is_forecast(prometheus_url):
+    def run(options):
+        session = Session(now=lambda: datetime.fromtimestamp(NOW, UTC))
+        return CliRunner().invoke(
+            app, [*options.split(), "--prometheus-url", prometheus_url], obj=session, catch_exceptions=False
+        )
+
+    forecasts = json.loads(run("-A -o json").stdout)["forecasts"]
+    assert {row["resource"] for row in forecasts if row["status"] != "NoForecast"} == {r.name for r in load_catalogue()}
+    warnings = {row["series"]: row["exhaustedAt"] - NOW for row in forecasts if row["status"] == "Warning"}
+    assert warnings == pytest.approx({"cart-6d5f7c9b8-x2k4q/app": 1800, "data-db-0": 7200, "tls": 86400}, rel=0.1)
+    assert "1 Exhausted, 3 Warning, 1 Watch" in run("-n shop").stdout
+    assert "1 still pending" in run("-n shop --resource volume --backtest").stdout
+    assert run("-n pki").exit_code == 3
+    assert run("--query hikaricp_connections_active --limit hikaricp_connections_max").exit_code == 0
+    assert run("--query sum( --limit 1").exit_code == 2
