@@ -2,7 +2,7 @@ import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { Download, Printer } from "lucide-react";
 import { useSearchParams } from "wouter";
 import { api, unwrap } from "../api/client";
-import { REFRESH_INTERVAL_MS, useMe } from "../api/queries";
+import { REFRESH_INTERVAL_MS } from "../api/queries";
 import { Async } from "../design/Async";
 import { Button } from "../design/Button";
 import { PageHeader } from "../design/PageHeader";
@@ -15,7 +15,7 @@ const SCOPE_KEYS = ["month", "namespace", "team"];
 export default function ExecutivePage() {
   const [params, setParams] = useSearchParams();
   const scope = Object.fromEntries([...params].filter(([key, value]) => value && SCOPE_KEYS.includes(key)));
-  const me = useMe().data;
+
   const query = useQuery({
     queryKey: ["statistics", scope],
     queryFn: () => unwrap(api.GET("/api/v1/statistics", { params: { query: scope } })),
@@ -24,10 +24,7 @@ export default function ExecutivePage() {
   });
   return (
     <div className="stack executive">
-      <PageHeader
-        title="Executive summary"
-        subtitle={[query.data?.report.title, me?.simulated && "Simulated data"].filter(Boolean).join(" · ")}
-      >
+      <PageHeader title="Executive summary" subtitle={query.data?.report.title}>
         {query.data && (
           <>
             <a

@@ -20,7 +20,7 @@ export function KeyFigures({
           hint="No estimate: needs a fix with measured impact and a manual baseline"
         />
       )}
-      <Stat label="Failed fixes" value={totals.failedFixes} hint="Rolled back or undone" />
+      <Stat label="Failed fixes" value={totals.failedFixes} hint="rolled back or undone" />
       {preventedNote && <Stat label="Prevented" value={NO_VALUE} hint={preventedNote} />}
     </div>
   );

@@ -4,21 +4,22 @@ const monthFormat = new Intl.DateTimeFormat("en", { month: "short", timeZone: "U
 
 interface Props {
   title: string;
-  /** The name of the highlighted part of each column. */
-  partLabel?: string;
+  /** Labels for the highlighted part of each column and for the remainder. */
+  legend?: { part: string; rest: string };
   columns: { month: string; value: number | null; part?: number }[];
   format: (value: number) => string;
 }
 
-export function MonthChart({ title, partLabel, columns, format }: Props) {
+export function MonthChart({ title, legend, columns, format }: Props) {
   const max = Math.max(1, ...columns.map(({ value }) => value ?? 0));
   return (
     <figure className="stack tight">
       <figcaption className="row spread">
         <strong>{title}</strong>
-        {partLabel && (
+        {legend && (
           <span className="chart-legend">
-            <span data-tone="good">{partLabel}</span>
+            <span data-tone="good">{legend.part}</span>
+            <span data-tone="info">{legend.rest}</span>
           </span>
         )}
       </figcaption>
@@ -34,7 +35,7 @@ export function MonthChart({ title, partLabel, columns, format }: Props) {
             <span>{value === null ? NO_VALUE : format(value)}</span>
             {part !== undefined && (
               <span className="visually-hidden">
-                {partLabel}: {part}
+                {legend?.part}: {part}
               </span>
             )}
           </li>

@@ -1,6 +1,6 @@
 import type { Schemas } from "../api/client";
 import { Diff } from "../design/Diff";
-import { formatNumber } from "../design/format";
+import { formatNumber, NO_VALUE } from "../design/format";
 import { Meter } from "../design/Meter";
 import { Plot } from "../design/Plot";
 import { Table } from "../design/Table";
@@ -21,7 +21,14 @@ export function ReportBlock({ block, label }: { block: Schemas["SectionView"]["b
         </ul>
       );
     case "table":
-      return <Table label={label} columns={block.columns} rows={block.rows} numeric={block.isNumeric} />;
+      return (
+        <Table
+          label={label}
+          columns={block.columns}
+          rows={block.rows.map((row) => row.map((cell) => cell || NO_VALUE))}
+          numeric={block.isNumeric}
+        />
+      );
     case "bars":
       return <Bars block={block} />;
     case "diff":

@@ -9,10 +9,10 @@ export function Trend({ months }: { months: Schemas["MonthTotals"][] }) {
   const recent = months.slice(-MAX_MONTHS);
   return (
     <Card title="Trend">
-      <div className="grid">
+      <div className="grid trend-charts">
         <MonthChart
           title="Incidents"
-          partLabel="Automatic"
+          legend={{ part: "Automatic", rest: "Manual" }}
           format={String}
           columns={recent.map(({ month, incidents, automatic }) => ({ month, value: incidents, part: automatic }))}
         />

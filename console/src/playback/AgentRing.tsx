@@ -1,5 +1,5 @@
 import { AgentIcon } from "./AgentIcon";
-import { getRingPoint, type Diagram } from "./diagram";
+import type { Diagram } from "./diagram";
 import { NodeLabel } from "./NodeLabel";
 import { QuorumRing } from "./QuorumRing";
 import "./diagram.css";
@@ -7,7 +7,8 @@ import "./diagram.css";
 /** The agents around the Incident, with the current statement travelling to it. */
 export function AgentRing({ diagram }: { diagram: Diagram }) {
   const agents = diagram.agents.map((agent, index, { length }) => {
-    const [x, y] = getRingPoint(index, length);
+    const angle = (2 * Math.PI * index) / length;
+    const [x, y] = [Math.sin(angle), -Math.cos(angle)];
     return { ...agent, left: `${50 + 39 * x}%`, top: `${50 + 32 * y}%`, isAbove: y < 0 };
   });
   const sender = agents.find((agent) => agent.active && !agent.quarantined);

@@ -28,7 +28,7 @@ export function Playback({ data, autoplay, actions, children }: Props) {
   return (
     <>
       <div className="playback">
-        <Card title="Playback" actions={actions} flush>
+        <Card title={data.info ? `Playback: ${data.info.title}` : "Playback"} actions={actions} flush>
           {children(buildDiagram(data, frame))}
           <PlayerControls player={player} />
           <div

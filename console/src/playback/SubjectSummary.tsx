@@ -17,12 +17,14 @@ export function SubjectSummary({
     <Notice tone={summary.tone}>
       <div className="row spread">
         <p>
-          <strong>{summary.verdict}</strong> <span className="muted">· {summary.target}</span>
+          <strong>{summary.verdict}</strong>{" "}
+          <span className="muted">
+            · {summary.target} in {summary.namespace}
+          </span>
         </p>
         {info ? (
-          <p className="row small">
-            <Badge tone="info">Recording</Badge>
-            {info.source}
+          <p className="small">
+            <Badge tone="info">Recording</Badge> {info.source}
           </p>
         ) : (
           <Link href={incidentPath(summary)}>Open Incident</Link>

@@ -62,6 +62,7 @@ export function buildDiagram({ incident: { summary }, playback }: SubjectData, f
 
 function describeQuorum({ approvals, quorum, certified }: Schemas["Frame"]): string {
   if (certified) return "Quorum reached";
+  if (quorum && approvals > quorum) return `${approvals} approvals`;
   return quorum ? `${approvals} of ${quorum} approvals` : "No vote";
 }
 
@@ -70,10 +71,4 @@ function buildWorkload({ ref, relation, healthy }: Schemas["WorkloadNode"], inci
   const node = { id: ref, name: parts.at(-1) ?? ref, status: `${humanize(relation)} · ${parts[0]}` };
   if (healthy === false) return { ...node, status: `${node.status} · unhealthy at planning`, tone: "warn" };
   return { ...node, tone: healthy ? "plain" : incidentTone };
-}
-
-/** Return a point on the unit circle, clockwise from the top. */
-export function getRingPoint(index: number, count: number): [number, number] {
-  const angle = (2 * Math.PI * index) / count;
-  return [Math.sin(angle), -Math.cos(angle)];
 }

@@ -39,8 +39,8 @@ export class CameraRig {
   }
 
   reset() {
-    this.controls.target.set(0, 0, 2);
-    this.place(22, MathUtils.degToRad(this.isNarrow() ? 32 : 56), 0);
+    this.controls.target.set(0, 0.3, 0.6);
+    this.place(19.5, MathUtils.degToRad(this.isNarrow() ? 32 : 58), 0);
   }
 
   dispose() {

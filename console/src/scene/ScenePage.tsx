@@ -8,18 +8,22 @@ import { NewestScene } from "./NewestScene";
 import { SubjectScene } from "./SubjectScene";
 import "./scene.css";
 
+function LiveUpdates() {
+  return <ConnectionBadge connection={useStream()} />;
+}
+
 export default function ScenePage() {
   const subject = useRouteSubject();
-  const connection = useStream();
+  const isRecording = subject !== undefined && "recording" in subject;
   return (
     <>
       <PageHeader
         title="3D view"
         subtitle={`Agents, votes and affected workloads.${subject ? "" : " Follows the newest Incident."}`}
       >
-        <ConnectionBadge connection={connection} />
+        {!isRecording && <LiveUpdates />}
       </PageHeader>
-      {subject ? <SubjectScene subject={subject} autoplay={"recording" in subject} /> : <NewestScene />}
+      {subject ? <SubjectScene subject={subject} autoplay={isRecording} /> : <NewestScene />}
       <RecordingPicker page="/scene" />
       <IncidentPicker page="/scene" />
     </>

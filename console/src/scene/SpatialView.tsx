@@ -31,7 +31,9 @@ export default function SpatialView({ diagram, onUnavailable }: { diagram: Diagr
       <div className="spatial-view" ref={host}>
         <Labels name="Agents" nodes={diagram.agents} />
         <Labels name="Affected workloads" nodes={workloads} />
-        <Labels name="Incident" nodes={[diagram.incident]} />
+        <p className="scene-status" data-tone={diagram.incident.tone}>
+          <NodeLabel node={diagram.incident} />
+        </p>
       </div>
       <div className="scene-toolbar row spread no-print">
         <span className="muted small">

@@ -39,7 +39,7 @@ export class Stage {
     host.prepend(canvas);
     const sun = new DirectionalLight("white", 1.9);
     sun.position.set(-5, 9, 5);
-    this.scene.add(sun, new HemisphereLight("white", "gray", 1.6));
+    this.scene.add(sun, new HemisphereLight("white", "gray", 2.1));
     this.rig = new CameraRig(canvas, () => this.requestFrame());
     this.resize();
     this.resizeObserver.observe(host);

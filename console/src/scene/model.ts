@@ -1,14 +1,15 @@
 import { Group, MathUtils, QuadraticBezierCurve3, Vector3, type Object3D } from "three";
 import type { Tone } from "../design/ToneIcon";
-import { getRingPoint, type AgentNode, type Diagram, type DiagramNode } from "../playback/diagram";
+import { type AgentNode, type Diagram, type DiagramNode } from "../playback/diagram";
 import type { Parts } from "./Parts";
 
-const AGENT_RADIUS = 4.6;
-const PLATFORM_RADIUS = 5.6;
-const QUARANTINE_RADIUS = 6.6;
-const WORKLOAD_RADIUS = 7.2;
-const WORKLOAD_SPACING_RADIANS = 0.42;
-const INCIDENT_POSITION = new Vector3(0, 1.4, 0);
+const AGENT_RADIUS = 5;
+const AGENT_ARC_RADIANS = MathUtils.degToRad(240);
+const PLATFORM_RADIUS = 6;
+const QUARANTINE_RADIUS = 7;
+const WORKLOAD_RADIUS = 5;
+const WORKLOAD_ARC_RADIANS = MathUtils.degToRad(120);
+const INCIDENT_POSITION = new Vector3(0, 1, 0);
 const TOKENS: Record<Tone, string> = {
   plain: "--border-strong",
   info: "--accent",
@@ -31,20 +32,28 @@ export function buildModel(parts: Parts, diagram: Diagram, previous: Diagram): M
   const model: Model = { root: new Group(), anchors: new Map(), animations: [] };
   model.root.add(
     parts.createFlat("disc", "--surface-2", PLATFORM_RADIUS),
-    ...[AGENT_RADIUS, PLATFORM_RADIUS, WORKLOAD_RADIUS].map((radius) =>
-      parts.createFlat("outline", "--border", radius),
-    ),
+    ...[AGENT_RADIUS, PLATFORM_RADIUS].map((radius) => parts.createFlat("outline", "--border", radius)),
   );
   addIncident(model, parts, diagram, previous);
-  diagram.agents.forEach((agent, index, { length }) => {
-    // Half a position further, so that no agent hides behind the Incident.
-    const [x, z] = getRingPoint(index + 0.5, length);
-    addAgent(model, parts, agent, previous.agents[index] ?? agent, new Vector3(x, 0, z));
-  });
+  // Agents stand in an arc behind the Incident, and workloads in front of it.
+  diagram.agents.forEach((agent, index, { length }) =>
+    addAgent(
+      model,
+      parts,
+      agent,
+      previous.agents[index] ?? agent,
+      getDirection(index, length, -AGENT_ARC_RADIANS).negate(),
+    ),
+  );
   diagram.workloads.forEach((workload, index, { length }) =>
-    addWorkload(model, parts, workload, (index - (length - 1) / 2) * WORKLOAD_SPACING_RADIANS),
+    addWorkload(model, parts, workload, getDirection(index, length, WORKLOAD_ARC_RADIANS)),
   );
   return model;
+}
+
+/** Return one of `count` evenly spaced directions in an arc that faces the camera's initial position. */
+function getDirection(index: number, count: number, arc: number): Vector3 {
+  return new Vector3().setFromCylindricalCoords(1, ((index + 0.5) / count - 0.5) * arc, 0);
 }
 
 function ease(from: number, to: number, progress: number): number {
@@ -54,9 +63,7 @@ function ease(from: number, to: number, progress: number): number {
 function addIncident(model: Model, parts: Parts, diagram: Diagram, previous: Diagram) {
   const core = parts.createSolid("incident", TOKENS[diagram.incident.tone]);
   core.position.copy(INCIDENT_POSITION);
-  const anchor = new Group().translateY(0.8);
-  model.root.add(core, anchor);
-  model.anchors.set(diagram.incident.id, anchor);
+  model.root.add(core);
   model.animations.push((progress) => (core.rotation.y = ease(0, Math.PI, progress)));
   for (let index = 0; index < diagram.quorum; index++)
     model.root.add(parts.createSegment(index, diagram.quorum, TOKENS[index < diagram.approvals ? "good" : "plain"]));
@@ -75,7 +82,7 @@ function addPedestal(model: Model, parts: Parts, node: DiagramNode, body: Object
     parts.createFlat("rim", TOKENS[node.tone], 0.75),
   );
   model.root.add(pedestal);
-  model.anchors.set(node.id, pedestal);
+  model.anchors.set(node.id, body);
   return pedestal;
 }
 
@@ -111,9 +118,9 @@ function addStatement(model: Model, parts: Parts, origin: Vector3, token: string
   }
 }
 
-function addWorkload(model: Model, parts: Parts, workload: DiagramNode, angle: number) {
+function addWorkload(model: Model, parts: Parts, workload: DiagramNode, direction: Vector3) {
   const token = TOKENS[workload.tone];
   const { position } = addPedestal(model, parts, workload, parts.createSolid("workload", token).translateY(0.42));
-  position.setFromCylindricalCoords(WORKLOAD_RADIUS, angle, 0.05);
-  model.root.add(parts.createLink(position, position.clone().setLength(PLATFORM_RADIUS), token));
+  position.copy(direction).setLength(WORKLOAD_RADIUS).setY(0.08);
+  model.root.add(parts.createLink(position, position.clone().setLength(2.1), token));
 }

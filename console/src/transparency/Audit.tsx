@@ -35,10 +35,10 @@ const TABS: [Tab, ...Tab[]] = [
   {
     id: "agents",
     label: "Agents",
-    render: ({ reasoning }) => (
+    render: ({ reasoning, playback }) => (
       <div className="grid">
         {reasoning.agents.map((agent) => (
-          <AgentCard key={agent.agent} agent={agent} />
+          <AgentCard key={agent.agent} agent={agent} frames={playback.frames} />
         ))}
       </div>
     ),

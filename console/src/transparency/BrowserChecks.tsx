@@ -28,7 +28,7 @@ export function BrowserChecks({ audit, incidentUid }: { audit: Schemas["VoteAudi
                   {verified} of {checks.length} votes verified
                 </strong>
                 <p className="small">
-                  The public keys came from this server. To check an Incident without trusting it, run{" "}
+                  The public keys came from this server. To check an Incident without trusting the server, run{" "}
                   <code>incident-commander verify</code>.
                 </p>
               </Notice>
