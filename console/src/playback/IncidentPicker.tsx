@@ -47,12 +47,10 @@ export function IncidentPicker({ page }: { page: SubjectPage }) {
                 {items.map((incident) => (
                   <li key={incident.uid} className="row spread">
                     <div>
-                      <Link href={subjectPath(page, incident)}>
-                        {incident.namespace}/{incident.name}
-                      </Link>
+                      <Link href={subjectPath(page, incident)}>{incident.target || incident.name}</Link>
                       <p className="muted small">
                         {[
-                          incident.alert,
+                          `${incident.namespace}/${incident.name}`,
                           humanize(incident.cause),
                           incident.openedAt && formatDateTime(incident.openedAt),
                         ]

@@ -3,6 +3,7 @@ import { incidentPath } from "../api/client";
 import { Badge } from "../design/Badge";
 import { Notice } from "../design/Notice";
 import type { SubjectData } from "./subject";
+import "./playback.css";
 
 /** The final or current verdict, and where the data comes from. */
 export function SubjectSummary({
@@ -16,11 +17,9 @@ export function SubjectSummary({
   return (
     <Notice tone={summary.tone}>
       <div className="row spread">
-        <p>
-          <strong>{summary.verdict}</strong>{" "}
-          <span className="muted">
-            · {summary.target} in {summary.namespace}
-          </span>
+        <p className="row subject-verdict">
+          <strong>{summary.verdict}</strong>
+          <span className="muted">{summary.target}</span>
         </p>
         {info ? (
           <p className="small">

@@ -39,7 +39,7 @@ export class CameraRig {
   }
 
   reset() {
-    this.controls.target.set(0, 0.3, 0.6);
+    this.controls.target.set(0, 0.3, this.isNarrow() ? -0.6 : 0.2);
     this.place(19.5, MathUtils.degToRad(this.isNarrow() ? 32 : 58), 0);
   }
 

@@ -2,7 +2,7 @@ import { Box2, Vector2, Vector3, type Camera, type Object3D } from "three";
 
 const GAP_PIXELS = 2;
 /** The distance from the centre of an object to its label, in scene units. */
-const CLEARANCE = 0.8;
+const CLEARANCE = 0.95;
 
 /** Put each `data-node` element above or below its object, away from the centre and clear of other labels. */
 export function placeLabels(host: HTMLElement, anchors: Map<string, Object3D>, camera: Camera, size: Vector2) {
@@ -11,7 +11,7 @@ export function placeLabels(host: HTMLElement, anchors: Map<string, Object3D>, c
     const anchor = anchors.get(element.dataset.node ?? "");
     if (!anchor) return [];
     const position = anchor.getWorldPosition(new Vector3());
-    const isAbove = position.dot(down) < 0;
+    const isAbove = position.clone().setY(0).dot(down) < 0;
     const { x, y } = position.addScaledVector(down, isAbove ? -CLEARANCE : CLEARANCE).project(camera);
     const extent = new Vector2(element.offsetWidth, element.offsetHeight);
     const corner = new Vector2(((1 + x) * size.x - extent.x) / 2, ((1 - y) * size.y) / 2 - (isAbove ? extent.y : 0));
