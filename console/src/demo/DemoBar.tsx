@@ -26,7 +26,11 @@ export function DemoBar() {
           <FlaskConical />
           Simulated data
         </Badge>
-        <span className="muted small demo-wide">The real operator on a simulated cluster</span>
+        <span className="muted small demo-wide">
+          {demo?.idle
+            ? "The clock is stopped until you start a scenario or decide"
+            : "The real operator on a simulated cluster"}
+        </span>
       </p>
       {demo && (
         <div className="row no-print">

@@ -4,7 +4,6 @@ import { Badge } from "../design/Badge";
 import { Button } from "../design/Button";
 import { Dialog } from "../design/Dialog";
 import { ErrorNotice } from "../design/ErrorNotice";
-import { capitalize } from "../design/format";
 import { useDemoCommand } from "./useDemo";
 
 export function ScenarioDialog({ scenarios, onClose }: { scenarios: Schemas["DemoScenario"][]; onClose: () => void }) {
@@ -21,20 +20,17 @@ export function ScenarioDialog({ scenarios, onClose }: { scenarios: Schemas["Dem
               <strong>{title}</strong>
               <p className="muted small">{description}</p>
             </div>
-            {state === "idle" ? (
+            {state !== "running" ? (
               <Button aria-label={`Start ${title}`} disabled={command.isPending} onClick={() => start(name)}>
                 <Play />
                 Start
               </Button>
             ) : (
-              <Badge tone={state === "running" ? "info" : "plain"}>{capitalize(state)}</Badge>
+              <Badge tone="info">Running</Badge>
             )}
           </li>
         ))}
       </ul>
-      {scenarios.some(({ state }) => state === "finished") && (
-        <p className="muted small">Reset the demo to run a scenario again.</p>
-      )}
     </Dialog>
   );
 }

@@ -8,9 +8,10 @@ type DemoRequest = Parameters<typeof unwrap<Schemas["DemoState"]>>[0];
 
 async function readState(request: DemoRequest) {
   const state = await unwrap(request);
-  syncClock(state.now, state.paused ? 0 : state.speed);
+  const isRunning = !state.paused && !state.idle;
+  syncClock(state.now, isRunning ? state.speed : 0);
   // Simulated time outruns the usual polling intervals.
-  if (!state.paused) scheduleRefresh({ queryKey: ["ops"] });
+  if (isRunning) scheduleRefresh({ queryKey: ["ops"] });
   return state;
 }
 

@@ -11,8 +11,7 @@ import { Notice } from "./Notice";
 /** A query's data, or its loading, forbidden or error state. A transient error keeps the data and marks it stale. */
 export function Async<T>({ query, children }: { query: UseQueryResult<T>; children: (data: T) => ReactNode }) {
   const { data, error } = query;
-  if (error instanceof ApiError && error.status === 403)
-    return <Gaps gaps={[error.message, capitalize(error.advice)]} />;
+  if (error instanceof ApiError && error.status === 403) return <Gaps gaps={[error.message, error.advice]} />;
   if (error && (data === undefined || !isTransient(error)))
     return <ErrorNotice error={error} onRetry={() => void query.refetch()} />;
   if (data === undefined) return <Loading />;

@@ -7,7 +7,8 @@ export function Diff({ lines }: { lines: Schemas["DiffLine"][] }) {
     <pre className="diff">
       {lines.map(({ mark, text }, index) => (
         <span key={index} data-tone={TONES[mark]}>
-          {mark || " "} {text}
+          <span className="diff-mark">{mark}</span>
+          {text}
         </span>
       ))}
     </pre>

@@ -1,3 +1,4 @@
+import { capitalize } from "./format";
 import { Notice } from "./Notice";
 
 /** The data that the server could not read. */
@@ -7,7 +8,7 @@ export function Gaps({ gaps }: { gaps: string[] }) {
     <Notice tone="plain">
       {gaps.map((gap, index) => (
         <p key={index} className="small">
-          {gap}
+          {capitalize(gap)}
         </p>
       ))}
     </Notice>

@@ -8,7 +8,7 @@ import { readToken, useTheme } from "./theme";
 type PlotBlock = Schemas["PlotBlock"];
 
 const HEIGHT_PX = 170;
-const SERIES_COLORS = 4;
+const SERIES_COLORS = 6;
 
 function formatSample(value: number | null | undefined, unit: string): string {
   if (value == null) return NO_VALUE;
@@ -74,6 +74,7 @@ function buildOptions({ series, unit, markers }: PlotBlock, width: number): uPlo
         width: 2,
         points: { show: values.length === 1 },
         stroke: readToken(`--series-${(index % SERIES_COLORS) + 1}`),
+        fill: series.length === 1 ? readToken("--accent-soft") : undefined,
         dash: index ? [2 + 2 * index, 3] : [],
         value: (_, value, __, cursor) => formatSample(cursor === null ? values.at(-1) : value, unit),
       })),

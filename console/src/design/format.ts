@@ -37,11 +37,16 @@ export function formatMoney(value: number, currency: string): string {
   return `${formatNumber(value >= 100 ? Math.round(value) : value)} ${currency}`;
 }
 
+/** Capitalize the first word, unless it looks like an identifier such as `checkout-api`. */
 export function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return text.replace(/^[a-z](?=[a-z]*[:,]?( |$))/, (letter) => letter.toUpperCase());
 }
 
 /** Turn an API constant such as "AwaitingApproval" into "Awaiting approval". */
 export function humanize(constant: string): string {
-  return capitalize(constant.replace(/(?<=[a-zA-Z])[A-Z](?=[a-z])/g, (letter) => ` ${letter.toLowerCase()}`));
+  return capitalize(
+    constant
+      .replace(/(?<=[a-zA-Z])[A-Z](?=[a-z])/g, (letter) => ` ${letter.toLowerCase()}`)
+      .replace(/([a-z])([A-Z])/g, "$1 $2"),
+  );
 }

@@ -3,7 +3,7 @@ import type { Schemas } from "../api/client";
 import { Badge } from "../design/Badge";
 import { Card } from "../design/Card";
 import { Facts } from "../design/Facts";
-import { humanize } from "../design/format";
+import { capitalize, humanize } from "../design/format";
 import { Notice } from "../design/Notice";
 import { StatusItem } from "../design/StatusItem";
 
@@ -21,7 +21,7 @@ export function CauseCard({ incident: { hypotheses, summary } }: { incident: Sch
       )}
       {leading ? (
         <>
-          <p>{leading.summary}</p>
+          <p>{capitalize(leading.summary)}</p>
           <Facts items={{ Object: leading.object, Advice: leading.remedy }} />
         </>
       ) : (

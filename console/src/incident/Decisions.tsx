@@ -11,6 +11,13 @@ export function Decisions({ incident }: { incident: Schemas["IncidentResponse"] 
   const [pending, setPending] = useState<PendingDecision>();
   const [feedback, setFeedback] = useState<{ tone: Tone; lines: string[] }>();
 
+  // Feedback such as "the plan will be applied" is outdated in the next phase. Warnings stay.
+  const [phase, setPhase] = useState(incident.summary.phase);
+  if (phase !== incident.summary.phase) {
+    setPhase(incident.summary.phase);
+    if (feedback?.tone !== "warn") setFeedback(undefined);
+  }
+
   // Unavailable buttons stay focusable, so that keyboard and touch users can also get the reason.
   function choose(decision: Schemas["AvailableDecision"]) {
     if (!decision.enabled)
@@ -50,7 +57,7 @@ export function Decisions({ incident }: { incident: Schemas["IncidentResponse"] 
         {feedback ? (
           <Notice tone={feedback.tone}>
             {feedback.lines.map((line) => (
-              <p key={line}>{line}</p>
+              <p key={line}>{capitalize(line)}</p>
             ))}
           </Notice>
         ) : (

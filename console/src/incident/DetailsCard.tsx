@@ -13,7 +13,7 @@ export function DetailsCard({ incident }: { incident: Schemas["IncidentDetail"] 
       {description && <p>{description}</p>}
       <Facts
         items={{
-          Severity: <SeverityBadge severity={summary.severity} />,
+          Severity: <SeverityBadge incident={summary} />,
           Opened: summary.openedAt && formatDateTime(summary.openedAt),
           Finished: summary.finishedAt && formatDateTime(summary.finishedAt),
           Owner: summary.claimedBy ? `Claimed by ${summary.claimedBy}` : "Unclaimed",

@@ -61,7 +61,6 @@ export default function IncidentPage() {
                 )}
                 <EvidenceCard incident={incident.summary} />
                 <ChangesCard incident={incident.summary} />
-                <TimelineCard incident={incident.summary} />
               </div>
               <div className="stack">
                 <DetailsCard incident={incident} />
@@ -72,6 +71,7 @@ export default function IncidentPage() {
                 <AlertsCard alerts={incident.alerts} />
               </div>
             </div>
+            <TimelineCard incident={incident.summary} />
           </>
         )}
       </Async>

@@ -2,7 +2,7 @@ import type { Schemas } from "../api/client";
 import { Badge } from "../design/Badge";
 import { Card } from "../design/Card";
 import { Facts } from "../design/Facts";
-import { formatDuration, humanize } from "../design/format";
+import { capitalize, formatDuration, humanize } from "../design/format";
 import { Notice } from "../design/Notice";
 import { StatusItem } from "../design/StatusItem";
 import { PlanSteps } from "./PlanSteps";
@@ -20,9 +20,9 @@ export function PlanCard({ incident: { plan, rejectedPlans } }: { incident: Sche
           <PlanSteps steps={plan.steps} />
           <Facts
             items={{
-              "Blast radius": plan.blastRadius,
+              "Blast radius": capitalize(plan.blastRadius),
               "Needs approval": plan.approvalReason,
-              Verification: `Healthy for ${formatDuration(plan.settleSeconds)} within ${formatDuration(plan.verificationSeconds)}`,
+              Verification: `Must stay healthy for ${formatDuration(plan.settleSeconds)}, within ${formatDuration(plan.verificationSeconds)}`,
               Runbook: plan.runbook,
             }}
           />

@@ -1,5 +1,6 @@
 import type { Schemas } from "../api/client";
 import { Diff } from "../design/Diff";
+import { capitalize } from "../design/format";
 import { Notice } from "../design/Notice";
 
 export function PlanSteps({ steps }: { steps: Schemas["StepView"][] }) {
@@ -8,7 +9,7 @@ export function PlanSteps({ steps }: { steps: Schemas["StepView"][] }) {
       {steps.map((step, index) => (
         <li key={index} className="stack tight">
           <div>
-            <strong>{step.summary}</strong>
+            <strong>{capitalize(step.summary)}</strong>
             <p className="muted small">
               {step.action} · {step.target}
             </p>

@@ -6,38 +6,42 @@ import { Button } from "../design/Button";
 import { Card } from "../design/Card";
 import { formatDateTime, formatTime, humanize } from "../design/format";
 import { Gaps } from "../design/Gaps";
+import { findPhaseChanges } from "./PhaseTrail";
 
 export function TimelineCard({ incident }: { incident: IncidentRef }) {
-  const [phasesOnly, setPhasesOnly] = useState(false);
+  const [showsAll, setShowsAll] = useState(false);
+  const query = useIncidentPart(incident, "timeline");
+  const entries = query.data?.items ?? [];
+  const keyMoments = new Set([...findPhaseChanges(entries), entries.at(-1)]);
   return (
     <Card
       title="Timeline"
       actions={
-        <Button variant="ghost" aria-pressed={phasesOnly} onClick={() => setPhasesOnly(!phasesOnly)}>
-          Phase changes only
-        </Button>
+        entries.length > keyMoments.size && (
+          <Button aria-pressed={showsAll} onClick={() => setShowsAll(!showsAll)}>
+            All {entries.length} entries
+          </Button>
+        )
       }
     >
-      <Async query={useIncidentPart(incident, "timeline")}>
-        {({ items, gaps }) => (
+      <Async query={query}>
+        {({ gaps }) => (
           <>
             <ol className="incident-timeline">
-              {items.map(({ at, actor, reason, message, phase }, index) => {
-                const isPhaseChange = phase !== null && phase !== items[index - 1]?.phase;
-                return (
-                  (isPhaseChange || !phasesOnly) && (
-                    <li key={index} data-tone={isPhaseChange ? "info" : "plain"}>
-                      <time className="muted small" dateTime={at} title={formatDateTime(at)}>
-                        {formatTime(at)}
+              {entries.map(
+                (entry, index) =>
+                  (showsAll || keyMoments.has(entry)) && (
+                    <li key={index} data-tone={keyMoments.has(entry) ? "info" : "plain"}>
+                      <time className="muted small" dateTime={entry.at} title={formatDateTime(entry.at)}>
+                        {formatTime(entry.at)}
                       </time>
                       <div>
-                        <strong>{humanize(reason)}</strong> <span className="muted small">{actor}</span>
-                        <p className="muted">{message}</p>
+                        <strong>{humanize(entry.reason)}</strong> <span className="muted small">{entry.actor}</span>
+                        <p className="muted">{entry.message}</p>
                       </div>
                     </li>
-                  )
-                );
-              })}
+                  ),
+              )}
             </ol>
             <Gaps gaps={gaps} />
           </>

@@ -1,11 +1,14 @@
 import type { Schemas } from "../api/client";
+import { Facts } from "../design/Facts";
+import { capitalize, humanize } from "../design/format";
 import { ToneIcon } from "../design/ToneIcon";
 import { Countdown } from "../live/Countdown";
 import { getDisplayTone, PhaseBadge } from "./badges";
 import { Decisions } from "./Decisions";
+import { PhaseTrail } from "./PhaseTrail";
 
 export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] }) {
-  const { summary, verification, message } = incident;
+  const { summary, verification, message, plan } = incident;
   const tone = getDisplayTone(summary);
   return (
     <section className="card banner" data-tone={tone} aria-label="Verdict">
@@ -23,7 +26,17 @@ export function Verdict({ incident }: { incident: Schemas["IncidentResponse"] })
         </div>
       </div>
       <div className="card-body stack">
-        {message && <p>{message}</p>}
+        <PhaseTrail timeline={incident.timeline} />
+        {summary.approveBy && plan ? (
+          <Facts
+            items={{
+              Cause: humanize(summary.cause),
+              Proposed: capitalize(plan.steps.map((step) => step.summary).join("; ")),
+            }}
+          />
+        ) : (
+          message && <p>{capitalize(message)}</p>
+        )}
         <Decisions incident={incident} />
       </div>
     </section>

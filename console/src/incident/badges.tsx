@@ -14,8 +14,8 @@ export function getDisplayTone({ approveBy, tone, isOpen, needsAttention }: Summ
   return isOpen && tone === "plain" ? "info" : tone;
 }
 
-export function SeverityBadge({ severity }: { severity: Schemas["Severity"] }) {
-  return <Badge tone={SEVERITY_TONES[severity]}>{severity}</Badge>;
+export function SeverityBadge({ incident: { severity, isOpen } }: { incident: Summary }) {
+  return <Badge tone={isOpen ? SEVERITY_TONES[severity] : "plain"}>{severity}</Badge>;
 }
 
 export function PhaseBadge({ incident }: { incident: Summary }) {

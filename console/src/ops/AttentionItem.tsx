@@ -17,12 +17,12 @@ export function AttentionItem({ incident, isRemoved }: HeldRow) {
         <div className="row">
           <strong>{title}</strong>
           <span className="muted">{incident.namespace}</span>
-          <SeverityBadge severity={incident.severity} />
+          <SeverityBadge incident={incident} />
         </div>
         <p className="muted">
           {[
             humanize(incident.cause) || incident.alert,
-            approveBy ? `Proposed: ${incident.action}` : incident.verdict,
+            approveBy ? `Proposed: ${humanize(incident.action)}` : incident.verdict,
             claimedBy && `Claimed by ${claimedBy}`,
           ]
             .filter(Boolean)

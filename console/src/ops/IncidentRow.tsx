@@ -15,7 +15,7 @@ export function IncidentRow({ incident, isRemoved }: HeldRow) {
         <p className="muted small">{[incident.namespace, incident.alert].filter(Boolean).join(" · ")}</p>
       </td>
       <td>
-        <SeverityBadge severity={incident.severity} />
+        <SeverityBadge incident={incident} />
       </td>
       <td>{isRemoved ? <Badge>No longer in this list</Badge> : <PhaseBadge incident={incident} />}</td>
       <td data-label="Cause">
@@ -23,7 +23,7 @@ export function IncidentRow({ incident, isRemoved }: HeldRow) {
         {confidence !== null && <p className="muted small">{confidence}% confidence</p>}
       </td>
       <td data-label="Fix">
-        {incident.action}
+        {humanize(incident.action)}
         {rootIncident && <p className="muted small">See {rootIncident}</p>}
       </td>
       <td data-label="Claimed by">{incident.claimedBy}</td>

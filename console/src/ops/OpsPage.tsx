@@ -2,6 +2,7 @@ import { PageHeader } from "../design/PageHeader";
 import { ConnectionBadge } from "../live/ConnectionBadge";
 import { ConnectionNotice } from "../live/ConnectionNotice";
 import { useStream } from "../live/useStream";
+import { AgentNotice } from "./AgentNotice";
 import { AgentsCard } from "./AgentsCard";
 import { Attention } from "./Attention";
 import { BreakerNotice } from "./BreakerNotice";
@@ -25,20 +26,19 @@ export default function OpsPage() {
       </PageHeader>
       <ConnectionNotice connection={connection} />
       <BreakerNotice />
+      <AgentNotice />
       <Attention />
       <MonthStats />
       <IncidentsCard />
       <AgentsCard />
       <div className="grid">
         <OperatorCard />
-        <div className="stack">
-          <DeliveryCard />
-          <ModelsCard />
-        </div>
-        <div className="stack">
-          <PoliciesCard />
-          <LearningCard />
-        </div>
+        <DeliveryCard />
+        <ModelsCard />
+      </div>
+      <div className="grid">
+        <PoliciesCard />
+        <LearningCard />
       </div>
     </>
   );

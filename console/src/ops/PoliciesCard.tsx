@@ -12,7 +12,10 @@ export function PoliciesCard() {
             {items.length === 0 && <li className="muted">No RemediationPolicy exists.</li>}
             {items.map(({ name, spec, conditions }) => (
               <StatusItem key={name} name={name} status={spec.mode} tone="info">
-                {[spec.match.namespaces.join(", "), `Minimum confidence ${spec.minConfidence}%`]
+                {[
+                  spec.match.namespaces.join(", "),
+                  spec.minConfidence > 0 && `Minimum confidence ${spec.minConfidence}%`,
+                ]
                   .filter(Boolean)
                   .join(" · ")}
                 {conditions

@@ -3,7 +3,8 @@ import { ROUTES } from "./routes";
 
 export function Navigation() {
   const [location] = useLocation();
-  const isCurrent = (path: string) => path.split("/")[1] === location.split("/")[1];
+  const section = location.replace(/^\/incidents\//, "/ops/").split("/")[1];
+  const isCurrent = (path: string) => path.split("/")[1] === section;
   return (
     <nav className="navigation" aria-label="Main">
       {ROUTES.map(
