@@ -12,6 +12,8 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Forecast
 from incident_commander.evidence.evidence import Evidence
+from incident_commander.forecasting.forecaster import forecast_usage
+from incident_commander.forecasting.result import Reason
 
 HORIZON_SECONDS = 24 * 3600.0
 """Linear extrapolation is unreliable beyond this horizon."""
@@ -25,7 +27,7 @@ _VOLUME_CAUSES = frozenset({Cause.VOLUME_FULL})
 class Outlook:
     """A usage series, its trend (None with too few points) and the seconds until it reaches its limit.
 
-    ``soonest`` and ``latest`` bound the 95 % confidence interval. None means not within a day.
+    ``soonest`` and ``latest`` bound the interval. None means not within a day.
     """
 
     driving: UsageSeries
@@ -91,6 +93,16 @@ def forecast(evidence: Evidence, diagnosis: Diagnosis | None) -> Forecast | None
         limit=humanize_bytes(usage.limit),
         evidence=[citation],
     )
+    now = usage.points[-1][0]
+    prediction = forecast_usage(usage.points, usage.limit, now=now, horizon_seconds=HORIZON_SECONDS)
+    if (exhaustion := prediction.exhaustion) and (rate := prediction.growth_per_second):
+        times = (exhaustion.expected, exhaustion.earliest, exhaustion.latest)
+        projection = Outlook(usage, fit, *(at - now if at - now <= HORIZON_SECONDS else None for at in times))
+        return _complete_forecast(base, projection, rate, f"growing by {_format_hourly_rate(rate)}")
+    if prediction.reason is Reason.SAWTOOTH and not usage.pressed:
+        message = f"{usage.name} is at {base.current} of {base.limit} and {prediction.reason.description}"
+        return base.model_copy(update={"abstained": False, "message": message})
+    # The trend that votes use also covers short series and crash loops, because it pools samples across restarts.
     if fit is None:
         message = f"{usage.name} has {len(usage.points)} samples; a trend needs {MIN_POINTS} consecutive samples"
         return base.model_copy(update={"message": message})
@@ -100,15 +112,19 @@ def forecast(evidence: Evidence, diagnosis: Diagnosis | None) -> Forecast | None
     if projection.uncertain:
         message = f"{usage.name}: the trend {slopes} over {fit.points} points could be rising or falling"
         return base.model_copy(update={"message": message, "slope_per_hour": _format_hourly_rate(fit.slope)})
+    return _complete_forecast(base, projection, fit.slope, slopes)
+
+
+def _complete_forecast(base: Forecast, projection: Outlook, slope: float, growth: str) -> Forecast:
     return base.model_copy(
         update={
             "abstained": False,
-            "slope_per_hour": _format_hourly_rate(fit.slope),
+            "slope_per_hour": _format_hourly_rate(slope),
             "exhaustion_seconds": _truncate_seconds(projection.expected),
             "exhaustion_low_seconds": _truncate_seconds(projection.soonest),
             "exhaustion_high_seconds": _truncate_seconds(projection.latest),
             "message": (
-                f"{usage.name} is at {base.current} of {base.limit}, {slopes}: {_describe_exhaustion(projection)}"
+                f"{base.series} is at {base.current} of {base.limit}, {growth}: {_describe_exhaustion(projection)}"
             ),
         }
     )

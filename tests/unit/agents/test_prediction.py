@@ -99,6 +99,14 @@ class TestForecast:
         assert low <= middle <= high
         assert middle == pytest.approx(117 / 4 * 60, rel=0.15)
 
+    @pytest.mark.parametrize("killed", [False, True])
+    def test_a_sawtooth_runs_out_only_if_the_drops_are_oom_kills(self, killed: bool) -> None:
+        flat = memory(0, 0, 78)
+        teeth = [(at, (80 + 6 * (n % 20)) * MIB) for n, (at, _) in enumerate(flat.points)]
+        statement = forecast(seen(Series(flat.labels, teeth), killed=killed), None)
+        assert statement is not None
+        assert (statement.exhaustion_seconds is not None) is killed
+
     def test_seven_points_are_too_few_and_it_says_so(self) -> None:
         found = forecast(seen(memory(200, 4, 7)), None)
         assert found is not None
