@@ -129,7 +129,10 @@ def _find_exhaustions(history: History) -> tuple[Indexes, Indexes]:
     """Return the indexes at which sustained exhaustion or a crash at the limit is evident, and where each began."""
     resets = find_resets(history)
     sustained = history.sampled[remove_spikes(history.usage[history.sampled]) >= 1]
-    detected = np.union1d(sustained, resets.indexes[resets.exhausted & (resets.peaks <= 1)])
+    # Unlike a short burst, a crash ends a continuous rise.
+    approach = history.usage[np.maximum(resets.indexes[:, None] - np.arange(1, MIN_SAMPLES, SUSTAINED_SAMPLES), 0)]
+    crashed = resets.exhausted & (resets.peaks <= 1) & (np.diff(approach) <= 0).all(axis=1)
+    detected = np.union1d(sustained, resets.indexes[crashed])
     return detected, np.maximum(detected - np.isin(detected, sustained) * (SUSTAINED_SAMPLES - 1), 0)
 
 

@@ -2,6 +2,7 @@
 
 import json
 import socket
+import ssl
 import threading
 from contextlib import closing, contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -14,6 +15,7 @@ from incident_commander.adapters.prometheus.bulk import BulkPrometheus
 from incident_commander.cli.commands.forecast import app
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.ports import Query
+from tests.controlplane.pki import Authority
 
 
 def run(*arguments):
@@ -26,7 +28,7 @@ def matrix(values, name="disk", **extra):
 
 
 @contextmanager
-def serve(status, body):
+def serve(status, body, tls=None):
     received = []
 
     class Handler(BaseHTTPRequestHandler):
@@ -38,9 +40,11 @@ def serve(status, body):
             self.wfile.write(body.encode())
 
     with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         try:
-            yield f"http://user:hunter2@127.0.0.1:{server.server_port}", received
+            yield f"{'https' if tls else 'http'}://user:hunter2@127.0.0.1:{server.server_port}", received
         finally:
             server.shutdown()
 
@@ -111,3 +115,18 @@ def test_requests_carry_credentials_and_cluster_labels_and_responses_are_bounded
     assert "west" in received[0].path
     assert received[0].headers["X-Scope-OrgID"] == "a"
     assert received[0].headers["Authorization"].startswith("Basic ")
+
+
+@pytest.mark.parametrize(
+    ("trusted", "address", "code"), [(True, "127.0.0.1", 0), (False, "127.0.0.1", 5), (True, "127.0.0.2", 5)]
+)
+def test_the_server_certificate_is_verified(tmp_path, monkeypatch, trusted, address, code):
+    pair = Authority(tmp_path).issue("prometheus", "prometheus", alternative_names=[f"IP:{address}"])
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(pair.certificate, pair.key)
+    if trusted:
+        monkeypatch.setenv("INCIDENT_COMMANDER_PROMETHEUS_CA_FILE", str(tmp_path / "ca.crt"))
+    with serve(200, matrix([1] * 20), tls) as (url, _):
+        result = run("--query", "up", "--limit", "9", "--backtest", "--prometheus-url", url)
+    assert result.exit_code == code, result.output
+    assert ("CERTIFICATE_VERIFY_FAILED" in result.stderr) is bool(code)

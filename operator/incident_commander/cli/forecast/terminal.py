@@ -37,10 +37,9 @@ def show_forecasts(
     table = _create_table("STATUS", "SERIES", "USAGE", "RUNS OUT (80 %)")
     with_namespace = _spans_namespaces(dataset)
     for usage, prediction in shown:
-        pattern = "" if prediction.reason is Reason.NO_GROWTH else f": {prediction.reason.description}"
         table.add_row(
             styled(prediction.status, _STYLES.get(prediction.status, "")),
-            _stack(_format_name(usage, with_namespace), usage.resource.name + pattern),
+            _stack(_format_name(usage, with_namespace), _describe_pattern(usage, prediction.reason)),
             "" if usage.resource.deadline else _stack(_draw_history(usage, prediction, dataset), _format_usage(usage)),
             _format_time_left(prediction, dataset.now),
         )
@@ -69,12 +68,13 @@ def show_backtests(
     records = [(usage, summarise_backtests([result])) for usage, result in rows]
     records.sort(key=lambda row: -row[1].exhaustions - row[1].false_warnings)
     eventful = [row for row in records[:_MAX_ROWS] if row[1].exhaustions or row[1].false_warnings]
-    table = _create_table("RESOURCE", "SERIES", "USAGE", "HITS", "MISSED", "FALSE", "LEAD")
+    table = _create_table("SERIES", "USAGE", "HITS", "MISSED", "FALSE", "LEAD")
     with_namespace = _spans_namespaces(dataset)
     for usage, record in records if wide else eventful:
         table.add_row(
-            usage.resource.name,
-            styled(_format_name(usage, with_namespace)),
+            styled(
+                _format_name(usage, with_namespace) + (f" ({usage.resource.name})" if usage.resource.labels else "")
+            ),
             _draw_sparkline(usage, usage.points[0, 0]),
             *map(str, (record.hits, record.exhaustions - record.hits, record.false_warnings)),
             "-" if record.median_lead_seconds is None else _format_duration(record.median_lead_seconds),
@@ -119,6 +119,12 @@ def _format_name(usage: Usage, with_namespace: bool) -> str:
     return f"{namespace}/{usage.name}" if namespace and with_namespace and usage.resource.labels else usage.name
 
 
+def _describe_pattern(usage: Usage, reason: Reason) -> str:
+    if not usage.resource.labels:
+        return reason.description
+    return usage.resource.name if reason is Reason.NO_GROWTH else f"{usage.resource.name}: {reason.description}"
+
+
 def _draw_history(usage: Usage, prediction: Prediction, dataset: Dataset) -> str:
     """Draw the last day, or for growth a period in proportion to the time left."""
     seconds: float = _DAY_SECONDS
@@ -128,13 +134,13 @@ def _draw_history(usage: Usage, prediction: Prediction, dataset: Dataset) -> str
 
 
 def _draw_sparkline(usage: Usage, since: float) -> str:
-    """Draw usage on a scale from zero to the limit, so that rows are comparable and noise looks flat."""
+    """Draw mean usage on a scale from zero to the limit, so that rows are comparable and noise looks flat."""
     times, values = usage.points[usage.points[:, 0] >= since].T
     width, top = min(_SPARKLINE_WIDTH, len(times)), usage.limit or max(values.max(), 1)
     columns = np.rint(np.interp(times, (times[0], times[-1]), (0, width - 1))).astype(int)
-    heights = np.full(width, -1)
-    np.maximum.at(heights, columns, np.rint(np.clip(values, 0, top) / top * (len(BLOCKS) - 1)).astype(int))
-    return "".join(BLOCKS[height] if height >= 0 else " " for height in heights)
+    heights = np.clip(values, 0, top) / top * (len(BLOCKS) - 1)
+    buckets = (heights[columns == column] for column in range(width))
+    return "".join(BLOCKS[round(bucket.mean())] if len(bucket) else " " for bucket in buckets)
 
 
 def _format_usage(usage: Usage) -> str:
@@ -144,7 +150,7 @@ def _format_usage(usage: Usage) -> str:
     if usage.limit is None:
         return text
     percent = f"{100 * usage.current / usage.limit:.0f} %"
-    return percent if usage.resource.unit == "ratio" else f"{percent} of {text}"
+    return percent if usage.limit == 1 else f"{percent} of {text}"
 
 
 def _format_time_left(prediction: Prediction, now: float) -> Text:
