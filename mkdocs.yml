@@ -47,6 +47,7 @@ nav:
       - several-clusters.md
       - helm-and-server-side-apply.md
       - console-install.md
+      - console-access.md
       - install-special-cases.md
       - install-without-helm.md
       - keys.md
