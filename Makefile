@@ -62,6 +62,10 @@ console-lint: $(NPM_STAMP) ## run tsc, ESLint and Prettier on console/
 test-browser: console-pages browser ## test the console's demo in Chromium (CHROMIUM=PATH; ARGS goes to Playwright)
 	@$(NPM) run test:browser -- $(ARGS)
 
+test-login: console-pages browser ## test the console's OIDC login with Chromium, a real provider and a real API server
+	@$(WITH_NODE) npm --prefix tests/functional/console/oidc ci --ignore-scripts
+	@$(WITH_NODE) $(PYTEST) tests/functional/console/check_login.py $(ARGS)
+
 test: $(STAMP) ## run the unit and simulation tests; needs only Python (ARGS goes to pytest)
 	@$(PYTEST) --suite=quick --numprocesses=$(TEST_WORKERS) $(ARGS)
 
@@ -168,7 +172,7 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
 
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
-.PHONY: console console-pages console-lint test-browser node browser
+.PHONY: console console-pages console-lint test-browser test-login node browser
 .PHONY: docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes
