@@ -15,7 +15,20 @@ from typing import Any
 
 from rich.console import Console
 
-from bench import changes, correlation, incidents, kept, logs, memory, models, remembered, series, similar, storm
+from bench import (
+    changes,
+    correlation,
+    incidents,
+    kept,
+    logs,
+    memory,
+    models,
+    remembered,
+    series,
+    similar,
+    storm,
+    stream,
+)
 from bench.table import COLUMNS, rows, show
 
 PARTS = (
@@ -23,6 +36,7 @@ PARTS = (
     "kept",
     "memory",
     "storm",
+    "stream",
     "logs",
     "series",
     "correlation",
@@ -57,6 +71,7 @@ def main(arguments: Sequence[str]) -> int:
         "kept": ("kept", lambda: kept.run(count=options.kept, say=say)),
         "memory": ("idle_kopf_rss_mib", lambda: memory.idle_kopf_mib(say=say)),
         "storm": ("storm", lambda: asyncio.run(storm.run(seconds=options.storm_seconds, say=say))),
+        "stream": ("stream", lambda: stream.run(say=say)),
         "logs": ("logs", lambda: logs.run(say=say)),
         "series": ("series", lambda: series.run(say=say)),
         "correlation": ("correlation", lambda: correlation.run(say=say)),
@@ -89,6 +104,7 @@ def _estimate_minutes(parts: Sequence[str], count: int, kept_count: int, storm_s
         "kept": 300 + kept_count // 7,
         "memory": 60,
         "storm": 60 + len(storm.EVERY) * (storm_seconds + 15),
+        "stream": 60,
         "logs": 120,
         "series": 60,
         "correlation": 5,

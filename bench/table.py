@@ -8,7 +8,7 @@ from typing import Any
 from rich.console import Console
 from rich.table import Table
 
-from bench import changes, correlation, incidents, kept, logs, memory, models, remembered, series, storm
+from bench import changes, correlation, incidents, kept, logs, memory, models, remembered, series, storm, stream
 from bench.messages import GOAL_P95_SECONDS
 
 COLUMNS = 80
@@ -22,6 +22,7 @@ def rows(result: Mapping[str, Any]) -> list[dict[str, Any]]:
         ("kept", _of_kept),
         ("idle_kopf_rss_mib", _of_idle_operators),
         ("storm", _of_storms),
+        ("stream", _build_stream_rows),
         ("logs", _of_logs),
         ("series", _of_series),
         ("correlation", _of_correlation),
@@ -113,6 +114,19 @@ def _of_storms(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
         yield _row("  rejected and retried", refused, "0", refused == 0)
         spent = shape["cpu_ms_per_alert"]
         yield _row("  CPU per alert, gateway / all", f"{spent['gateway']:.2f} / {sum(spent.values()):.2f} ms")
+
+
+def _build_stream_rows(result: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+    label, latency = f"stream: write → {result['clients']:,} clients, p50 / p99", "{p50_ms} / {p99_ms} ms"
+    yield _row(label, latency.format_map(result), "≤ 250 ms", result["p99_ms"] <= stream.GOAL_P99_MS)
+    yield _row(
+        f"  events missed at {result['writes_per_second']} writes/s", result["missed"], "0", not result["missed"]
+    )
+    yield _row("  CPU", f"{result['cpu_cores']} cores")
+    yield _row("  RSS, idle / loaded", f"{result['idle_mib']:.0f} / {result['mib_by_second'][-1]:.0f} MiB")
+    growth, ratio = result["growth_mib"], result["patch_ratio"]
+    yield _row("  RSS growth under load", f"{growth} MiB", "≤ 5 MiB", growth <= stream.GOAL_GROWTH_MIB)
+    yield _row("  alert → patch, with ÷ without clients", ratio, "≤ 1.2", ratio <= stream.GOAL_PATCH_RATIO)
 
 
 def _of_logs(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
