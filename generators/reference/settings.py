@@ -31,7 +31,8 @@ _HEAD = """# Settings
 Each process reads its settings from environment variables prefixed with `INCIDENT_COMMANDER_`. Command-line options
 take precedence. On an invalid value, the process exits with code 2 and reports the setting, its value
 and the valid values. Use `extraEnv` for settings that have no chart value
-([values](../../charts/incident-commander/README.md#values)). The console also has [login settings](../console-access.md#settings).
+([values](../../charts/incident-commander/README.md#values)).
+The console also has [login settings](../console-access.md#settings).
 
 | setting | default | meaning | option |
 |---|---|---|---|
