@@ -55,6 +55,7 @@ export function DecisionDialog({ pending, onDone, onClose }: Props) {
           items={{
             Namespace: summary.namespace,
             "Blast radius": approvedPlan?.blastRadius,
+            "Needs approval": approvedPlan?.approvalReason,
             "Plan digest": planDigest && <code>{planDigest}</code>,
             "Recorded as": user,
           }}

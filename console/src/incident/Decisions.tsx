@@ -1,5 +1,6 @@
 import { useState } from "react";
 import type { Schemas } from "../api/client";
+import { useMe } from "../api/queries";
 import { Button } from "../design/Button";
 import { capitalize } from "../design/format";
 import { Notice } from "../design/Notice";
@@ -8,6 +9,7 @@ import { ACTIONS, type PendingDecision } from "./actions";
 import { DecisionDialog } from "./DecisionDialog";
 
 export function Decisions({ incident }: { incident: Schemas["IncidentResponse"] }) {
+  const isDemo = useMe().data?.simulated;
   const [pending, setPending] = useState<PendingDecision>();
   const [feedback, setFeedback] = useState<{ tone: Tone; lines: string[] }>();
 
@@ -61,7 +63,12 @@ export function Decisions({ incident }: { incident: Schemas["IncidentResponse"] 
             ))}
           </Notice>
         ) : (
-          approvalBlocker && <Notice tone="plain">Approve is unavailable: {approvalBlocker}</Notice>
+          approvalBlocker && (
+            <Notice tone="plain">
+              Approve is unavailable: {approvalBlocker}
+              {isDemo && <p>In this demo, start the Bad release scenario to get a plan that you may approve.</p>}
+            </Notice>
+          )
         )}
       </div>
       {pending && <DecisionDialog pending={pending} onDone={showResult} onClose={() => setPending(undefined)} />}

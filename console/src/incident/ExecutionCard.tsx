@@ -23,7 +23,7 @@ export function ExecutionCard({ incident: { attempts, guards } }: { incident: Sc
         {attempts.length === 0 && <li className="muted">No change has been attempted.</li>}
         {attempts.map(({ id, runbook, outcome, startedAt, message }) => (
           <StatusItem key={id} name={runbook} status={humanize(outcome)} tone={TONES[outcome]}>
-            {formatTime(startedAt)} {message}
+            {formatTime(startedAt)} · {message}
           </StatusItem>
         ))}
         {guards

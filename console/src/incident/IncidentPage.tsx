@@ -60,7 +60,6 @@ export default function IncidentPage() {
                   />
                 )}
                 <EvidenceCard incident={incident.summary} />
-                <ChangesCard incident={incident.summary} />
               </div>
               <div className="stack">
                 <DetailsCard incident={incident} />
@@ -71,7 +70,10 @@ export default function IncidentPage() {
                 <AlertsCard alerts={incident.alerts} />
               </div>
             </div>
-            <TimelineCard incident={incident.summary} />
+            <div className="grid">
+              <ChangesCard incident={incident.summary} />
+              <TimelineCard incident={incident.summary} />
+            </div>
           </>
         )}
       </Async>

@@ -1,3 +1,4 @@
+import { RefreshCw } from "lucide-react";
 import type { Schemas } from "../api/client";
 import { Badge } from "../design/Badge";
 import { humanize } from "../design/format";
@@ -22,7 +23,7 @@ export function PhaseBadge({ incident }: { incident: Summary }) {
   const tone = getDisplayTone(incident);
   return (
     <Badge tone={tone}>
-      <ToneIcon tone={tone} />
+      {tone === "info" ? <RefreshCw /> : <ToneIcon tone={tone} />}
       {humanize(incident.outcome ?? incident.phase)}
     </Badge>
   );

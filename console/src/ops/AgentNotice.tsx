@@ -9,9 +9,9 @@ export function AgentNotice() {
       {failing.map(({ name, state, message }) => (
         <p key={name}>
           <strong>
-            Agent {name} is {state.toLowerCase()}
-          </strong>
-          {message && `: ${message}`}
+            Agent {name} is {state.toLowerCase()}.
+          </strong>{" "}
+          {message}
         </p>
       ))}
     </Notice>

@@ -16,7 +16,7 @@ export function AgentTile({ agent, accuracy }: { agent: Schemas["AgentView"]; ac
         </Badge>
       </div>
       <div className="muted small">
-        {agent.state !== "Ready" && <p>{agent.message}</p>}
+        {agent.state === "Unknown" && <p>{agent.message}</p>}
         {agent.quarantinedSince && (
           <p>
             Quarantined <Ago at={agent.quarantinedSince} />
