@@ -19,6 +19,7 @@ nav:
       - alertmanager.md
       - first-hour.md
       - diagnose.md
+      - forecasting.md
   - Concepts:
       - architecture.md
       - policies.md
