@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 
-from incident_commander.api.kinds import INCIDENT
+from incident_commander.api.kinds import AGENT, INCIDENT
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.history.records import Records, month_of, read_records
 from incident_rehearsal.demo.environment import Environment
 from incident_rehearsal.demo.outages import OUTAGES
 from incident_rehearsal.demo.runs import Run
-from incident_rehearsal.objects import copy_json
+from incident_rehearsal.objects import copy_json, name_of
 from incident_rehearsal.world import World
 
 DEMO_START = datetime(2026, 1, 26, 9, 0, tzinfo=UTC)
 """A fixed date late in a month, so that the monthly report is the same whenever the demo runs."""
-_HOURS_AGO = {"bad-release": 931, "storage-failure": 462, "api-overload": 326, "ddos": 199, "lying-agent": 67}
+_HOURS_AGO = {"bad-release": 1651, "storage-failure": 942, "api-overload": 326, "ddos": 199, "lying-agent": 67}
 
 
 async def simulate_outage(name: str, seed: int, start: datetime, suffix: str = "") -> World:
@@ -39,6 +39,9 @@ async def simulate_history() -> list[World]:
 async def import_history(history: Sequence[World], world: World) -> None:
     """Copy the past Incidents and their monthly records into a cluster."""
     writer = Records(world.cluster(), OPERATOR_NAMESPACE)
+    for agent in history[0].api.store.scan(AGENT) if history else ():
+        # The keys are the same, but their validity must cover the oldest signatures.
+        world.edit(AGENT, None, name_of(agent), spec=agent["spec"])
     for past in history:
         for incident in past.api.store.scan(INCIDENT):
             world.api.store.put(INCIDENT, copy_json(incident))
