@@ -1,5 +1,5 @@
-"""The simulated outside: an API server, workload controllers, physics, Prometheus and a virtual clock.
+"""The cluster simulator: an API server, controllers, kubelets, Prometheus and a virtual clock.
 
-Everything is in memory, single-threaded and seeded: the same seed gives the same run to the byte. For the command
-``demo``, tests and figures; nothing that runs in a cluster imports it.
+It is in-memory, single-threaded and deterministic for a given seed. The demos, tests and benchmarks use it; the
+operator's processes never import it.
 """

@@ -1,4 +1,4 @@
-"""What is due when: the heart of the discrete-event simulation."""
+"""The event queue of the discrete-event simulation."""
 
 from __future__ import annotations
 
@@ -11,22 +11,22 @@ Callback = Callable[[], None]
 
 
 class Agenda:
-    """Callbacks at virtual times. Of those due at the same time, the first to be put in goes first."""
+    """Callbacks scheduled in virtual time. Callbacks with the same due time run in insertion order."""
 
     def __init__(self) -> None:
         self._heap: list[tuple[datetime, int, Callback]] = []
         self._serial = itertools.count()
 
     def at(self, due: datetime, callback: Callback) -> None:
-        """Call ``callback`` once when ``due`` has come."""
+        """Schedule ``callback`` to run once at ``due``."""
         heapq.heappush(self._heap, (due, next(self._serial), callback))
 
     def next_due(self) -> datetime | None:
-        """The time of the first entry, or None."""
+        """Return the earliest due time, or None if the queue is empty."""
         return self._heap[0][0] if self._heap else None
 
     def pop_due(self, now: datetime) -> Callback | None:
-        """Take out the first entry that is due, or None."""
+        """Remove and return the earliest callback that is due, or None."""
         if self._heap and self._heap[0][0] <= now:
             return heapq.heappop(self._heap)[2]
         return None

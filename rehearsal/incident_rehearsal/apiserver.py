@@ -1,4 +1,4 @@
-"""The verbs of an API server over a store, without identities: controllers use it directly, others through a view."""
+"""The API server's verbs, without authentication. Controllers call them directly; the operator uses a client."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ from incident_rehearsal.validation import validate
 from incident_rehearsal.writing import check_identity, orphan, resized, tidy
 
 Admission = Callable[[Object, Object | None], None]
-"""Looks at the new and the old object just before it is stored; raises to refuse."""
+"""An admission hook. It receives the new and the old object, and raises to reject the write."""
 
-_SERVER_OWNED = (
+_SERVER_OWNED_FIELDS = (
     "uid",
     "creationTimestamp",
     "generation",
@@ -44,7 +44,7 @@ _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 
 
 class ApiServer:
-    """Objects with the semantics of kube-apiserver. Answers are copies; what ``peek`` and ``scan`` give is not."""
+    """An object store with kube-apiserver's semantics. Results are copies unless stated otherwise."""
 
     def __init__(self, clock: VirtualClock, rng: random.Random) -> None:
         self.clock = clock
@@ -52,24 +52,24 @@ class ApiServer:
         self._rng = rng
 
     def offers(self, kind: Kind, subresource: str | None) -> bool:
-        """Whether the resource, and the subresource, is served."""
+        """Return True if the resource and subresource are served."""
         if subresource is None:
             return True
         return (subresource == "status" and has_status(kind)) or (kind == POD and subresource in ("resize", "eviction"))
 
     def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
-        """A copy of one object. Raises ``NotFound``."""
-        copied: Object = copy_json(self._find(kind, namespace, name))
+        """Return a copy of an object. Raises ``NotFound``."""
+        copied: Object = copy_json(self._get_stored(kind, namespace, name))
         return copied
 
     def list(self, kind: Kind, namespace: str | None, labels: str | None, fields: str | None) -> list[Object]:
-        """Copies of all that match."""
-        wanted_labels = parse_labels(labels) if labels else []
-        wanted_fields = parse_fields(kind, fields) if fields else []
+        """Return copies of the objects that match the label and field selectors."""
+        label_selector = parse_labels(labels) if labels else []
+        field_selector = parse_fields(kind, fields) if fields else []
         return [
             copy_json(obj)
             for obj in self.store.scan(kind, namespace)
-            if matches_labels(obj, wanted_labels) and matches_fields(obj, wanted_fields)
+            if matches_labels(obj, label_selector) and matches_fields(obj, field_selector)
         ]
 
     def create(
@@ -84,12 +84,12 @@ class ApiServer:
     ) -> Object:
         """Store a new object. Raises ``AlreadyExists``, ``NotFound`` (namespace), ``Invalid`` or ``Forbidden``.
 
-        Without a field manager nobody holds its fields: worlds are full of objects of which nobody asks who made them.
+        Without ``manager`` no managedFields are recorded, because most fixtures do not need them.
         """
         obj: Object = copy_json(body)
         meta = obj.setdefault("metadata", {})
-        self._place(kind, namespace, obj)
-        self._name(kind, meta)
+        self._assign_namespace(kind, namespace, obj)
+        self._initialize_metadata(kind, meta)
         if has_status(kind):
             obj.pop("status", None)
         obj["apiVersion"], obj["kind"] = kind.api_version, kind.kind
@@ -126,7 +126,7 @@ class ApiServer:
         admit: Admission | None = None,
         manager: str = CONTROLLERS,
     ) -> Object:
-        """Apply a patch to the newest state."""
+        """Patch the current version of an object and return a copy of the result."""
         copied: Object = copy_json(
             self.change(
                 kind,
@@ -153,13 +153,13 @@ class ApiServer:
         admit: Admission | None = None,
         manager: str = CONTROLLERS,
     ) -> Object:
-        """Store what ``mutate`` makes of the newest state; it must not change its argument. Answers no copy."""
+        """Store and return (without copying) the result of ``mutate``, which must not modify its argument."""
         if not self.offers(kind, subresource):
             raise errors.NotFound("the server could not find the requested resource")
-        old = self._find(kind, namespace, name)
+        old = self._get_stored(kind, namespace, name)
         proposed = mutate(old)
         check_identity(kind, proposed, old)
-        new = self._merged(kind, proposed, old, subresource)
+        new = self._merge_writable_fields(kind, proposed, old, subresource)
         tidy(kind, new)
         if subresource != "status" and kind.group != GROUP and new != old:
             track(kind, new, old, manager, self.clock.now(), subresource=subresource)
@@ -178,7 +178,7 @@ class ApiServer:
         return self.store.put(kind, new)
 
     def change_status(self, kind: Kind, obj: Object, status: dict[str, Any]) -> Object:
-        """For controllers: write a whole status (a no-op when it is the same)."""
+        """Replace an object's status. An unchanged status is not written."""
         return self.change(
             kind,
             obj["metadata"].get("namespace"),
@@ -198,20 +198,20 @@ class ApiServer:
         propagation: Propagation | None = None,
         dry_run: bool = False,
     ) -> None:
-        """Delete, gracefully where the kind has grace. Raises ``NotFound`` or ``Conflict``.
+        """Delete an object, honouring finalizers and grace periods. Raises ``NotFound`` or ``Conflict``.
 
-        Foreground is as background here: dependants are gone a moment later either way.
+        Foreground propagation is treated as background propagation.
         """
-        old = self._find(kind, namespace, name)
+        old = self._get_stored(kind, namespace, name)
         meta = old["metadata"]
-        for field, wanted, found in (
+        for field, expected, actual in (
             ("UID", uid, meta["uid"]),
             ("ResourceVersion", resource_version, meta["resourceVersion"]),
         ):
-            if wanted is not None and wanted != found:
+            if expected is not None and expected != actual:
                 raise errors.Conflict(
                     f'Operation cannot be fulfilled on {kind.resource} "{name}": the {field} in the precondition '
-                    f"({wanted}) does not match the {field} in record ({found}). The object might have been deleted "
+                    f"({expected}) does not match the {field} in record ({actual}). The object might have been deleted "
                     "and then recreated"
                 )
         if dry_run:
@@ -234,36 +234,36 @@ class ApiServer:
             self.store.put(kind, new)
 
     def finish_deletion(self, kind: Kind, obj: Object) -> None:
-        """For the kubelet and the namespace controller: the grace is over."""
-        found = self.store.get(kind, obj["metadata"].get("namespace"), obj["metadata"]["name"])
-        if found is not None and found["metadata"]["uid"] == obj["metadata"]["uid"]:
-            self.store.remove(kind, found)
+        """Remove a terminating object, unless it was already removed or recreated."""
+        stored = self.store.get(kind, obj["metadata"].get("namespace"), obj["metadata"]["name"])
+        if stored is not None and stored["metadata"]["uid"] == obj["metadata"]["uid"]:
+            self.store.remove(kind, stored)
 
     def suffix(self) -> str:
-        """Five characters, as generated names end."""
+        """Return a random five-character suffix for ``generateName``."""
         return "".join(self._rng.choice(_ALPHABET) for _ in range(5))
 
-    def _find(self, kind: Kind, namespace: str | None, name: str) -> Object:
-        found = self.store.get(kind, namespace if kind.namespaced else None, name)
-        if found is None:
+    def _get_stored(self, kind: Kind, namespace: str | None, name: str) -> Object:
+        stored = self.store.get(kind, namespace if kind.namespaced else None, name)
+        if stored is None:
             raise errors.NotFound(f'{kind.resource} "{name}" not found')
-        return found
+        return stored
 
-    def _name(self, kind: Kind, meta: dict[str, Any]) -> None:
+    def _initialize_metadata(self, kind: Kind, meta: dict[str, Any]) -> None:
         if not meta.get("name") and meta.get("generateName"):
             meta["name"] = str(meta["generateName"])[:58] + self.suffix()
         if not meta.get("name"):
             raise errors.Invalid(f"{kind.kind} is invalid: metadata.name: Required value: name or generateName")
         if meta.get("resourceVersion"):
             raise errors.Invalid("resourceVersion should not be set on objects to be created", reason="BadRequest")
-        for field in _SERVER_OWNED:
+        for field in _SERVER_OWNED_FIELDS:
             meta.pop(field, None)
         meta["uid"] = str(uuid.UUID(int=self._rng.getrandbits(128), version=4))
         meta["creationTimestamp"] = kube_time(self.clock.now())
         if counts_generation(kind):
             meta["generation"] = 1
 
-    def _place(self, kind: Kind, namespace: str | None, obj: Object) -> None:
+    def _assign_namespace(self, kind: Kind, namespace: str | None, obj: Object) -> None:
         meta = obj["metadata"]
         if not kind.namespaced:
             meta.pop("namespace", None)
@@ -275,17 +275,17 @@ class ApiServer:
                 reason="BadRequest",
             )
         meta["namespace"] = namespace
-        home = self.store.get(NAMESPACE, None, namespace or "")
-        if home is None:
+        namespace_object = self.store.get(NAMESPACE, None, namespace or "")
+        if namespace_object is None:
             raise errors.NotFound(f'namespaces "{namespace}" not found')
-        if home["metadata"].get("deletionTimestamp"):
+        if namespace_object["metadata"].get("deletionTimestamp"):
             raise errors.Forbidden(
                 f'{kind.resource} "{meta.get("name", "")}" is forbidden: unable to create new content in namespace '
                 f"{namespace} because it is being terminated"
             )
 
-    def _merged(self, kind: Kind, proposed: Object, old: Object, subresource: str | None) -> Object:
-        """The state to store: what this (sub)resource may write from ``proposed``, all else from ``old``."""
+    def _merge_writable_fields(self, kind: Kind, proposed: Object, old: Object, subresource: str | None) -> Object:
+        """Combine the fields of ``proposed`` that this (sub)resource may write with the rest of ``old``."""
         if subresource == "status":
             new: Object = copy_json(old)
             if "status" in proposed:
@@ -300,7 +300,7 @@ class ApiServer:
             new.pop("status", None)
             if "status" in old:
                 new["status"] = copy_json(old["status"])
-        for field in _SERVER_OWNED:
+        for field in _SERVER_OWNED_FIELDS:
             new["metadata"].pop(field, None)
             if field in old["metadata"] and field != "managedFields":
                 new["metadata"][field] = old["metadata"][field]

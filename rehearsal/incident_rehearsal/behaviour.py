@@ -1,4 +1,4 @@
-"""What the programs inside of containers do: the physics that scenarios are made of."""
+"""The behaviour of simulated applications, and the registry that holds their images."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ MIB = 1024 * 1024
 
 @dataclass(frozen=True, slots=True)
 class Exit:
-    """The end of a container: exit code and its last words."""
+    """A container's exit code and final log lines."""
 
     code: int
     lines: tuple[str, ...] = ()
@@ -33,36 +33,36 @@ class DatabaseClient:
 
 @dataclass(frozen=True, slots=True)
 class Behaviour:
-    """What one container does from its start on. Sizes in bytes, CPU in cores, times in seconds."""
+    """The behaviour of one container run. Sizes are in bytes, CPU in cores and times in seconds."""
 
     memory_bytes: int = 64 * MIB
     memory_growth: float = 0.0
-    """Bytes a second. At the limit the kernel kills the container."""
+    """Bytes per second. The container is OOM-killed at its limit."""
     memory_ceiling: float = math.inf
-    """Where the growth ends."""
+    """Working set at which the growth stops."""
     cpu_cores: float = 0.05
-    """Demand; above the limit the container is throttled."""
+    """CPU demand. The container is throttled if this exceeds its limit."""
     start_lines: tuple[str, ...] = ()
     chatter: str = ""
-    """A line that is written every ``chatter_seconds``."""
+    """A line that is logged every ``chatter_seconds``."""
     chatter_seconds: float = 60.0
     exit_after: float | None = None
     exit: Exit = Exit(1)
-    """How it ends after ``exit_after``."""
+    """How the process exits after ``exit_after`` seconds."""
     start_error: str = ""
-    """The runtime cannot start the command; it says this."""
+    """If set, the container runtime fails to start the command with this error."""
     ready_after: float = 2.0
-    """From the start until it answers."""
+    """Startup time before probes succeed."""
     port: int | None = None
-    """The port that it listens on; None listens on whatever is asked."""
+    """The listening port. None accepts connections on any port."""
     answer_status: int = 200
     answer_seconds: float = 0.01
     answering: Callable[[], bool] | None = None
-    """Asked at each probe; False refuses the connection."""
+    """Called for each probe. False refuses the connection."""
     failing: Callable[[], Exit | None] | None = None
-    """Asked every few seconds; an Exit ends the container."""
+    """Polled every few seconds. Returning an Exit terminates the container."""
     metrics: Mapping[str, Callable[[float], float]] = field(default_factory=dict)
-    """Metrics that it exports, by name, as functions of its age."""
+    """Exported metrics by name, as functions of the container's age."""
     memory_growth_after: float = 0.0
     """Age at which ``memory_growth`` starts."""
     requests_per_second: Mapping[str, float] = field(default_factory=dict)
@@ -79,7 +79,7 @@ class Behaviour:
 
 @dataclass(frozen=True, slots=True)
 class Context:
-    """What a program can see when it starts."""
+    """The inputs of an application at startup."""
 
     pod: Object
     container: str
@@ -92,12 +92,12 @@ class Context:
 
 
 Program = Callable[[Context], Behaviour]
-"""Decides at each start of a container what it will do."""
+"""Selects a container's behaviour each time it starts."""
 
 
 @dataclass(frozen=True, slots=True)
 class PullFailure:
-    """Why an image cannot be had: ``code`` is the gRPC status."""
+    """An image pull error. ``code`` is the gRPC status."""
 
     code: str
     message: str
@@ -105,7 +105,7 @@ class PullFailure:
 
 @dataclass(frozen=True, slots=True)
 class Image:
-    """A repository in a registry: the tags that exist, and the program inside."""
+    """An image repository with its tags and the application that it contains."""
 
     repository: str
     tags: frozenset[str]
@@ -115,19 +115,19 @@ class Image:
 
 
 class Registry:
-    """All images of this world."""
+    """The simulated image registry."""
 
     def __init__(self) -> None:
         self._images: dict[str, Image] = {}
 
     def publish(self, image: Image) -> None:
-        """Put an image there, or replace it."""
+        """Add or replace an image repository."""
         self._images[image.repository] = image
 
     def pull(self, reference: str) -> tuple[Image, str] | PullFailure:
-        """The image and its tag, or the words of containerd."""
-        last = reference.rsplit("/", 1)[-1]
-        tag = last.split(":", 1)[1] if ":" in last else "latest"
+        """Return the image and its tag, or a failure with containerd's error message."""
+        basename = reference.rsplit("/", 1)[-1]
+        tag = basename.split(":", 1)[1] if ":" in basename else "latest"
         repository = reference.removesuffix(f":{tag}")
         image = self._images.get(repository)
         prefix = f'failed to pull and unpack image "{reference}": failed to resolve reference "{reference}": '

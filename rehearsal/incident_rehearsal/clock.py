@@ -1,4 +1,4 @@
-"""Virtual time: it passes only when somebody sleeps or the engine has nothing left to do."""
+"""Virtual time, which advances only when a caller sleeps or the engine is idle."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from datetime import UTC, datetime, timedelta
 from incident_rehearsal.agenda import Agenda
 
 EPOCH = datetime(2026, 1, 5, 9, 0, tzinfo=UTC)
-"""Where every rehearsal starts: a Monday morning."""
+"""The default start of a simulation: a Monday morning."""
 
 
 class VirtualClock:
-    """``ports.Clock`` over an agenda: moving time on runs what is due on the way, in order."""
+    """A ``ports.Clock`` that runs scheduled callbacks in order as time advances."""
 
     def __init__(self, start: datetime = EPOCH) -> None:
         self._now = start
@@ -20,19 +20,19 @@ class VirtualClock:
         self.agenda = Agenda()
 
     def now(self) -> datetime:
-        """The virtual time, in UTC."""
+        """Return the virtual time in UTC."""
         return self._now
 
     async def sleep(self, seconds: float) -> None:
-        """Let the world go on for that long. No real time passes."""
+        """Advance virtual time without waiting in real time."""
         self.advance(seconds)
 
     def advance(self, seconds: float) -> None:
-        """Move time on, running what becomes due."""
+        """Advance time by ``seconds`` and run the callbacks that become due."""
         self.advance_to(self._now + timedelta(seconds=seconds))
 
     def advance_to(self, until: datetime) -> None:
-        """Move time on to ``until``; a time that has passed already only runs what is due now."""
+        """Advance time to ``until`` and run the callbacks due by then. Time never moves backwards."""
         while True:
             due = self.agenda.next_due()
             if due is None or due > until:
@@ -53,9 +53,9 @@ class VirtualClock:
         self.after(seconds, repeat)
 
     def after(self, seconds: float, callback: Callable[[], None]) -> None:
-        """Call ``callback`` once in ``seconds`` from now."""
+        """Schedule ``callback`` to run once after ``seconds``."""
         self.agenda.at(self._now + timedelta(seconds=seconds), callback)
 
     def elapsed(self) -> float:
-        """Seconds since the start."""
+        """Return the virtual seconds since the start."""
         return (self._now - self.started).total_seconds()

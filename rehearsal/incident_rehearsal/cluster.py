@@ -1,4 +1,4 @@
-"""``ports.Cluster`` over the API-server model, seen with one identity: audited, authorised, and made to fail."""
+"""A ``ports.Cluster`` client for the simulated API server, with authorisation, auditing and fault injection."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ from incident_rehearsal.identities import admit, authorize
 from incident_rehearsal.managed_fields import changes_only_ownership
 
 _T = TypeVar("_T")
-_FASTEST_SECONDS, _SLOWEST_SECONDS = 0.002, 0.012
+_MIN_LATENCY_SECONDS, _MAX_LATENCY_SECONDS = 0.002, 0.012
 
 
 class LogSource(Protocol):
-    """Where a container's output is kept (the kubelet)."""
+    """A source of container logs, implemented by the kubelet."""
 
     def read(self, namespace: str, pod: str, container: str, *, previous: bool) -> list[str]:
-        """All lines. Raises ``NotFound`` or ``LogsUnavailable``."""
+        """Return a container's log lines. Raises ``NotFound`` or ``LogsUnavailable``."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class AuditEntry:
-    """One request and how it was answered (``code`` is the HTTP status; 0: the caller died before it arrived)."""
+    """A request and its HTTP status. ``code`` is 0 if the client crashed before the request arrived."""
 
     at: datetime
     call: Call
@@ -39,7 +39,7 @@ class AuditEntry:
 
 
 class Audit:
-    """Every request of every identity, in order."""
+    """The audit log of all requests, in order."""
 
     def __init__(self) -> None:
         self.entries: list[AuditEntry] = []
@@ -47,7 +47,7 @@ class Audit:
     def writes(
         self, *, user: str | None = None, resource: str | None = None, accepted: bool = True
     ) -> list[AuditEntry]:
-        """Requests that change content (not dry-runs or field ownership); by default only accepted ones."""
+        """Return the writes, excluding dry runs, ownership-only patches and, by default, rejected requests."""
         return [
             entry
             for entry in self.entries
@@ -60,7 +60,7 @@ class Audit:
 
 
 class RehearsedCluster:
-    """One identity's view. Every call takes a few virtual milliseconds, in which the world goes on."""
+    """A client for one user. Each request advances the simulation by a few milliseconds."""
 
     immediate = True
 
@@ -75,20 +75,20 @@ class RehearsedCluster:
         self.user = user
 
     def as_(self, user: str) -> RehearsedCluster:
-        """The same cluster, seen with another identity."""
+        """Return a client for another user."""
         return RehearsedCluster(self._api, self._logs, self._audit, self._faults, self._rng, user)
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
         """See ``ports.Cluster``."""
         call = Call(self.user, "get", kind.resource, namespace, name)
-        return self._carry_out(call, lambda: self._api.get(kind, namespace, name))
+        return self._send_request(call, lambda: self._api.get(kind, namespace, name))
 
     async def list(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
     ) -> list[Object]:
         """See ``ports.Cluster``."""
         call = Call(self.user, "list", kind.resource, namespace)
-        return self._carry_out(call, lambda: self._api.list(kind, namespace, labels, fields))
+        return self._send_request(call, lambda: self._api.list(kind, namespace, labels, fields))
 
     async def create(
         self, kind: Kind, namespace: str | None, body: Object, *, dry_run: bool = False, field_manager: str = ""
@@ -96,7 +96,7 @@ class RehearsedCluster:
         """See ``ports.Cluster``."""
         name = str((body.get("metadata") or {}).get("name", ""))
         call = Call(self.user, "create", kind.resource, namespace, name, None, dry_run)
-        return self._carry_out(
+        return self._send_request(
             call,
             lambda: self._api.create(
                 kind,
@@ -123,7 +123,7 @@ class RehearsedCluster:
         """See ``ports.Cluster``."""
         ownership_only = patch_type is PatchType.JSON and changes_only_ownership(body)
         call = Call(self.user, "patch", kind.resource, namespace, name, subresource, dry_run, ownership_only)
-        return self._carry_out(
+        return self._send_request(
             call,
             lambda: self._api.patch(
                 kind,
@@ -151,7 +151,7 @@ class RehearsedCluster:
     ) -> None:
         """See ``ports.Cluster``."""
         call = Call(self.user, "delete", kind.resource, namespace, name, None, dry_run)
-        self._carry_out(
+        self._send_request(
             call,
             lambda: self._api.delete(
                 kind,
@@ -175,7 +175,7 @@ class RehearsedCluster:
     ) -> None:
         """See ``ports.Cluster``."""
         call = Call(self.user, "create", "pods", namespace, pod, "eviction", dry_run)
-        self._carry_out(
+        self._send_request(
             call, lambda: evict(self._api, namespace, pod, uid=uid, resource_version=resource_version, dry_run=dry_run)
         )
 
@@ -191,7 +191,7 @@ class RehearsedCluster:
     ) -> str:
         """See ``ports.Cluster``."""
         call = Call(self.user, "logs", "pods", namespace, pod, "log")
-        lines = self._carry_out(call, lambda: self._logs.read(namespace, pod, container, previous=previous))
+        lines = self._send_request(call, lambda: self._logs.read(namespace, pod, container, previous=previous))
         text = "".join(f"{line}\n" for line in lines[-tail_lines:])
         return text.encode()[-limit_bytes:].decode("utf-8", "replace")
 
@@ -199,19 +199,19 @@ class RehearsedCluster:
         """See ``ports.Cluster``."""
         return self._api.offers(kind, subresource)
 
-    def _carry_out(self, call: Call, work: Callable[[], _T]) -> _T:
-        self._api.clock.advance(self._rng.uniform(_FASTEST_SECONDS, _SLOWEST_SECONDS))
+    def _send_request(self, call: Call, handle: Callable[[], _T]) -> _T:
+        self._api.clock.advance(self._rng.uniform(_MIN_LATENCY_SECONDS, _MAX_LATENCY_SECONDS))
         code = 0
         try:
-            later = self._faults.strike(call)
+            response_error = self._faults.strike(call)
             authorize(call)
-            answer = work()
+            response = handle()
             code = 201 if call.verb == "create" else 200
         except errors.ClusterError as error:
             code = error.status
             raise
         finally:
             self._audit.entries.append(AuditEntry(self._api.clock.now(), call, code))
-        if later is not None:
-            raise later
-        return answer
+        if response_error is not None:
+            raise response_error
+        return response

@@ -1,7 +1,6 @@
-"""Runs the project's own processes in a rehearsed world: work queues, watch events, crashes, virtual time.
+"""The scheduler for the operator's processes in a simulation: work queues, watch events and crashes.
 
-One component at a time, in an order that only the seed decides, until nothing is left to do; then time moves on
-to what is due next.
+Components run one at a time, in an order determined by the seed. When all are idle, time advances to the next event.
 """
 
 from __future__ import annotations
@@ -22,30 +21,30 @@ from incident_rehearsal.world import World
 
 _RESYNC_SECONDS = 300.0
 _RESTART_SECONDS = 2.0
-_FIRST_RETRY_SECONDS, _LONGEST_RETRY_SECONDS = 0.5, 30.0
+_FIRST_RETRY_SECONDS, _MAX_RETRY_SECONDS = 0.5, 30.0
 _REDELIVERY_SECONDS = 5.0
-_BUSY_WINDOW_SECONDS, _BUSY_LIMIT = 10.0, 500
+_LIVELOCK_WINDOW_SECONDS, _MAX_RECONCILES = 10.0, 500
 
 
 class Reconciler(Protocol):
-    """A process' only entry: level-triggered, safe to call at any time."""
+    """The entry point of a process: level-triggered and safe to call at any time."""
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """One step; answers in how many seconds to look again, None for "when it changes"."""
+        """Reconcile one object and return the requeue delay in seconds, or None to wait for a change."""
         ...
 
 
 Receiver = Callable[[dict[str, Any]], Awaitable[None]]
-"""The webhook: takes one payload; raises when it could not be stored, and then gets it again."""
+"""The alert webhook. If it raises, the payload is redelivered."""
 
 
 class Livelock(RuntimeError):
-    """A component keeps working on one object without time passing."""
+    """A component reconciles one object in a tight loop."""
 
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """A reconcile that raised; it was tried again."""
+    """A reconcile that raised an error and was requeued."""
 
     at: datetime
     component: str
@@ -55,7 +54,7 @@ class Failure:
 
 @dataclass(slots=True)
 class Component:
-    """One process: how it is built, what it watches, and what it has to look at."""
+    """A simulated process with its factory, watched kinds and work queue."""
 
     name: str
     factory: Callable[[], Reconciler]
@@ -70,7 +69,7 @@ class Component:
 
 
 class Engine:
-    """Components in a world. ``await run(...)`` on any asyncio loop; no real time passes."""
+    """Runs components in virtual time, on any asyncio loop."""
 
     def __init__(self, world: World) -> None:
         self.world = world
@@ -80,45 +79,45 @@ class Engine:
         self.receiver: Receiver | None = None
         self.receiver_failures: list[tuple[datetime, Exception]] = []
         self._order = random.Random(f"order/{world.seed}")
-        self._next_post = world.clock.now()
-        world.api.store.watch(self._notice)
+        self._next_delivery_at = world.clock.now()
+        world.api.store.watch(self._handle_event)
 
     def add(self, name: str, factory: Callable[[], Reconciler], *, kinds: Sequence[Kind] = (INCIDENT,)) -> None:
-        """Run a process. ``factory`` is called again after each crash: nothing it kept in memory survives."""
+        """Register and start a process. ``factory`` is called again after each crash, so in-memory state is lost."""
         self.components[name] = Component(name, factory, tuple(kinds))
         self.start(name)
         self.world.clock.after(_RESYNC_SECONDS, lambda: self._resync(name))
 
     def start(self, name: str) -> None:
-        """Start a process (again); it lists what it watches first."""
+        """Start or restart a process and queue all objects that it watches."""
         component = self.components[name]
         component.process = component.factory()
         component.starts += 1
-        self._list(component)
+        self._enqueue_all(component)
 
     def stop(self, name: str) -> None:
-        """Take a process away, with everything in its memory; it misses all events."""
+        """Stop a process and discard its state. It misses all events until it is restarted."""
         component = self.components[name]
         component.process = None
-        for memory in (component.ready, component.planned, component.failures, component.recent):
-            memory.clear()
+        for state in (component.ready, component.planned, component.failures, component.recent):
+            state.clear()
 
     async def run(self, *, seconds: float, until: Callable[[], bool] | None = None) -> bool:
-        """Go on for that long, or until ``until`` holds. Answers whether it holds."""
+        """Run for ``seconds`` of virtual time or until ``until`` is true. Return whether it became true."""
         clock = self.world.clock
         deadline = clock.now() + timedelta(seconds=seconds)
         while True:
             if until is not None and until():
                 return True
-            if await self._post() or await self._work():
+            if await self._deliver_notification() or await self._reconcile_next():
                 continue
-            due = min(filter(None, (clock.agenda.next_due(), self._next_planned())), default=deadline)
+            due = min(filter(None, (clock.agenda.next_due(), self._get_next_wakeup())), default=deadline)
             if due > deadline:
                 clock.advance_to(deadline)
                 return until is not None and until()
             clock.advance_to(due)
 
-    def _notice(self, event: WatchEvent) -> None:
+    def _handle_event(self, event: WatchEvent) -> None:
         for component in self.components.values():
             if component.process is None or event.kind not in component.kinds:
                 continue
@@ -127,9 +126,9 @@ class Engine:
             if times:
                 component.ready.add(event.key)
             for repeat in range(1, times):
-                self._plan(component, event.key, repeat * _REDELIVERY_SECONDS)
+                self._schedule_requeue(component, event.key, repeat * _REDELIVERY_SECONDS)
 
-    def _list(self, component: Component) -> None:
+    def _enqueue_all(self, component: Component) -> None:
         for kind in component.kinds:
             for obj in self.world.api.store.scan(kind):
                 component.ready.add((namespace_of(obj) or "", name_of(obj)))
@@ -137,21 +136,21 @@ class Engine:
     def _resync(self, name: str) -> None:
         component = self.components[name]
         if component.process is not None:
-            self._list(component)
+            self._enqueue_all(component)
         self.world.clock.after(_RESYNC_SECONDS, lambda: self._resync(name))
 
-    def _next_planned(self) -> datetime | None:
+    def _get_next_wakeup(self) -> datetime | None:
         due = [when for component in self.components.values() for when in component.planned.values()]
-        if self._may_post():
-            due.append(self._next_post)
+        if self._has_pending_notification():
+            due.append(self._next_delivery_at)
         return min(due, default=None)
 
-    def _plan(self, component: Component, key: Key, seconds: float) -> None:
+    def _schedule_requeue(self, component: Component, key: Key, seconds: float) -> None:
         due = self.world.clock.now() + timedelta(seconds=seconds)
         component.planned[key] = min(due, component.planned.get(key, due))
 
-    async def _work(self) -> bool:
-        """Reconcile one object of one component; whether there was any."""
+    async def _reconcile_next(self) -> bool:
+        """Reconcile one queued object. Return False if all queues are empty."""
         now = self.world.clock.now()
         for component in self.components.values():
             for key in [key for key, due in component.planned.items() if due <= now]:
@@ -169,50 +168,58 @@ class Engine:
         process = component.process
         if process is None:
             return
-        self._mind_livelock(component, key)
+        self._check_livelock(component, key)
         component.reconciles += 1
         try:
-            again = await process.reconcile(*key)
+            requeue_seconds = await process.reconcile(*key)
         except Crash:
-            self._crashed(component)
+            self._handle_crash(component)
             return
         except errors.IncidentCommanderError as error:
-            tries = component.failures[key] = component.failures.get(key, 0) + 1
+            attempts = component.failures[key] = component.failures.get(key, 0) + 1
             self.failures.append(Failure(self.world.clock.now(), component.name, key, error))
-            wait = min(_LONGEST_RETRY_SECONDS, _FIRST_RETRY_SECONDS * 2.0 ** (tries - 1))
-            self._plan(component, key, error.retry_after if isinstance(error, errors.Throttled) else wait)
+            backoff_seconds = min(_MAX_RETRY_SECONDS, _FIRST_RETRY_SECONDS * 2.0 ** (attempts - 1))
+            self._schedule_requeue(
+                component, key, error.retry_after if isinstance(error, errors.Throttled) else backoff_seconds
+            )
             return
         component.failures.pop(key, None)
-        if again is not None:
-            self._plan(component, key, again)
+        if requeue_seconds is not None:
+            self._schedule_requeue(component, key, requeue_seconds)
 
-    def _crashed(self, component: Component) -> None:
+    def _handle_crash(self, component: Component) -> None:
         self.crashes.append((self.world.clock.now(), component.name))
         self.stop(component.name)
         self.world.clock.after(_RESTART_SECONDS, lambda: self.start(component.name))
 
-    def _mind_livelock(self, component: Component, key: Key) -> None:
+    def _check_livelock(self, component: Component, key: Key) -> None:
         now = self.world.clock.now()
         component.recent.append((now, key))
-        while (now - component.recent[0][0]).total_seconds() > _BUSY_WINDOW_SECONDS:
+        while (now - component.recent[0][0]).total_seconds() > _LIVELOCK_WINDOW_SECONDS:
             component.recent.popleft()
-        if sum(recent == key for _, recent in component.recent) > _BUSY_LIMIT:
-            raise Livelock(f"{component.name} worked {_BUSY_LIMIT} times on {'/'.join(key)} within 10 s: it spins")
+        if sum(recent == key for _, recent in component.recent) > _MAX_RECONCILES:
+            raise Livelock(
+                f"{component.name} is in a hot loop: {_MAX_RECONCILES} reconciles of {'/'.join(key)} in 10 s"
+            )
 
-    def _may_post(self) -> bool:
+    def _has_pending_notification(self) -> bool:
         return self.receiver is not None and bool(self.world.alertmanager.outbox)
 
-    async def _post(self) -> bool:
-        """Post the next notification of Alertmanager; whether that succeeded."""
-        if self.receiver is None or not self._may_post() or self.world.clock.now() < self._next_post:
+    async def _deliver_notification(self) -> bool:
+        """Deliver Alertmanager's next notification. Return True if one was accepted."""
+        if (
+            self.receiver is None
+            or not self._has_pending_notification()
+            or self.world.clock.now() < self._next_delivery_at
+        ):
             return False
         payload = self.world.alertmanager.outbox[0]
         try:
             await self.receiver(payload)
         except (errors.IncidentCommanderError, Crash) as error:
-            shown = error if isinstance(error, Exception) else RuntimeError("the gateway crashed")
-            self.receiver_failures.append((self.world.clock.now(), shown))
-            self._next_post = self.world.clock.now() + timedelta(seconds=_REDELIVERY_SECONDS)
+            failure = error if isinstance(error, Exception) else RuntimeError("the gateway crashed")
+            self.receiver_failures.append((self.world.clock.now(), failure))
+            self._next_delivery_at = self.world.clock.now() + timedelta(seconds=_REDELIVERY_SECONDS)
             return False
         self.world.alertmanager.outbox.popleft()
         return True

@@ -1,4 +1,4 @@
-"""The Eviction API (``pkg/registry/core/pod/storage/eviction.go``): a delete that asks disruption budgets first."""
+"""The Eviction API (``pkg/registry/core/pod/storage/eviction.go``): deletion subject to disruption budgets."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.objects import dig, is_ready, kube_time, labels_of, name_of
 
-_REFUSED = "Cannot evict pod as it would violate the pod's disruption budget."
+_VIOLATION_MESSAGE = "Cannot evict pod as it would violate the pod's disruption budget."
 
 
 def evict(
@@ -21,14 +21,14 @@ def evict(
     resource_version: str | None = None,
     dry_run: bool = False,
 ) -> None:
-    """Raises ``DisruptionRefused``, ``Unavailable`` (several budgets), and what a delete raises."""
+    """Evict a pod. Raises ``DisruptionRefused``, ``Unavailable`` (several budgets), ``NotFound`` or ``Conflict``."""
     pod = api.get(POD, namespace, name)
-    if not _never_counts(pod):
-        _ask_budget(api, pod, dry_run=dry_run)
+    if not _is_exempt_from_budgets(pod):
+        _consume_budget(api, pod, dry_run=dry_run)
     api.delete(POD, namespace, name, uid=uid, resource_version=resource_version, dry_run=dry_run)
 
 
-def _never_counts(pod: Object) -> bool:
+def _is_exempt_from_budgets(pod: Object) -> bool:
     return bool(pod["metadata"].get("deletionTimestamp")) or dig(pod, "status", "phase") in (
         "Succeeded",
         "Failed",
@@ -36,7 +36,7 @@ def _never_counts(pod: Object) -> bool:
     )
 
 
-def _ask_budget(api: ApiServer, pod: Object, *, dry_run: bool) -> None:
+def _consume_budget(api: ApiServer, pod: Object, *, dry_run: bool) -> None:
     namespace = pod["metadata"]["namespace"]
     budgets = [
         budget
@@ -54,22 +54,22 @@ def _ask_budget(api: ApiServer, pod: Object, *, dry_run: bool) -> None:
         )
     budget = budgets[0]
     status = budget.get("status") or {}
-    healthy, wanted = int(status.get("currentHealthy") or 0), int(status.get("desiredHealthy") or 0)
+    healthy, desired = int(status.get("currentHealthy") or 0), int(status.get("desiredHealthy") or 0)
     if not is_ready(pod):
-        always = dig(budget, "spec", "unhealthyPodEvictionPolicy") == "AlwaysAllow"
-        if always or (healthy >= wanted > 0):
+        always_allow = dig(budget, "spec", "unhealthyPodEvictionPolicy") == "AlwaysAllow"
+        if always_allow or (healthy >= desired > 0):
             return
     if int(status.get("observedGeneration") or 0) < budget["metadata"]["generation"]:
         text = f"The disruption budget {name_of(budget)} is still being processed by the server."
-        raise errors.DisruptionRefused(f"{_REFUSED} {text}")
+        raise errors.DisruptionRefused(f"{_VIOLATION_MESSAGE} {text}")
     allowed = int(status.get("disruptionsAllowed") or 0)
     if allowed <= 0:
-        text = f"The disruption budget {name_of(budget)} needs {wanted} healthy pods and has {healthy} currently"
-        raise errors.DisruptionRefused(f"{_REFUSED} {text}")
+        text = f"The disruption budget {name_of(budget)} needs {desired} healthy pods and has {healthy} currently"
+        raise errors.DisruptionRefused(f"{_VIOLATION_MESSAGE} {text}")
     if not dry_run:
-        going = {**(status.get("disruptedPods") or {}), name_of(pod): kube_time(api.clock.now())}
+        disrupted = {**(status.get("disruptedPods") or {}), name_of(pod): kube_time(api.clock.now())}
         api.change_status(
             POD_DISRUPTION_BUDGET,
             budget,
-            {**status, "disruptionsAllowed": allowed - 1, "disruptedPods": going},
+            {**status, "disruptionsAllowed": allowed - 1, "disruptedPods": disrupted},
         )

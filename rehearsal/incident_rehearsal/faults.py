@@ -1,4 +1,4 @@
-"""Faults that are injected into ourselves: errors, lost answers, crashes, lost and repeated watch events."""
+"""Fault injection for the operator: errors, lost responses, crashes, and lost or duplicated watch events."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from incident_rehearsal.store import WatchEvent
 
 
 class Crash(BaseException):
-    """The process that made the call dies here. Not an ``Exception``: no handler may survive it."""
+    """A crash of the calling process. It is not an ``Exception``, so that error handlers cannot catch it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """One request of one identity to the API server, or to Prometheus (``resource`` is then ``prometheus``)."""
+    """A request to the API server or, if ``resource`` is ``prometheus``, to Prometheus."""
 
     user: str
     verb: str
@@ -28,15 +28,15 @@ class Call:
 
     @property
     def writes(self) -> bool:
-        """Whether it changes anything."""
+        """Whether the request modifies the cluster."""
         return self.verb in ("create", "patch", "delete") and not self.dry_run
 
 
 @dataclass(slots=True)
 class Fault:
-    """Raise ``error`` at the ``nth`` call that ``matches``, ``times`` times in a row (None: for ever).
+    """An error that is raised for ``times`` matching calls (None: all), starting with the ``nth``.
 
-    ``after`` True lets the server carry the call out first, so that only the answer is lost.
+    With ``after``, the server processes the request first, so only the response is lost.
     """
 
     matches: Callable[[Call], bool]
@@ -48,7 +48,7 @@ class Fault:
     raised: int = field(default=0, init=False)
 
     def due(self, call: Call) -> bool:
-        """Count the call; whether the fault strikes it."""
+        """Count a call and return True if the fault applies to it."""
         if not self.matches(call):
             return False
         self.seen += 1
@@ -59,17 +59,17 @@ class Fault:
 
 
 Deliveries = Callable[[str, WatchEvent], int]
-"""How often a component gets to see an event: 0 loses it, 2 repeats it."""
+"""Returns how often a component receives an event: 0 drops it and 2 duplicates it."""
 
 
 class Faults:
-    """What goes wrong in this rehearsal. Empty at the start."""
+    """The faults that are injected into a simulation."""
 
     def __init__(self) -> None:
         self._faults: list[Fault] = []
         self.deliveries: Deliveries | None = None
         self.metrics_latency_seconds = 0.05
-        """How long Prometheus takes to answer."""
+        """The latency of Prometheus queries."""
 
     def inject(
         self,
@@ -84,33 +84,36 @@ class Faults:
         times: int | None = 1,
         after: bool = False,
     ) -> Fault:
-        """Add a fault for the calls that have all of the given properties; None does not matter."""
+        """Add a fault for the calls that match all given filters. None matches any value."""
 
         def matches(call: Call) -> bool:
-            wanted = ((user, call.user), (verb, call.verb), (resource, call.resource), (subresource, call.subresource))
-            return all(want is None or want == got for want, got in wanted) and writes in (None, call.writes)
+            filters = ((user, call.user), (verb, call.verb), (resource, call.resource), (subresource, call.subresource))
+            return all(expected is None or expected == actual for expected, actual in filters) and writes in (
+                None,
+                call.writes,
+            )
 
         fault = Fault(matches, error, nth, times, after)
         self._faults.append(fault)
         return fault
 
     def crash(self, user: str, *, at_write: int, after: bool) -> Fault:
-        """Kill the identity's process at its n-th write: before it arrives, or after it was carried out."""
+        """Crash the user's process at its n-th write, before or after the server processes it."""
         return self.inject(Crash, user=user, writes=True, nth=at_write, after=after)
 
     def clear(self) -> None:
-        """End all faults."""
+        """Remove all faults."""
         self._faults.clear()
         self.deliveries = None
         self.metrics_latency_seconds = 0.05
 
     def strike(self, call: Call) -> BaseException | None:
-        """Raise what is due before the call; answers what is to be raised after it."""
-        later: BaseException | None = None
+        """Raise a fault that precedes the call, or return one to raise after it."""
+        response_error: BaseException | None = None
         for fault in self._faults:
             if not fault.due(call):
                 continue
             if not fault.after:
                 raise fault.error()
-            later = fault.error()
-        return later
+            response_error = fault.error()
+        return response_error

@@ -1,6 +1,6 @@
-"""Who may do what: RBAC and the admission policies of the chart, as rules over one request.
+"""A model of the chart's RBAC rules and admission policies.
 
-The chart's YAML is the authority; functional tests hold the real one to the same behaviour.
+The chart is authoritative. Functional tests check that a real API server behaves the same way.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from incident_commander.ports import Object
 from incident_rehearsal.faults import Call
 from incident_rehearsal.objects import annotations_of, dig
 
-_ACCOUNT = f"system:serviceaccount:{OPERATOR_NAMESPACE}:"
+_ACCOUNT_PREFIX = f"system:serviceaccount:{OPERATOR_NAMESPACE}:"
 _INCIDENTS = f"incidents.{GROUP}"
 _AGENTS = f"agents.{GROUP}"
 _POLICIES = (f"remediationpolicies.{GROUP}", f"notificationpolicies.{GROUP}")
@@ -43,25 +43,25 @@ _PATCHABLE = frozenset(
         "configmaps",
     }
 )
-_MAKEABLE = frozenset({"jobs.batch", "networkpolicies.networking.k8s.io"})
-"""What actions may make, and take away again."""
+_CREATABLE = frozenset({"jobs.batch", "networkpolicies.networking.k8s.io"})
+"""Resources that actions may create and delete."""
 
 
 def service_account(name: str) -> str:
-    """User name of a ServiceAccount of the operator's namespace."""
-    return f"{_ACCOUNT}{name}"
+    """Return the user name of a ServiceAccount in the operator's namespace."""
+    return f"{_ACCOUNT_PREFIX}{name}"
 
 
 def agent_account(agent: str) -> str:
-    """User name of an agent's ServiceAccount."""
+    """Return the user name of an agent's ServiceAccount."""
     return service_account(f"agent-{agent}")
 
 
 def authorize(call: Call) -> None:
-    """RBAC: raises ``Forbidden`` when the identity has no right to this verb on this resource."""
-    if not call.user.startswith(_ACCOUNT):
+    """Raise ``Forbidden`` if RBAC does not permit the request."""
+    if not call.user.startswith(_ACCOUNT_PREFIX):
         return
-    component = call.user.removeprefix(_ACCOUNT)
+    component = call.user.removeprefix(_ACCOUNT_PREFIX)
     reads = call.verb in ("get", "list", "logs")
     allowed = call.resource != "secrets" if reads else _may_write(component, call)
     if not allowed:
@@ -96,7 +96,7 @@ def _may_write(component: str, call: Call) -> bool:
 
 
 _DECISIONS = {"approval": "approver", "undo": "requester", "claim": "by", "snooze": "by"}
-"""Of people, each with the field that names who decides."""
+"""The spec fields for user decisions, each with the subfield that names the user."""
 
 
 def _executor_may_write(call: Call) -> bool:
@@ -109,27 +109,27 @@ def _executor_may_write(call: Call) -> bool:
 
 
 def _changes_workloads(call: Call) -> bool:
-    """What the actions of the catalogue need."""
+    """Return True for the writes that catalogue actions need."""
     if call.verb == "patch":
         return call.resource in _PATCHABLE and call.subresource in (None, "resize")
-    if call.resource in _MAKEABLE:
+    if call.resource in _CREATABLE:
         return call.verb in ("create", "delete") and call.subresource is None
     return (call.verb, call.resource, call.subresource) in (("delete", "pods", None), ("create", "pods", "eviction"))
 
 
 def admit(call: Call, new: Object, old: Object | None) -> None:
-    """The admission policies on Incidents: raises ``Invalid`` (422) as a ValidatingAdmissionPolicy does."""
+    """Apply the admission policies for Incidents. Raises ``Invalid`` (422), like a ValidatingAdmissionPolicy."""
     if call.resource != _INCIDENTS:
         return
-    refusal = _refusal(call, new, old or {})
+    refusal = _find_violation(call, new, old or {})
     if refusal:
         raise errors.Invalid(f'incidents.{GROUP} "{call.name}" is forbidden: {refusal}')
 
 
-def _refusal(call: Call, new: Object, old: Object) -> str:
-    if not call.user.startswith(_ACCOUNT):
-        return _of_people(call, new, old)
-    component = call.user.removeprefix(_ACCOUNT)
+def _find_violation(call: Call, new: Object, old: Object) -> str:
+    if not call.user.startswith(_ACCOUNT_PREFIX):
+        return _check_user_write(call, new, old)
+    component = call.user.removeprefix(_ACCOUNT_PREFIX)
     if call.subresource == "status":
         execution_changed = dig(new, "status", "execution") != dig(old, "status", "execution")
         rest_changed = _without_execution(new) != _without_execution(old)
@@ -139,40 +139,43 @@ def _refusal(call: Call, new: Object, old: Object) -> str:
             return "the executor writes status.execution only"
         return ""
     if component.startswith("agent-"):
-        return _of_agent(component.removeprefix("agent-"), new, old)
+        return _check_agent_write(component.removeprefix("agent-"), new, old)
     if component == "gateway":
         if any(dig(new, "spec", field) != dig(old, "spec", field) for field in _DECISIONS):
-            return "spec.approval, undo, claim and snooze are written by people only"
-        if any(key.startswith(f"{GROUP}/") and key.endswith(("-statement", "-vote")) for key in _changed(new, old)):
+            return "spec.approval, undo, claim and snooze are written by users only"
+        if any(
+            key.startswith(f"{GROUP}/") and key.endswith(("-statement", "-vote"))
+            for key in _find_changed_annotations(new, old)
+        ):
             return "statements are written by agents only"
     return ""
 
 
-def _of_agent(agent: str, new: Object, old: Object) -> str:
+def _check_agent_write(agent: str, new: Object, old: Object) -> str:
     if new.get("spec") != old.get("spec"):
         return "an agent may not change the spec of an Incident"
     if any(dig(new, "metadata", field) != dig(old, "metadata", field) for field in ("labels", "finalizers")):
         return "an agent may change its own two annotations only"
-    foreign = _changed(new, old) - {statement_annotation(agent), vote_annotation(agent)}
+    foreign = _find_changed_annotations(new, old) - {statement_annotation(agent), vote_annotation(agent)}
     if foreign:
         return f"agent {agent} may not write the annotations {', '.join(sorted(foreign))}"
     return ""
 
 
-def _of_people(call: Call, new: Object, old: Object) -> str:
+def _check_user_write(call: Call, new: Object, old: Object) -> str:
     if call.verb == "create" and dig(new, "metadata", "labels", LABEL_RESTORED):
-        return ""  # people of the simulation may do everything, ``restore`` Incidents too
+        return ""  # Simulated users have all permissions, including ``restore``.
     for field, author in _DECISIONS.items():
         value, before = dig(new, "spec", field), dig(old, "spec", field)
         if value is not None and value != before and value.get(author) != call.user:
-            return f"spec.{field}.{author} must be {call.user}, the user who asks"
-    held = dig(old, "spec", "claim")
-    if held is not None and dig(new, "spec", "claim") is None and held.get("by") != call.user:
-        return f"{held.get('by')} has taken it over, not {call.user}"
+            return f"spec.{field}.{author} must be {call.user}, the requesting user"
+    claim = dig(old, "spec", "claim")
+    if claim is not None and dig(new, "spec", "claim") is None and claim.get("by") != call.user:
+        return f"the Incident is claimed by {claim.get('by')}, not {call.user}"
     return ""
 
 
-def _changed(new: Object, old: Object) -> set[str]:
+def _find_changed_annotations(new: Object, old: Object) -> set[str]:
     after = annotations_of(new)
     before: Mapping[str, Any] = annotations_of(old) if old else {}
     return {key for key in after.keys() | before.keys() if after.get(key) != before.get(key)}

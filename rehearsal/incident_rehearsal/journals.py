@@ -1,6 +1,6 @@
-"""The journals of changes of a rehearsed cluster: the same code, on a watch that costs nothing and has no latency.
+"""The real change journals, connected directly to the simulator's store.
 
-They write past the API server, so that a world is the same to the byte whether anybody remembers it.
+They bypass the API server, so that they affect neither the timing nor the random sequence of a simulation.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ from incident_rehearsal.patching import merge
 from incident_rehearsal.store import Store as Etcd
 from incident_rehearsal.store import WatchEvent, WatchType
 
-_STORED_AFTER_SECONDS, _LOOKS_EVERY_SECONDS = 2.0, 300.0
+_FLUSH_DELAY_SECONDS, _HEARTBEAT_SECONDS = 2.0, 300.0
 
 
 class RehearsedJournal:
-    """One writer's. ``away``: it sees and stores nothing until it is back."""
+    """The change journal of one writer. While ``away`` is True, it misses all changes."""
 
     def __init__(self, etcd: Etcd, clock: VirtualClock, writer: Role) -> None:
         self.away = False
@@ -34,22 +34,22 @@ class RehearsedJournal:
         self._etcd = etcd
         self._journal = Journal()
         self._store = Store(ConfigMaps(etcd), OPERATOR_NAMESPACE, writer)  # type: ignore[arg-type]
-        self._look()
+        self._write_heartbeat()
         for kind in WATCHED:
             for obj in etcd.scan(kind):
                 self._journal.saw(kind, obj, clock.now(), listed=True)
-        etcd.watch(self._saw)
+        etcd.watch(self._handle_event)
 
     def lie(self, version: Version) -> None:
-        """Remember what never was."""
-        _done(self._store.append([version], self._clock.now()))
+        """Store a forged version, as a compromised writer would."""
+        _run_synchronously(self._store.append([version], self._clock.now()))
 
-    def _look(self) -> None:
+    def _write_heartbeat(self) -> None:
         if not self.away:
-            _done(self._store.alive(self._clock.now()))
-        self._clock.after(_LOOKS_EVERY_SECONDS, self._look)
+            _run_synchronously(self._store.alive(self._clock.now()))
+        self._clock.after(_HEARTBEAT_SECONDS, self._write_heartbeat)
 
-    def _saw(self, event: WatchEvent) -> None:
+    def _handle_event(self, event: WatchEvent) -> None:
         if self.away or event.kind not in WATCHED:
             return
         idle = not self._journal.waiting
@@ -58,39 +58,39 @@ class RehearsedJournal:
         else:
             self._journal.saw(event.kind, event.object, self._clock.now())
         if idle and self._journal.waiting:
-            self._clock.after(_STORED_AFTER_SECONDS, self._write)
+            self._clock.after(_FLUSH_DELAY_SECONDS, self._flush)
 
-    def _write(self) -> None:
+    def _flush(self) -> None:
         now = self._clock.now()
-        _done(self._store.append(self._journal.take(now), now))
+        _run_synchronously(self._store.append(self._journal.take(now), now))
 
 
 def remember(etcd: Etcd, clock: VirtualClock) -> dict[Role, RehearsedJournal]:
-    """Begin both journals."""
+    """Start the change journal of each writer."""
     return {writer: RehearsedJournal(etcd, clock, writer) for writer in WRITERS}
 
 
-def _done(work: Coroutine[Any, Any, Any]) -> None:
-    """Nothing in it waits for anything."""
+def _run_synchronously(work: Coroutine[Any, Any, Any]) -> None:
+    """Run a coroutine that never suspends."""
     try:
         work.send(None)
     except StopIteration:
         return
-    raise RuntimeError("a journal waited in a world without latency")
+    raise RuntimeError("a journal write suspended, but the simulated store is synchronous")
 
 
 class ConfigMaps:
-    """What a store asks of a cluster."""
+    """The subset of ``Cluster`` that a journal's store needs."""
 
     def __init__(self, etcd: Etcd) -> None:
         self._etcd = etcd
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
         """See ``Cluster``."""
-        found = self._etcd.get(kind, namespace, name)
-        if found is None:
+        stored = self._etcd.get(kind, namespace, name)
+        if stored is None:
             raise NotFound(name)
-        return found
+        return stored
 
     async def create(self, kind: Kind, namespace: str | None, body: Object) -> Object:
         """See ``Cluster``."""
@@ -99,5 +99,5 @@ class ConfigMaps:
         return self._etcd.put(kind, {**CONFIG_MAP.body(), **copy_json(body), "metadata": meta})
 
     async def patch(self, kind: Kind, namespace: str | None, name: str, body: Object, **_: Any) -> Object:
-        """See ``Cluster``; a merge patch."""
+        """Apply a merge patch."""
         return self._etcd.put(kind, merge(copy_json(await self.get(kind, namespace, name)), body))

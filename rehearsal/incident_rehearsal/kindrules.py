@@ -1,4 +1,4 @@
-"""How kinds differ for the API server (``strategy.go`` of each registry): status, generation, QoS."""
+"""Per-kind API server behaviour (each registry's ``strategy.go``): status, generation and QoS."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from incident_commander.api.names import GROUP
 from incident_commander.ports import Object, Propagation
 from incident_rehearsal.objects import annotations_of, dig
 
-_GENERATION = frozenset(
+_RESOURCES_WITH_GENERATION = frozenset(
     {
         "pods",
         "deployments.apps",
@@ -24,7 +24,7 @@ _GENERATION = frozenset(
         "endpointslices.discovery.k8s.io",
     }
 )
-_STATUS = frozenset(
+_RESOURCES_WITH_STATUS = frozenset(
     {
         "pods",
         "services",
@@ -51,17 +51,17 @@ _STATUS = frozenset(
 
 
 def counts_generation(kind: Kind) -> bool:
-    """Whether ``metadata.generation`` is kept: 1 at creation, raised by every change of the content."""
-    return kind.resource in _GENERATION or kind.group == GROUP
+    """Return True if the kind has a ``metadata.generation``."""
+    return kind.resource in _RESOURCES_WITH_GENERATION or kind.group == GROUP
 
 
 def has_status(kind: Kind) -> bool:
-    """Whether ``status`` is a subresource: only written through it, and never with anything else."""
-    return kind.resource in _STATUS
+    """Return True if the kind's status can be written only through the status subresource."""
+    return kind.resource in _RESOURCES_WITH_STATUS
 
 
 def content(kind: Kind, obj: Object) -> dict[str, Any]:
-    """What the generation counts: all but metadata and status; of a Deployment also its annotations."""
+    """Return the fields whose change increments the generation. For a Deployment these include annotations."""
     counted = {key: value for key, value in obj.items() if key not in ("metadata", "status")}
     if kind == DEPLOYMENT:
         counted["annotations"] = annotations_of(obj)
@@ -69,12 +69,12 @@ def content(kind: Kind, obj: Object) -> dict[str, Any]:
 
 
 def default_propagation(kind: Kind) -> Propagation:
-    """What a delete without a word about it does: Jobs leave their pods behind, as they always did."""
+    """Return the kind's default deletion propagation. Jobs orphan their pods, for backward compatibility."""
     return Propagation.ORPHAN if kind == JOB else Propagation.BACKGROUND
 
 
 def qos_class(pod: Object) -> str:
-    """Guaranteed, Burstable or BestEffort, from requests and limits."""
+    """Return a pod's QoS class: Guaranteed, Burstable or BestEffort."""
     containers = [container.get("resources") or {} for container in dig(pod, "spec", "containers") or []]
     if not any(resources.get("limits") or resources.get("requests") for resources in containers):
         return "BestEffort"

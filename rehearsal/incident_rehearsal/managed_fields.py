@@ -1,8 +1,8 @@
-"""``metadata.managedFields`` as a kube-apiserver keeps it: who last changed which field, and when.
+"""Field ownership in ``metadata.managedFields``, as kube-apiserver tracks it.
 
-An update takes each field that it adds or changes from everybody else; what it writes as it stood it takes from nobody,
-and what it removes belongs to nobody. Sources: kubernetes.io "Server-Side Apply"; structured-merge-diff
-``merge/update.go``; apimachinery ``managedfields``. Server-side apply itself is not offered here.
+An update takes sole ownership of the fields that it adds or changes. Unchanged fields keep their managers, and removed
+fields lose them. Server-side apply is not supported. Sources: kubernetes.io "Server-Side Apply"; structured-merge-diff
+``merge/update.go``; apimachinery ``managedfields``.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from incident_commander.ports import Object
 from incident_rehearsal.objects import kube_time
 
 CONTROLLERS = "kube-controller-manager"
-"""Field manager of what the cluster's own controllers write."""
+"""The field manager of the built-in controllers."""
 
-_NOBODYS = frozenset(
+_UNTRACKED_METADATA = frozenset(
     {"name", "namespace", "creationTimestamp", "selfLink", "uid", "generation", "managedFields", "resourceVersion"}
 )
-_KEYS: Mapping[str, tuple[str, ...]] = {
+_LIST_MAP_KEYS: Mapping[str, tuple[str, ...]] = {
     "containers": ("name",),
     "initContainers": ("name",),
     "ephemeralContainers": ("name",),
@@ -37,23 +37,23 @@ _KEYS: Mapping[str, tuple[str, ...]] = {
     "ownerReferences": ("uid",),
     "ports": ("containerPort", "protocol"),
 }
-"""Lists whose items are told apart by these members (``x-kubernetes-list-map-keys``). All others are one field."""
+"""The keys of associative lists (``x-kubernetes-list-map-keys``). Other lists, except sets, are atomic."""
 _SETS = frozenset({"finalizers", "podCIDRs"})
 _ATOMIC = frozenset(
     {"selector", "labelSelector", "nodeSelector", "namespaceSelector", "podSelector", "configMapKeyRef", "fieldRef"}
     | {"resourceFieldRef", "secretKeyRef"}
 )
-"""Objects that are one field (``x-kubernetes-map-type: atomic``)."""
+"""Maps that are owned as a whole (``x-kubernetes-map-type: atomic``)."""
 
-_ALWAYS_THERE = frozenset({"metadata", "spec", "template", "jobTemplate", "strategy", "updateStrategy"})
-"""Structures that are part of every object of their kind: nobody adds or removes them."""
+_REQUIRED_STRUCTS = frozenset({"metadata", "spec", "template", "jobTemplate", "strategy", "updateStrategy"})
+"""Structs that every object of their kind has, so that they are never added or removed."""
 
 Fields = dict[str, Any]
-"""A set of fields as ``fieldsV1`` has it: a member is empty, or has ``.`` beside what is below it."""
+"""A field set in ``fieldsV1`` format. A node is a member if it is empty or has a ``.`` key."""
 
 
 class Difference(NamedTuple):
-    """What an update added or changed, and what it removed."""
+    """The fields that an update wrote and removed."""
 
     written: Fields | None
     removed: Fields | None
@@ -62,26 +62,30 @@ class Difference(NamedTuple):
 def track(
     kind: Kind, new: Object, old: Object | None, manager: str, now: datetime, *, subresource: str | None = None
 ) -> None:
-    """Bring the managedFields that ``new`` has of ``old`` up to date, after ``manager`` made it of that."""
+    """Update the managedFields of ``new`` in place, attributing its differences from ``old`` to ``manager``."""
     entries: list[dict[str, Any]] = new["metadata"].get("managedFields") or []
-    written, removed = _compare(_owned(old or {}), _owned(new), "")
-    kept = []
+    written, removed = _compare(_select_tracked_fields(old or {}), _select_tracked_fields(new), "")
+    updated = []
     for entry in entries:
-        left: Fields | None = entry["fieldsV1"]
-        for taken in (written, removed):
-            left = _without(left, taken) if left and taken else left
-        if left:
-            kept.append(entry if left is entry["fieldsV1"] else {**entry, "fieldsV1": left})
+        remaining: Fields | None = entry["fieldsV1"]
+        for changed in (written, removed):
+            remaining = _subtract_fields(remaining, changed) if remaining and changed else remaining
+        if remaining:
+            updated.append(entry if remaining is entry["fieldsV1"] else {**entry, "fieldsV1": remaining})
     if written:
-        mine = {"manager": manager or "unknown", "operation": "Update", "apiVersion": kind.api_version}
-        mine |= {"subresource": subresource} if subresource else {}
-        before = next((e for e in kept if all(e.get(key) == mine.get(key) for key in (*mine, "subresource"))), None)
-        if before is not None:
-            kept.remove(before)
-            written = _union(before["fieldsV1"], written)
-        kept.append({**mine, "time": kube_time(now), "fieldsType": "FieldsV1", "fieldsV1": written})
-    if kept:
-        new["metadata"]["managedFields"] = sorted(kept, key=lambda e: (e["operation"], e.get("time", ""), e["manager"]))
+        identity = {"manager": manager or "unknown", "operation": "Update", "apiVersion": kind.api_version}
+        identity |= {"subresource": subresource} if subresource else {}
+        existing = next(
+            (e for e in updated if all(e.get(key) == identity.get(key) for key in (*identity, "subresource"))), None
+        )
+        if existing is not None:
+            updated.remove(existing)
+            written = _union(existing["fieldsV1"], written)
+        updated.append({**identity, "time": kube_time(now), "fieldsType": "FieldsV1", "fieldsV1": written})
+    if updated:
+        new["metadata"]["managedFields"] = sorted(
+            updated, key=lambda e: (e["operation"], e.get("time", ""), e["manager"])
+        )
     else:
         new["metadata"].pop("managedFields", None)
 
@@ -114,74 +118,74 @@ def _is_valid(entry: Object) -> bool:
 
 
 def resets(proposed: Object) -> bool:
-    """Whether a request empties the list, which the API server allows: nobody holds anything from then on."""
+    """Return True if the request clears managedFields, which the API server allows."""
     return proposed["metadata"].get("managedFields") in ([], [{}])
 
 
-def _owned(obj: Object) -> Object:
-    meta = {key: value for key, value in obj.get("metadata", {}).items() if key not in _NOBODYS}
+def _select_tracked_fields(obj: Object) -> Object:
+    meta = {key: value for key, value in obj.get("metadata", {}).items() if key not in _UNTRACKED_METADATA}
     return {**{k: v for k, v in obj.items() if k not in ("apiVersion", "kind", "status")}, "metadata": meta}
 
 
 def _compare(old: Any, new: Any, name: str) -> Difference:
-    """``name``: of the field. None on a side: it is not there."""
+    """Compare two values of the field ``name``. None means that the field is absent."""
     if old == new:
         return Difference(None, None)
-    before, after = _parts(old, name), _parts(new, name)
+    before, after = _split_children(old, name), _split_children(new, name)
     if not before and not after:
         return Difference({} if new is not None else None, {} if new is None else None)
     written: Fields = {}
     removed: Fields = {}
     for part in before.keys() | after.keys():
-        below = _compare(before.get(part), after.get(part), part[2:] if part.startswith("f:") else "")
-        if below.written is not None:
-            written[part] = below.written
-        if below.removed is not None:
-            removed[part] = below.removed
-    if old is None and name not in _ALWAYS_THERE:
+        child_diff = _compare(before.get(part), after.get(part), part[2:] if part.startswith("f:") else "")
+        if child_diff.written is not None:
+            written[part] = child_diff.written
+        if child_diff.removed is not None:
+            removed[part] = child_diff.removed
+    if old is None and name not in _REQUIRED_STRUCTS:
         written["."] = {}
-    if new is None and name not in _ALWAYS_THERE:
+    if new is None and name not in _REQUIRED_STRUCTS:
         removed["."] = {}
     return Difference(written or None, removed or None)
 
 
-def _parts(value: Any, name: str) -> dict[str, Any]:
-    """What below a value is a field of its own; empty for one that is a single field."""
+def _split_children(value: Any, name: str) -> dict[str, Any]:
+    """Return a value's separately owned children by ``fieldsV1`` key. An atomic value has none."""
     if isinstance(value, dict) and name not in _ATOMIC:
         return {f"f:{key}": item for key, item in value.items() if item is not None}
     if isinstance(value, list) and name in _SETS:
         return {f"v:{json.dumps(item)}": item for item in value}
-    keys = _KEYS.get(name)
+    keys = _LIST_MAP_KEYS.get(name)
     if not isinstance(value, list) or keys is None:
         return {}
     if name == "ports" and any("containerPort" not in port for port in value):
-        keys = ("port", "protocol")  # of a Service
+        keys = ("port", "protocol")  # Service ports
     if any(key not in item for item in value for key in keys):
         return {}
     return {f"k:{json.dumps({k: item[k] for k in keys}, separators=(',', ':'))}": item for item in value}
 
 
-def _member(fields: Fields) -> bool:
+def _is_member(fields: Fields) -> bool:
     return not fields or "." in fields
 
 
-def _without(fields: Fields, taken: Fields) -> Fields | None:
-    left = {}
-    for part, below in fields.items():
+def _subtract_fields(fields: Fields, removed: Fields) -> Fields | None:
+    remaining = {}
+    for part, children in fields.items():
         if part == ".":
             continue
-        kept = _without(below, taken[part]) if part in taken else below
-        if kept is not None:
-            left[part] = kept
-    if _member(fields) and not _member(taken):
-        return {".": {}, **left} if left else {}
-    return left or None
+        remaining_children = _subtract_fields(children, removed[part]) if part in removed else children
+        if remaining_children is not None:
+            remaining[part] = remaining_children
+    if _is_member(fields) and not _is_member(removed):
+        return {".": {}, **remaining} if remaining else {}
+    return remaining or None
 
 
-def _union(one: Fields, other: Fields) -> Fields:
+def _union(left: Fields, right: Fields) -> Fields:
     joined = {
-        part: _union(one[part], other[part]) if part in one and part in other else one.get(part, other.get(part))
-        for part in one.keys() | other.keys()
+        part: _union(left[part], right[part]) if part in left and part in right else left.get(part, right.get(part))
+        for part in left.keys() | right.keys()
         if part != "."
     }
-    return {".": {}, **joined} if joined and (_member(one) or _member(other)) else joined
+    return {".": {}, **joined} if joined and (_is_member(left) or _is_member(right)) else joined

@@ -10,7 +10,7 @@ from incident_commander.ports import Object
 
 
 def copy_json(value: Any) -> Any:
-    """A deep copy of a JSON value (several times faster than ``copy.deepcopy``)."""
+    """Return a deep copy of a JSON value, several times faster than ``copy.deepcopy``."""
     if value.__class__ is dict:
         copied = value.copy()
         for key, item in value.items():
@@ -23,7 +23,7 @@ def copy_json(value: Any) -> Any:
 
 
 def dig(value: Any, *path: str | int) -> Any:
-    """The value at a path, or None as soon as something on the way is missing."""
+    """Return the value at a path, or None if any part of the path is missing."""
     for part in path:
         if isinstance(value, dict):
             value = value.get(part)
@@ -35,38 +35,38 @@ def dig(value: Any, *path: str | int) -> Any:
 
 
 def name_of(obj: Object) -> str:
-    """``metadata.name``."""
+    """Return ``metadata.name``."""
     return str(obj["metadata"]["name"])
 
 
 def namespace_of(obj: Object) -> str | None:
-    """``metadata.namespace``, None for cluster-scoped objects."""
-    found = obj["metadata"].get("namespace")
-    return None if found is None else str(found)
+    """Return ``metadata.namespace``, or None for a cluster-scoped object."""
+    namespace = obj["metadata"].get("namespace")
+    return None if namespace is None else str(namespace)
 
 
 def uid_of(obj: Object) -> str:
-    """``metadata.uid``."""
+    """Return ``metadata.uid``."""
     return str(obj["metadata"].get("uid", ""))
 
 
 def labels_of(obj: Object) -> dict[str, str]:
-    """``metadata.labels``, never None."""
+    """Return ``metadata.labels``, or an empty dict."""
     return obj["metadata"].get("labels") or {}
 
 
 def annotations_of(obj: Object) -> dict[str, str]:
-    """``metadata.annotations``, never None."""
+    """Return ``metadata.annotations``, or an empty dict."""
     return obj["metadata"].get("annotations") or {}
 
 
 def controller_of(obj: Object) -> dict[str, Any] | None:
-    """The owner reference with ``controller: true``, or None."""
+    """Return the owner reference with ``controller: true``, or None."""
     return next((ref for ref in obj["metadata"].get("ownerReferences") or [] if ref.get("controller")), None)
 
 
 def owner_reference(owner: Object) -> dict[str, Any]:
-    """A controller reference to ``owner``."""
+    """Build a controller reference to ``owner``."""
     return {
         "apiVersion": owner["apiVersion"],
         "kind": owner["kind"],
@@ -78,27 +78,27 @@ def owner_reference(owner: Object) -> dict[str, Any]:
 
 
 def owned_by(objects: Iterable[Object], owner: Object) -> list[Object]:
-    """Those whose controller is ``owner``."""
+    """Return the objects whose controller is ``owner``."""
     uid = uid_of(owner)
     return [obj for obj in objects if (controller_of(obj) or {}).get("uid") == uid]
 
 
 def condition(obj: Object, type_: str) -> dict[str, Any] | None:
-    """The status condition of that type, or None."""
-    found = dig(obj, "status", "conditions") or []
-    return next((c for c in found if c.get("type") == type_), None)
+    """Return the status condition of the given type, or None."""
+    conditions = dig(obj, "status", "conditions") or []
+    return next((c for c in conditions if c.get("type") == type_), None)
 
 
 def is_ready(pod: Object) -> bool:
-    """Whether a pod's Ready condition is True."""
+    """Return True if the pod's Ready condition is True."""
     return (condition(pod, "Ready") or {}).get("status") == "True"
 
 
 def kube_time(moment: datetime) -> str:
-    """``metav1.Time``: RFC 3339 with whole seconds."""
+    """Format a time as ``metav1.Time``: RFC 3339 with whole seconds."""
     return moment.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def parse_kube_time(text: str) -> datetime:
-    """The reverse of ``kube_time``."""
+    """Parse a ``metav1.Time``."""
     return datetime.fromisoformat(text.replace("Z", "+00:00"))

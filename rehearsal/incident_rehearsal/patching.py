@@ -1,4 +1,4 @@
-"""JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7386), failing as a kube-apiserver fails."""
+"""JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7386), with kube-apiserver's errors."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ _REJECTED = "the server rejected our request due to an error in our request"
 
 
 def apply_patch(obj: Object, body: Any, patch_type: PatchType) -> Object:
-    """The patched copy. Raises ``Conflict`` for a JSON Patch with tests that does not apply, else ``Invalid``."""
+    """Return a patched copy.
+
+    On failure, raises ``Conflict`` if the patch has ``test`` operations, else ``Invalid``.
+    """
     if patch_type is PatchType.MERGE:
         if not isinstance(body, dict):
             raise errors.Invalid("a merge patch must be an object", status=400, reason="BadRequest")
@@ -26,7 +29,7 @@ def apply_patch(obj: Object, body: Any, patch_type: PatchType) -> Object:
 
 
 def merge(target: Any, patch: Any) -> Any:
-    """RFC 7386: null removes, objects merge, everything else replaces. Neither argument is changed."""
+    """Apply an RFC 7386 merge patch without modifying either argument."""
     if not isinstance(patch, dict):
         return copy_json(patch)
     merged = dict(target) if isinstance(target, dict) else {}
@@ -42,15 +45,17 @@ def _apply_operations(obj: Object, body: Any) -> Object:
     if not isinstance(body, list) or not all(isinstance(operation, dict) for operation in body):
         raise errors.Invalid("a JSON Patch must be a list of operations", status=400, reason="BadRequest")
     if len(body) > _MAX_OPERATIONS:
-        raise errors.Invalid(f"a JSON Patch may have {_MAX_OPERATIONS} operations", status=413, reason="TooLarge")
-    guarded = any(operation.get("op") == "test" for operation in body)
+        raise errors.Invalid(
+            f"a JSON Patch may have at most {_MAX_OPERATIONS} operations", status=413, reason="TooLarge"
+        )
+    has_tests = any(operation.get("op") == "test" for operation in body)
     result = copy_json(obj)
     try:
         for operation in body:
             if not _tests_absence(result, operation):
                 result = jsonpatch.JsonPatch([operation]).apply(result, in_place=True)
     except (jsonpatch.JsonPatchException, jsonpointer.JsonPointerException) as error:
-        if guarded:
+        if has_tests:
             raise errors.Conflict(f"{_REJECTED} ({error})", status=422, reason="PreconditionFailed") from error
         raise errors.Invalid(f"{_REJECTED} ({error})") from error
     if not isinstance(result, dict):
@@ -59,7 +64,9 @@ def _apply_operations(obj: Object, body: Any) -> Object:
 
 
 def _tests_absence(obj: Object, operation: dict[str, Any]) -> bool:
-    """``test`` for null holds for a key that is absent (evanphx/json-patch, which kube-apiserver uses)."""
+    """Return True for a ``test`` of an absent key against null, which passes in kube-apiserver's JSON Patch
+    library.
+    """
     if operation.get("op") != "test" or operation.get("value") is not None:
         return False
     pointer = jsonpointer.JsonPointer(str(operation.get("path", "")))

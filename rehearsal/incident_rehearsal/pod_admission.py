@@ -1,7 +1,6 @@
-"""What keeps a pod from being created at all: its ServiceAccount is missing, or Pod Security forbids what it asks for.
+"""The ``ServiceAccount`` and ``PodSecurity`` admission plugins, with their real messages.
 
-With the words of the admission plugins ``ServiceAccount`` and ``PodSecurity``, as far as level ``baseline`` has rules
-about privileged containers and the node's network.
+Only the ``baseline`` rules for privileged containers and host networking are modelled.
 """
 
 from __future__ import annotations
@@ -14,23 +13,25 @@ from incident_commander.ports import Object
 from incident_rehearsal.objects import dig, labels_of, name_of, namespace_of
 from incident_rehearsal.store import Store
 
-_LEVEL = "pod-security.kubernetes.io/enforce"
+_ENFORCE_LABEL = "pod-security.kubernetes.io/enforce"
 
 
 def admit_pod(store: Store, pod: Object) -> None:
-    """Raises ``Forbidden``."""
-    place, account = namespace_of(pod) or "", dig(pod, "spec", "serviceAccountName") or "default"
-    # The controller manager gives every namespace the account default.
-    if account != "default" and store.get(SERVICE_ACCOUNT, place, account) is None:
-        missing = f'error looking up service account {place}/{account}: serviceaccount "{account}" not found'
+    """Raise ``Forbidden`` if the pod's ServiceAccount is missing or the pod violates Pod Security."""
+    namespace_name, account = namespace_of(pod) or "", dig(pod, "spec", "serviceAccountName") or "default"
+    # Every namespace has a ServiceAccount named "default".
+    if account != "default" and store.get(SERVICE_ACCOUNT, namespace_name, account) is None:
+        missing = f'error looking up service account {namespace_name}/{account}: serviceaccount "{account}" not found'
         raise errors.Forbidden(f'pods "{name_of(pod)}" is forbidden: {missing}')
-    namespace = store.get(NAMESPACE, None, place)
-    level = labels_of(namespace).get(_LEVEL, "privileged") if namespace is not None else "privileged"
-    if level != "privileged" and (found := ", ".join(_violations(pod))):
-        raise errors.Forbidden(f'pods "{name_of(pod)}" is forbidden: violates PodSecurity "{level}:latest": {found}')
+    namespace = store.get(NAMESPACE, None, namespace_name)
+    level = labels_of(namespace).get(_ENFORCE_LABEL, "privileged") if namespace is not None else "privileged"
+    if level != "privileged" and (violations := ", ".join(_find_violations(pod))):
+        raise errors.Forbidden(
+            f'pods "{name_of(pod)}" is forbidden: violates PodSecurity "{level}:latest": {violations}'
+        )
 
 
-def _violations(pod: Object) -> Iterator[str]:
+def _find_violations(pod: Object) -> Iterator[str]:
     if dig(pod, "spec", "hostNetwork"):
         yield "host namespaces (hostNetwork=true)"
     for container in dig(pod, "spec", "containers") or []:

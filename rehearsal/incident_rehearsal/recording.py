@@ -1,4 +1,4 @@
-"""One rehearsed incident, recorded as it was lived: what was stored when, and when the workload was well again."""
+"""Recording of a simulated incident: its alerts, stored states, notifications and recovery time."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
 
 LONGEST_SECONDS = 2 * 3600.0
-_AFTERWARDS_SECONDS = 60.0
+_FOLLOW_UP_SECONDS = 60.0
 
 
 @dataclass(slots=True)
 class Phone:
-    """Of who is on call: it is told what people are told where there is no NotificationPolicy."""
+    """A destination that collects the notifications that on-call would receive without a NotificationPolicy."""
 
     clock: Clock
     messages: list[tuple[datetime, Notice]] = field(default_factory=list)
@@ -34,7 +34,7 @@ class Phone:
 
 @dataclass(slots=True)
 class Recording:
-    """Everything that can be told about one incident afterwards. Times are the cluster's."""
+    """The history of one simulated incident, in virtual time."""
 
     scenario: Scenario
     system: RehearsedSystem
@@ -46,32 +46,32 @@ class Recording:
     states: list[tuple[datetime, Incident]] = field(default_factory=list)
     """Every stored state of the Incident."""
     before: Any = None
-    """What a remediation may change, as it was when the Incident was stored."""
+    """The workload's replica count and pod template when the Incident was created."""
     well_at: datetime | None = None
-    """When the workload had all its replicas again after the (last) patch."""
+    """When all replicas were available again after the fix."""
 
     def first(self, *phases: Phase) -> tuple[datetime, Incident] | None:
-        """The first stored state in one of the phases."""
+        """Return the first stored state in any of the phases, or None."""
         return next(((at, incident) for at, incident in self.states if incident.status.phase in phases), None)
 
     @property
     def last(self) -> Incident:
-        """The Incident as it ended. Raises ``IndexError`` when there never was one."""
+        """The Incident's final state. Raises ``IndexError`` if none was created."""
         return self.states[-1][1]
 
     @property
     def unchanged(self) -> bool:
-        """Whether the workload is as it was before anything was done about it."""
+        """Whether the replica count and pod template are the same as before remediation."""
         return bool(self.stage.template() == self.before)
 
     @property
     def applied(self) -> Attempt | None:
-        """The first attempt, as it was when it had been applied."""
+        """The first attempt, as stored when verification started."""
         verifying = self.first(Phase.VERIFYING)
         return verifying[1].status.execution.attempts[0] if verifying is not None else None
 
     def notice(self, event: WatchEvent) -> None:
-        """Keep what is to be told."""
+        """Record a change of the Incident, or the workload's recovery."""
         now = self.system.world.clock.now()
         if event.kind == INCIDENT and event.type is not WatchType.DELETED:
             if not self.states:
@@ -81,13 +81,13 @@ class Recording:
             self.well_at = now
 
     async def take(self, payload: dict[str, Any]) -> None:
-        """The webhook: keep the notification, and hand it on."""
+        """Record a webhook payload and forward it to the gateway."""
         self.alerts.append((self.system.world.clock.now(), payload))
         await self.system.receive(payload)
 
 
 async def record(scenario: Scenario, seed: int, mode: Mode = Mode.AUTO) -> Recording:
-    """Play a scenario through, from the first quiet minute to a minute after the end of its Incident."""
+    """Run a scenario until one minute after its Incident has finished."""
     world = World(seed)
     stage = scenario.prepare(world)
     phone = Phone(world.clock)
@@ -96,5 +96,5 @@ async def record(scenario: Scenario, seed: int, mode: Mode = Mode.AUTO) -> Recor
     system.engine.receiver = recording.take
     world.api.store.watch(recording.notice)
     recording.ended = await system.engine.run(seconds=LONGEST_SECONDS, until=system.settled)
-    await system.engine.run(seconds=_AFTERWARDS_SECONDS)
+    await system.engine.run(seconds=_FOLLOW_UP_SECONDS)
     return recording

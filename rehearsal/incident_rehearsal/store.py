@@ -1,4 +1,4 @@
-"""What an etcd holds: objects under one revision counter, and everybody who watches them."""
+"""The simulated etcd: objects with a global revision counter, and watches."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class WatchType(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class WatchEvent:
-    """One change. ``object`` is the state after it (before it, for a deletion); ``old`` the state before."""
+    """A change. ``object`` is the new state (the last one, for a deletion) and ``old`` the previous state."""
 
     type: WatchType
     kind: Kind
@@ -34,7 +34,7 @@ class WatchEvent:
 
     @property
     def key(self) -> Key:
-        """(namespace or "", name)."""
+        """The object's namespace (empty if cluster-scoped) and name."""
         return namespace_of(self.object) or "", name_of(self.object)
 
 
@@ -42,7 +42,7 @@ Watcher = Callable[[WatchEvent], None]
 
 
 class Store:
-    """Objects by kind and key. What is stored is never changed in place."""
+    """Objects by kind and key. Stored objects are never modified in place."""
 
     def __init__(self) -> None:
         self.revision = 1000
@@ -51,22 +51,22 @@ class Store:
         self._watchers: list[Watcher] = []
 
     def watch(self, watcher: Watcher) -> None:
-        """Tell ``watcher`` of every change from now on, at once and in order."""
+        """Call ``watcher`` synchronously for every future change."""
         self._watchers.append(watcher)
 
     def get(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
-        """The stored object itself (not a copy), or None."""
+        """Return the stored object (not a copy), or None."""
         return self._objects.get(kind.resource, {}).get((namespace or "", name))
 
     def scan(self, kind: Kind, namespace: str | None = None) -> Iterator[Object]:
-        """Stored objects (not copies) in the order of their keys, as a list answers."""
+        """Yield the stored objects (not copies) of a kind, sorted by key."""
         objects = self._objects.get(kind.resource, {})
         for key in list(self._order.get(kind.resource, ())):
             if namespace is None or key[0] == namespace:
                 yield objects[key]
 
     def everything(self) -> Iterator[tuple[str, Object]]:
-        """All objects with their ``Kind.resource``, in a stable order."""
+        """Yield all objects with their ``Kind.resource``, in a stable order."""
         for resource in sorted(self._objects):
             for key in self._order[resource]:
                 yield resource, self._objects[resource][key]
@@ -81,17 +81,17 @@ class Store:
         if old is None:
             bisect.insort(self._order.setdefault(kind.resource, []), key)
         objects[key] = obj
-        self._tell(WatchEvent(WatchType.ADDED if old is None else WatchType.MODIFIED, kind, obj, old))
+        self._notify_watchers(WatchEvent(WatchType.ADDED if old is None else WatchType.MODIFIED, kind, obj, old))
         return obj
 
     def remove(self, kind: Kind, obj: Object) -> None:
-        """Take an object out."""
+        """Remove an object."""
         self.revision += 1
         key = (namespace_of(obj) or "", name_of(obj))
         del self._objects[kind.resource][key]
         self._order[kind.resource].remove(key)
-        self._tell(WatchEvent(WatchType.DELETED, kind, obj, obj))
+        self._notify_watchers(WatchEvent(WatchType.DELETED, kind, obj, obj))
 
-    def _tell(self, event: WatchEvent) -> None:
+    def _notify_watchers(self, event: WatchEvent) -> None:
         for watcher in self._watchers:
             watcher(event)

@@ -1,6 +1,6 @@
-"""Structural schemas of the project's own CRDs: pruning, defaults and validation as apiextensions does them.
+"""Pruning, defaulting and validation of the project's custom resources, as in apiextensions.
 
-CEL rules (``x-kubernetes-validations``) are not evaluated; the functional tests hold a real API server to those.
+CEL rules (``x-kubernetes-validations``) are not evaluated. Functional tests check them on a real API server.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _TYPES: Mapping[str, tuple[type, ...]] = {
 
 
 def prune(value: Any, schema: Schema) -> None:
-    """Remove what the schema does not know, and fill in its defaults, in place."""
+    """Remove unknown fields and apply the schema's defaults, in place."""
     if schema.get("x-kubernetes-preserve-unknown-fields"):
         return
     if isinstance(value, dict):
@@ -46,7 +46,7 @@ def prune(value: Any, schema: Schema) -> None:
 
 
 def prune_object(obj: Object, schema: Schema) -> None:
-    """The same for a whole object; metadata is not the schema's."""
+    """Prune and default an object in place, except for its apiVersion, kind and metadata."""
     for key in list(obj):
         if key in ("apiVersion", "kind", "metadata"):
             continue
@@ -58,38 +58,38 @@ def prune_object(obj: Object, schema: Schema) -> None:
 
 
 def complaints(obj: Object, schema: Schema) -> Iterator[str]:
-    """What the schema says against an object, in the API server's words."""
+    """Yield an object's schema violations, with the API server's messages."""
     for key, inner in schema.get("properties", {}).items():
         if key in ("apiVersion", "kind", "metadata"):
             continue
         if key in obj:
-            yield from _check(obj[key], inner, key)
+            yield from _validate_value(obj[key], inner, key)
         elif key in schema.get("required", ()):
             yield f"{key}: Required value"
 
 
-def _check(value: Any, schema: Schema, path: str) -> Iterator[str]:
+def _validate_value(value: Any, schema: Schema, path: str) -> Iterator[str]:
     if value is None and schema.get("nullable"):
         return
     expected = schema.get("type", "")
-    fits = isinstance(value, _TYPES.get(expected, (object,)))
-    if not fits or (isinstance(value, bool) and expected in ("integer", "number")):
+    has_expected_type = isinstance(value, _TYPES.get(expected, (object,)))
+    if not has_expected_type or (isinstance(value, bool) and expected in ("integer", "number")):
         yield f'{path}: Invalid value: "{type(value).__name__}": {path} in body must be of type {expected}'
         return
     if "enum" in schema and value not in schema["enum"]:
         supported = ", ".join(json.dumps(item) for item in schema["enum"])
         yield f"{path}: Unsupported value: {json.dumps(value)}: supported values: {supported}"
     if isinstance(value, str):
-        yield from _text(value, schema, path)
+        yield from _validate_string(value, schema, path)
     elif isinstance(value, (int, float)):
-        yield from _number(value, schema, path)
+        yield from _validate_number(value, schema, path)
     elif isinstance(value, list):
-        yield from _items(value, schema, path)
+        yield from _validate_array(value, schema, path)
     elif isinstance(value, dict):
-        yield from _fields(value, schema, path)
+        yield from _validate_object(value, schema, path)
 
 
-def _text(value: str, schema: Schema, path: str) -> Iterator[str]:
+def _validate_string(value: str, schema: Schema, path: str) -> Iterator[str]:
     if len(value) > schema.get("maxLength", len(value)):
         yield f"{path}: Too long: may not be more than {schema['maxLength']} bytes"
     if len(value) < schema.get("minLength", 0):
@@ -98,20 +98,20 @@ def _text(value: str, schema: Schema, path: str) -> Iterator[str]:
         yield f"{path}: Invalid value: {json.dumps(value)}: {path} in body should match '{schema['pattern']}'"
 
 
-def _number(value: float, schema: Schema, path: str) -> Iterator[str]:
+def _validate_number(value: float, schema: Schema, path: str) -> Iterator[str]:
     if value < schema.get("minimum", value):
         yield f"{path}: Invalid value: {value}: {path} in body should be greater than or equal to {schema['minimum']}"
     if value > schema.get("maximum", value):
         yield f"{path}: Invalid value: {value}: {path} in body should be less than or equal to {schema['maximum']}"
 
 
-def _items(value: list[Any], schema: Schema, path: str) -> Iterator[str]:
+def _validate_array(value: list[Any], schema: Schema, path: str) -> Iterator[str]:
     if len(value) > schema.get("maxItems", len(value)):
         yield f"{path}: Too many: {len(value)}: must have at most {schema['maxItems']} items"
     if len(value) < schema.get("minItems", 0):
         yield f"{path}: Invalid value: {len(value)}: {path} in body should have at least {schema['minItems']} items"
     for number, item in enumerate(value):
-        yield from _check(item, schema.get("items", {}), f"{path}[{number}]")
+        yield from _validate_value(item, schema.get("items", {}), f"{path}[{number}]")
     keys = schema.get("x-kubernetes-list-map-keys", ())
     seen = [tuple(item.get(key) for key in keys) for item in value if isinstance(item, dict)] if keys else []
     for number, key in enumerate(seen):
@@ -119,7 +119,7 @@ def _items(value: list[Any], schema: Schema, path: str) -> Iterator[str]:
             yield f"{path}[{number}]: Duplicate value: {json.dumps(dict(zip(keys, key, strict=True)))}"
 
 
-def _fields(value: dict[str, Any], schema: Schema, path: str) -> Iterator[str]:
+def _validate_object(value: dict[str, Any], schema: Schema, path: str) -> Iterator[str]:
     if len(value) > schema.get("maxProperties", len(value)):
         yield f"{path}: Too many: {len(value)}: must have at most {schema['maxProperties']} items"
     for key in schema.get("required", ()):
@@ -129,4 +129,4 @@ def _fields(value: dict[str, Any], schema: Schema, path: str) -> Iterator[str]:
     for key, item in value.items():
         inner = properties.get(key, extra)
         if isinstance(inner, Mapping):
-            yield from _check(item, inner, f"{path}.{key}")
+            yield from _validate_value(item, inner, f"{path}.{key}")

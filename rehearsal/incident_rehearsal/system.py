@@ -1,6 +1,6 @@
-"""The whole system on a rehearsed cluster: gateway, coordinator, executor and six agents, each as a process of its own.
+"""The operator on a simulated cluster: gateway, coordinator, executor and six agents as separate processes.
 
-The same code as on a real cluster, with the same separate identities; only the ports differ.
+They run the production code with the production identities. Only the adapters differ.
 """
 
 from __future__ import annotations
@@ -49,18 +49,18 @@ COORDINATOR, EXECUTOR, GATEWAY, NOTIFIER = "coordinator", "executor", "gateway",
 
 
 def policy(mode: Mode, *, name: str = "rehearsal", **spec: Any) -> RemediationPolicy:
-    """A policy for every namespace that allows every action; ``spec`` overrides fields."""
+    """Build a policy that allows every action in every namespace. ``spec`` overrides its fields."""
     fields = {"mode": mode, "actions": list(ActionName)} | spec
     return RemediationPolicy(metadata=ObjectMeta(name=name), spec=RemediationPolicySpec(**fields))
 
 
 def key_of(seed: int, agent: str) -> SigningKey:
-    """The signing key of an agent, derived from the seed so that a rehearsal repeats to the byte."""
+    """Derive an agent's signing key from the seed, so that simulations are reproducible."""
     return SigningKey.from_seed(hashlib.sha256(f"incident-commander/rehearsal/{seed}/{agent}".encode()).digest())
 
 
 class RehearsedSystem:
-    """All processes in a world. A component's name is its user; an agent's component is called as its role."""
+    """All operator processes in a world. Each agent's component is named after its role."""
 
     def __init__(
         self,
@@ -81,27 +81,27 @@ class RehearsedSystem:
         self.rules = Rules(tuple(notify), build_default_policy(destinations))
         self.disabled_actions = disabled_actions
         self.doubts: Sequence[str] = ()
-        """``Cause/runbook`` of those that failed before, as if the records said so."""
+        """``Cause/runbook`` entries for Runbooks to treat as having failed before."""
         self.engine = Engine(world)
         self.runbooks = builtin_runbooks()
         for entry in policies:
             world.apply(REMEDIATION_POLICY, None, entry.to_json())
         for role in roles:
-            self._install(role)
-        self.engine.add(COORDINATOR, self._coordinator)
-        self.engine.add(EXECUTOR, self._executor)
+            self._register_agent(role)
+        self.engine.add(COORDINATOR, self._build_coordinator)
+        self.engine.add(EXECUTOR, self._build_executor)
         if destinations:
-            self.engine.add("problem-monitor", self._problem_monitor)
+            self.engine.add("problem-monitor", self._build_problem_monitor)
         for name in destinations:
-            self.engine.add(f"{NOTIFIER}-{name}", partial(self._delivery, name))
+            self.engine.add(f"{NOTIFIER}-{name}", partial(self._build_delivery, name))
         for role in roles:
             self.engine.add(role.value, self.agent(role))
         self.journals = remember(world.api.store, world.clock)
-        self._gateway = self._receiver()
+        self._gateway = self._build_receiver()
         self.engine.receiver = self.receive
 
     def incidents(self, namespace: str | None = None) -> list[Incident]:
-        """All Incidents as they are stored."""
+        """Return the stored Incidents of one namespace or of all."""
         return [
             Incident.model_validate(obj)
             for obj in self.world.api.store.scan(INCIDENT)
@@ -109,12 +109,12 @@ class RehearsedSystem:
         ]
 
     def settled(self) -> bool:
-        """Whether there are Incidents and all of them have ended."""
+        """Return True if there is at least one Incident and all are in a terminal phase."""
         phases = [dig(obj, "status", "phase") or Phase.PENDING for obj in self.world.api.store.scan(INCIDENT)]
         return bool(phases) and all(Phase(phase).terminal for phase in phases)
 
     def agent(self, role: Role) -> Callable[[], AgentRunner]:
-        """Builds an agent's process."""
+        """Return a factory for an agent's process."""
         user, name = agent_account(role.value), role.value
 
         def build() -> AgentRunner:
@@ -134,35 +134,35 @@ class RehearsedSystem:
 
         return build
 
-    def _install(self, role: Role) -> None:
+    def _register_agent(self, role: Role) -> None:
         now = self.world.clock.now()
         key = key_of(self._key_seed, role.value).public_key(now - timedelta(days=1), now + timedelta(days=365))
         spec = AgentSpec(role=role, service_account=f"agent-{role.value}", public_keys=[key])
         self.world.apply(AGENT, None, Agent(metadata=ObjectMeta(name=role.value), spec=spec).to_json())
 
-    def _coordinator(self) -> Coordinator:
+    def _build_coordinator(self) -> Coordinator:
         user = service_account(COORDINATOR)
         return Coordinator(
             cluster=self.world.cluster(user),
             metrics=self.world.metrics(user),
             clock=self.world.clock,
             destinations=self.destinations.keys(),
-            audience=lambda incident: frozenset(one.metadata.name for one in self.rules.of(incident)),
+            audience=lambda incident: frozenset(rule.metadata.name for rule in self.rules.of(incident)),
             settled=lambda incident: find_idle_cursors(self.rules, incident, self.destinations, self.world.clock.now()),
             doubts=lambda: self.doubts,
         )
 
-    def _problem_monitor(self) -> ProblemMonitor:
+    def _build_problem_monitor(self) -> ProblemMonitor:
         world, user = self.world, service_account(COORDINATOR)
         return ProblemMonitor(world.cluster(user), world.metrics(user), world.clock, world.alertmanager.alert_states)
 
-    def _delivery(self, name: str) -> Delivery:
-        """It has the coordinator's identity, and can die alone."""
+    def _build_delivery(self, name: str) -> Delivery:
+        """Build a destination's delivery worker, which has the coordinator's identity but crashes independently."""
         cluster = self.world.cluster(service_account(COORDINATOR))
-        to = self.destinations[name]
+        destination = self.destinations[name]
         return Delivery(
             name,
-            to,
+            destination,
             cluster=cluster,
             clock=self.world.clock,
             telemetry=NullTelemetry(),
@@ -170,20 +170,22 @@ class RehearsedSystem:
             history=Memory(cluster, self.world.clock.now, OPERATOR_NAMESPACE),
         )
 
-    def _executor(self) -> Executor:
+    def _build_executor(self) -> Executor:
         settings = ExecutorSettings(disabled_actions=self.disabled_actions)
         cluster = self.world.cluster(service_account(EXECUTOR))
         history = Memory(cluster, self.world.clock.now, OPERATOR_NAMESPACE)
         executor = Executor(cluster=cluster, clock=self.world.clock, settings=settings, history=history)
         for stored in self.world.api.store.scan(INCIDENT):
             executor.claims.saw(None, stored)
-        self.world.api.store.watch(lambda it: executor.claims.saw(it.type, it.object) if it.kind is INCIDENT else None)
+        self.world.api.store.watch(
+            lambda event: executor.claims.saw(event.type, event.object) if event.kind is INCIDENT else None
+        )
         return executor
 
-    def _receiver(self) -> Receiver:
+    def _build_receiver(self) -> Receiver:
         cluster = self.world.cluster(service_account(GATEWAY))
         return Receiver(cluster, self.world.clock, GatewaySettings(), GatewayMetrics())
 
     async def receive(self, payload: dict[str, Any]) -> None:
-        """What the gateway does with a notification, without HTTP."""
+        """Pass an Alertmanager notification to the gateway, bypassing HTTP."""
         await self._gateway.receive(parse_notification(json.dumps(payload).encode(), self.world.clock.now()))

@@ -1,4 +1,4 @@
-"""What the API server refuses: the rules that a remediation could run into, with its own messages."""
+"""The API server's validation rules that a remediation could violate, with their real messages."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9]
 _LABEL_VALUE = re.compile(r"(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?")
 _IMMUTABLE = "field is immutable"
 
-_TEMPLATES: Mapping[str, tuple[str, ...]] = {
+_POD_SPEC_PATHS: Mapping[str, tuple[str, ...]] = {
     "pods": ("spec",),
     "deployments.apps": ("spec", "template", "spec"),
     "replicasets.apps": ("spec", "template", "spec"),
@@ -31,7 +31,7 @@ _TEMPLATES: Mapping[str, tuple[str, ...]] = {
     "jobs.batch": ("spec", "template", "spec"),
     "cronjobs.batch": ("spec", "jobTemplate", "spec", "template", "spec"),
 }
-_FROZEN: Mapping[str, tuple[str, ...]] = {
+_IMMUTABLE_FIELDS: Mapping[str, tuple[str, ...]] = {
     "deployments.apps": ("selector",),
     "replicasets.apps": ("selector",),
     "daemonsets.apps": ("selector",),
@@ -52,31 +52,31 @@ _POD_MUTABLE = frozenset({"activeDeadlineSeconds", "tolerations", "terminationGr
 
 
 def validate(kind: Kind, new: Object, old: Object | None, subresource: str | None = None) -> None:
-    """Raises ``Invalid`` with every complaint."""
-    found = list(_complaints(kind, new, old, subresource))
-    if found:
+    """Raise ``Invalid`` with all validation errors, if there are any."""
+    violations = list(_find_violations(kind, new, old, subresource))
+    if violations:
         qualified = f"{kind.kind}.{kind.group}" if kind.group else kind.kind
-        joined = found[0] if len(found) == 1 else f"[{', '.join(found)}]"
+        joined = violations[0] if len(violations) == 1 else f"[{', '.join(violations)}]"
         raise errors.Invalid(f'{qualified} "{new["metadata"].get("name", "")}" is invalid: {joined}')
 
 
-def _complaints(kind: Kind, new: Object, old: Object | None, subresource: str | None) -> Iterator[str]:
-    yield from _metadata(new)
+def _find_violations(kind: Kind, new: Object, old: Object | None, subresource: str | None) -> Iterator[str]:
+    yield from _validate_metadata(new)
     schema = schemas().get(kind.resource) if kind.group == GROUP else None
     if schema is not None:
         yield from complaints(new, schema)
         return
     if subresource == "status":
         return
-    path = _TEMPLATES.get(kind.resource)
+    path = _POD_SPEC_PATHS.get(kind.resource)
     if path is not None:
-        yield from _pod_spec(dig(new, *path) or {}, ".".join(path))
-    yield from _SPECIFIC.get(kind.resource, _nothing)(new)
+        yield from _validate_pod_spec(dig(new, *path) or {}, ".".join(path))
+    yield from _VALIDATORS.get(kind.resource, _accept_any)(new)
     if old is not None:
-        yield from _changes(kind, new, old, subresource)
+        yield from _validate_update(kind, new, old, subresource)
 
 
-def _metadata(new: Object) -> Iterator[str]:
+def _validate_metadata(new: Object) -> Iterator[str]:
     name = str(new["metadata"].get("name", ""))
     if not _NAME.fullmatch(name) or len(name) > 253:
         yield (
@@ -91,25 +91,25 @@ def _metadata(new: Object) -> Iterator[str]:
         yield "metadata.annotations: Too long: may not be more than 262144 bytes"
 
 
-def _pod_spec(spec: Mapping[str, Any], path: str) -> Iterator[str]:
+def _validate_pod_spec(spec: Mapping[str, Any], path: str) -> Iterator[str]:
     containers = spec.get("containers") or []
     if not containers:
         yield f"{path}.containers: Required value"
     seen: set[str] = set()
     for number, container in enumerate(containers):
-        where = f"{path}.containers[{number}]"
+        container_path = f"{path}.containers[{number}]"
         name = str(container.get("name", ""))
         if not name:
-            yield f"{where}.name: Required value"
+            yield f"{container_path}.name: Required value"
         elif name in seen:
-            yield f'{where}.name: Duplicate value: "{name}"'
+            yield f'{container_path}.name: Duplicate value: "{name}"'
         seen.add(name)
         if not container.get("image"):
-            yield f"{where}.image: Required value"
-        yield from _resources(container.get("resources") or {}, f"{where}.resources")
+            yield f"{container_path}.image: Required value"
+        yield from _validate_resources(container.get("resources") or {}, f"{container_path}.resources")
 
 
-def _resources(resources: Mapping[str, Any], path: str) -> Iterator[str]:
+def _validate_resources(resources: Mapping[str, Any], path: str) -> Iterator[str]:
     limits, requests = resources.get("limits") or {}, resources.get("requests") or {}
     for group, values in (("limits", limits), ("requests", requests)):
         for key, value in values.items():
@@ -130,7 +130,7 @@ def _resources(resources: Mapping[str, Any], path: str) -> Iterator[str]:
             )
 
 
-def _workload(new: Object) -> Iterator[str]:
+def _validate_workload(new: Object) -> Iterator[str]:
     spec = new["spec"]
     replicas = spec.get("replicas", 0)
     if not isinstance(replicas, int) or isinstance(replicas, bool):
@@ -147,7 +147,7 @@ def _workload(new: Object) -> Iterator[str]:
         )
 
 
-def _autoscaler(new: Object) -> Iterator[str]:
+def _validate_autoscaler(new: Object) -> Iterator[str]:
     low, high = new["spec"].get("minReplicas", 1), new["spec"].get("maxReplicas", 0)
     if high < 1:
         yield f"spec.maxReplicas: Invalid value: {high}: must be greater than 0"
@@ -155,13 +155,13 @@ def _autoscaler(new: Object) -> Iterator[str]:
         yield f"spec.maxReplicas: Invalid value: {high}: must be greater than or equal to `minReplicas`"
 
 
-def _nothing(_new: Object) -> Iterator[str]:
+def _accept_any(_new: Object) -> Iterator[str]:
     return iter(())
 
 
-def _changes(kind: Kind, new: Object, old: Object, subresource: str | None) -> Iterator[str]:
+def _validate_update(kind: Kind, new: Object, old: Object, subresource: str | None) -> Iterator[str]:
     spec, before = new.get("spec") or {}, old.get("spec") or {}
-    for field in _FROZEN.get(kind.resource, ()):
+    for field in _IMMUTABLE_FIELDS.get(kind.resource, ()):
         if spec.get(field) != before.get(field):
             yield f"spec.{field}: Invalid value: {json.dumps(spec.get(field))}: {_IMMUTABLE}"
     if kind.resource == "statefulsets.apps" and any(
@@ -176,7 +176,7 @@ def _changes(kind: Kind, new: Object, old: Object, subresource: str | None) -> I
         if qos_class(new) != qos_class(old):
             text = "Pod QOS Class may not change as a result of resizing"
             yield f"spec: Invalid value: {json.dumps(qos_class(old))}: {text}"
-    elif kind.resource == "pods" and _fixed_part(spec) != _fixed_part(before):
+    elif kind.resource == "pods" and _select_immutable_fields(spec) != _select_immutable_fields(before):
         yield (
             "spec: Forbidden: pod updates may not change fields other than `spec.containers[*].image`,"
             "`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to "
@@ -185,17 +185,17 @@ def _changes(kind: Kind, new: Object, old: Object, subresource: str | None) -> I
         )
 
 
-def _fixed_part(spec: Mapping[str, Any]) -> Mapping[str, Any]:
-    """A pod's spec without what an update may change."""
+def _select_immutable_fields(spec: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a pod spec without the fields that an update may change."""
     fixed = copy_json({key: value for key, value in spec.items() if key not in _POD_MUTABLE})
     for container in fixed.get("containers") or []:
         container.pop("image", None)
     return dict(fixed)
 
 
-_SPECIFIC: Mapping[str, Callable[[Object], Iterator[str]]] = {
-    "deployments.apps": _workload,
-    "replicasets.apps": _workload,
-    "statefulsets.apps": _workload,
-    "horizontalpodautoscalers.autoscaling": _autoscaler,
+_VALIDATORS: Mapping[str, Callable[[Object], Iterator[str]]] = {
+    "deployments.apps": _validate_workload,
+    "replicasets.apps": _validate_workload,
+    "statefulsets.apps": _validate_workload,
+    "horizontalpodautoscalers.autoscaling": _validate_autoscaler,
 }

@@ -1,4 +1,4 @@
-"""A whole cluster that lives in memory: API server, controllers, kubelets, Prometheus, Alertmanager."""
+"""An in-memory cluster: API server, controllers, kubelets, Prometheus and Alertmanager."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ ADMIN = "system:admin"
 
 
 class World:
-    """Everything outside of the project, for one rehearsal. The same seed gives the same world to the byte."""
+    """The external systems of one simulation. The same seed reproduces the same run."""
 
     def __init__(self, seed: int, *, rules: Sequence[Rule] = DEFAULT_RULES, start: datetime = EPOCH) -> None:
         self.seed = seed
@@ -57,7 +57,7 @@ class World:
             DaemonSetController(self.api),
             JobController(self.api),
             CronJobController(self.api),
-            AutoscalerController(self.api, self._cpu_of),
+            AutoscalerController(self.api, self._get_pod_cpu_usage),
             EndpointSliceController(self.api),
             NodeLifecycleController(self.api),
             DisruptionController(self.api),
@@ -75,58 +75,60 @@ class World:
         self.prometheus.start(rules)
 
     def cluster(self, user: str = ADMIN) -> RehearsedCluster:
-        """The cluster as an identity sees it."""
+        """Return a Kubernetes client for a user."""
         return RehearsedCluster(self.api, self.kubelet, self.audit, self.faults, self._latency, user)
 
     def metrics(self, user: str = ADMIN) -> RehearsedMetrics:
-        """Prometheus as an identity uses it."""
+        """Return a Prometheus client for a user."""
         return RehearsedMetrics(self.prometheus, self.clock, self.faults, user)
 
     def add_namespace(self, name: str, *, managed: bool = False) -> Object:
-        """A namespace; ``managed`` opts it in to remediation."""
+        """Create a namespace. ``managed`` opts it in to remediation."""
         labels = {LABEL_MANAGED: "true"} if managed else {}
         return self.api.create(NAMESPACE, None, {"metadata": {"name": name, "labels": labels}})
 
     def add_node(
         self, name: str, *, cpu: str = "4", memory: str = "8Gi", labels: Mapping[str, str] | None = None
     ) -> None:
-        """A ready node."""
+        """Create a ready node."""
         body = {"metadata": {"name": name, "labels": {"kubernetes.io/hostname": name, **(labels or {})}}, "spec": {}}
         node = self.api.create(NODE, None, body)
-        room = {"cpu": cpu, "memory": memory, "pods": "110"}
+        capacity = {"cpu": cpu, "memory": memory, "pods": "110"}
         self.api.change_status(
-            NODE, node, {"capacity": room, "allocatable": room, "conditions": self._node_conditions(ready=True)}
+            NODE,
+            node,
+            {"capacity": capacity, "allocatable": capacity, "conditions": self._build_node_conditions(ready=True)},
         )
 
     def lose_node(self, name: str) -> None:
-        """The node's kubelet stops reporting: Ready becomes Unknown."""
+        """Make a node unreachable, so that its Ready condition becomes Unknown."""
         self.kubelet.lose(name)
-        self._report_node(name, ready=False)
+        self._set_node_readiness(name, ready=False)
 
     def regain_node(self, name: str) -> None:
-        """The node reports again."""
-        self._report_node(name, ready=True)
+        """Make an unreachable node ready again."""
+        self._set_node_readiness(name, ready=True)
         self.kubelet.regain(name)
 
     def press_node(self, name: str, type_: str = "MemoryPressure") -> None:
-        """The node's kubelet reports that it runs short; until it is told otherwise."""
+        """Set a pressure condition on a node."""
         node = self.api.get(NODE, None, name)
-        told = {"status": "True", "reason": f"KubeletHas{type_}", "lastTransitionTime": kube_time(self.clock.now())}
-        conditions = [{**c, **told} if c["type"] == type_ else c for c in node["status"]["conditions"]]
+        pressure = {"status": "True", "reason": f"KubeletHas{type_}", "lastTransitionTime": kube_time(self.clock.now())}
+        conditions = [{**c, **pressure} if c["type"] == type_ else c for c in node["status"]["conditions"]]
         self.api.change_status(NODE, node, {**node["status"], "conditions": conditions})
 
     def apply(self, kind: Kind, namespace: str | None, body: Object) -> Object:
-        """Create an object as the administrator, at once."""
+        """Create an object as the administrator, without latency."""
         return self.api.create(kind, namespace, body)
 
     def kubectl_apply(self, kind: Kind, namespace: str | None, body: Object) -> Object:
-        """Create an object as ``kubectl apply`` does, which notes with it what it wrote."""
-        told = json.dumps({"apiVersion": kind.api_version, "kind": kind.kind, **body}, sort_keys=True)
-        meta = {**body["metadata"], "annotations": {LAST_APPLIED: told}}
+        """Create an object like ``kubectl apply``, with the last-applied-configuration annotation."""
+        last_applied = json.dumps({"apiVersion": kind.api_version, "kind": kind.kind, **body}, sort_keys=True)
+        meta = {**body["metadata"], "annotations": {LAST_APPLIED: last_applied}}
         return self.api.create(kind, namespace, {**body, "metadata": meta}, manager="kubectl-client-side-apply")
 
     def edit(self, kind: Kind, namespace: str | None, name: str, **fields: Any) -> Object:
-        """Replace top-level fields (``spec``, ``data``) of an object as somebody outside, at once."""
+        """Replace top-level fields such as ``spec`` or ``data``, like ``kubectl edit``."""
         return self.api.change(kind, namespace, name, lambda old: {**old, **fields}, manager="kubectl-edit")
 
     def label(self, kind: Kind, namespace: str | None, name: str, labels: Mapping[str, str]) -> None:
@@ -141,18 +143,18 @@ class World:
         else:
             self.edit(CONFIG_MAP, namespace, name, data=dict(data))
 
-    def _cpu_of(self, namespace: str, pod: str) -> float | None:
+    def _get_pod_cpu_usage(self, namespace: str, pod: str) -> float | None:
         used = [c.cores for p, c in self.kubelet.running() if (namespace_of(p), name_of(p)) == (namespace, pod)]
         return sum(used) if used else None
 
-    def _report_node(self, name: str, *, ready: bool) -> None:
+    def _set_node_readiness(self, name: str, *, ready: bool) -> None:
         node = self.api.get(NODE, None, name)
-        self.api.change_status(NODE, node, {**node["status"], "conditions": self._node_conditions(ready=ready)})
+        self.api.change_status(NODE, node, {**node["status"], "conditions": self._build_node_conditions(ready=ready)})
 
-    def _node_conditions(self, *, ready: bool) -> list[dict[str, Any]]:
+    def _build_node_conditions(self, *, ready: bool) -> list[dict[str, Any]]:
         now = kube_time(self.clock.now())
         pressures = ("MemoryPressure", "DiskPressure", "PIDPressure")
-        quiet = [
+        no_pressure = [
             {
                 "type": type_,
                 "status": "False",
@@ -170,4 +172,4 @@ class World:
                 "reason": "NodeStatusUnknown",
                 "message": "Kubelet stopped posting node status.",
             }
-        return [*quiet, {"type": "Ready", **state, "lastTransitionTime": now}]
+        return [*no_pressure, {"type": "Ready", **state, "lastTransitionTime": now}]

@@ -1,4 +1,4 @@
-"""What happens to an object between a request and the store."""
+"""Normalisation and checks that the API server applies before it stores an object."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ BY_RESOURCE = {kind.resource: kind for kind in ALL}
 
 
 def tidy(kind: Kind, obj: Object) -> None:
-    """Defaults, pruning, and no empty maps in metadata."""
+    """Prune unknown fields, apply defaults and drop empty metadata fields, in place."""
     schema = schemas().get(kind.resource) if kind.group == GROUP else None
     if schema is not None:
         prune_object(obj, schema)
@@ -27,16 +27,16 @@ def tidy(kind: Kind, obj: Object) -> None:
 
 
 def resized(old: Object, proposed: Object) -> Object:
-    """The pod with the proposed resources; everything else that was proposed is ignored."""
+    """Return the pod with the proposed container resources. Other proposed changes are ignored."""
     new: Object = copy_json(old)
-    wanted = {container.get("name"): container for container in dig(proposed, "spec", "containers") or []}
+    proposed_containers = {container.get("name"): container for container in dig(proposed, "spec", "containers") or []}
     for container in new["spec"]["containers"]:
-        container["resources"] = (wanted.get(container["name"]) or container).get("resources") or {}
+        container["resources"] = (proposed_containers.get(container["name"]) or container).get("resources") or {}
     return new
 
 
 def check_identity(kind: Kind, proposed: Object, old: Object) -> None:
-    """Raises ``Conflict`` or ``Invalid`` when a write is about another object, or another version of it."""
+    """Raise ``Conflict`` or ``Invalid`` if a write has a different name, namespace, UID or resourceVersion."""
     meta, before = proposed.get("metadata"), old["metadata"]
     if not isinstance(meta, dict):
         raise errors.Invalid("metadata must be an object", status=400, reason="BadRequest")
@@ -59,14 +59,14 @@ def check_identity(kind: Kind, proposed: Object, old: Object) -> None:
 
 
 def orphan(store: Store, owner: Object) -> None:
-    """Take the owner out of its dependants' references, so that they stay when it goes."""
+    """Remove the owner from its dependants' ownerReferences, so that they survive its deletion."""
     uid = owner["metadata"]["uid"]
     for resource, obj in list(store.everything()):
         references = obj["metadata"].get("ownerReferences") or []
-        kept = [reference for reference in references if reference["uid"] != uid]
-        if len(kept) != len(references):
+        remaining = [reference for reference in references if reference["uid"] != uid]
+        if len(remaining) != len(references):
             new: Object = copy_json(obj)
-            new["metadata"]["ownerReferences"] = kept
-            if not kept:
+            new["metadata"]["ownerReferences"] = remaining
+            if not remaining:
                 del new["metadata"]["ownerReferences"]
             store.put(BY_RESOURCE[resource], new)

@@ -1,1 +1,1 @@
-"""The controllers of a cluster: level-triggered, over the API-server model, with the real ones' words."""
+"""Level-triggered models of the Kubernetes controllers, with their real events and messages."""

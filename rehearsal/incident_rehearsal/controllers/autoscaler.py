@@ -20,11 +20,11 @@ from incident_rehearsal.objects import dig, is_ready, kube_time, labels_of, name
 from incident_rehearsal.store import Key, WatchEvent
 
 _PERIOD_SECONDS = 15.0
-_STABILISATION = timedelta(seconds=300)
+_STABILISATION_WINDOW = timedelta(seconds=300)
 _TOLERANCE = 0.1
-_DEFAULT_TARGET = 80
+_DEFAULT_TARGET_PERCENT = 80
 
-_WORKS = (
+_ACTIVE_CONDITIONS = (
     ("AbleToScale", True, "SucceededGetScale", "the HPA controller was able to get the target's current scale"),
     (
         "ScalingActive",
@@ -35,11 +35,11 @@ _WORKS = (
 )
 
 Usage = Callable[[str, str], float | None]
-"""CPU cores that a pod (namespace, name) uses now; None where that is not known."""
+"""Returns a pod's current CPU usage in cores by namespace and name, or None if unknown."""
 
 
 class AutoscalerController:
-    """Scales up at once, and down to the highest recommendation of the last five minutes."""
+    """Scales up immediately, and down to the highest recommendation of the last five minutes."""
 
     def __init__(self, api: ApiServer, usage: Usage) -> None:
         self._api = api
@@ -48,67 +48,73 @@ class AutoscalerController:
         self._recommended: dict[Key, deque[tuple[datetime, int]]] = {}
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Its own objects."""
+        """Yield the key of a newly created HPA."""
         if event.kind == HORIZONTAL_POD_AUTOSCALER and event.old is None:
             yield event.key
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """One decision every fifteen seconds."""
-        found = self._api.store.get(HORIZONTAL_POD_AUTOSCALER, namespace, name)
-        if found is None:
+        """Scale the HPA's target, update the status and requeue after the sync period."""
+        autoscaler = self._api.store.get(HORIZONTAL_POD_AUTOSCALER, namespace, name)
+        if autoscaler is None:
             return None
-        reference = found["spec"]["scaleTargetRef"]
+        reference = autoscaler["spec"]["scaleTargetRef"]
         kind = kind_of(str(reference.get("apiVersion", "apps/v1")), str(reference["kind"]))
         target = self._api.store.get(kind, namespace, str(reference["name"])) if kind is not None else None
         if kind is None or target is None:
-            self._report(found, 0, 0, None, [("AbleToScale", False, "FailedGetScale", "the target does not exist")])
+            self._update_status(
+                autoscaler, 0, 0, None, [("AbleToScale", False, "FailedGetScale", "the target does not exist")]
+            )
             return _PERIOD_SECONDS
         current = int(dig(target, "spec", "replicas") or 0)
-        utilisation = self._utilisation(target)
+        utilisation = self._measure_utilisation(target)
         if utilisation is None or not current:
             text = "the HPA was unable to compute the replica count: no metrics returned from resource metrics API"
-            self._report(found, current, current, None, [("ScalingActive", False, "FailedGetResourceMetric", text)])
+            self._update_status(
+                autoscaler, current, current, None, [("ScalingActive", False, "FailedGetResourceMetric", text)]
+            )
             return _PERIOD_SECONDS
-        wanted = self._wanted(found, current, utilisation)
-        desired, limited = _bounded(found, self._stabilised((namespace, name), wanted))
+        recommended = self._recommend_replicas(autoscaler, current, utilisation)
+        desired, limited_condition = _clamp_replicas(
+            autoscaler, self._stabilise_recommendation((namespace, name), recommended)
+        )
         if desired != current:
-            self._scale(found, kind.kind, target, desired)
-        self._report(found, current, desired, utilisation, [*_WORKS, limited])
+            self._scale(autoscaler, kind.kind, target, desired)
+        self._update_status(autoscaler, current, desired, utilisation, [*_ACTIVE_CONDITIONS, limited_condition])
         return _PERIOD_SECONDS
 
-    def _utilisation(self, target: Object) -> int | None:
-        """Percent of the requests that the ready pods use."""
-        used = wanted = 0.0
+    def _measure_utilisation(self, target: Object) -> int | None:
+        """Return the ready pods' CPU usage as a percentage of their requests, or None if unknown."""
+        used = requested = 0.0
         for pod in self._api.store.scan(POD, namespace_of(target)):
             if matches_selector(labels_of(pod), dig(target, "spec", "selector")) and is_ready(pod):
                 cores = self._usage(namespace_of(pod) or "", name_of(pod))
                 request = requests_of(pod).get("cpu")
                 if cores is None or not request:
                     return None
-                used, wanted = used + cores, wanted + float(request)
-        return round(100 * used / wanted) if wanted else None
+                used, requested = used + cores, requested + float(request)
+        return round(100 * used / requested) if requested else None
 
-    def _wanted(self, autoscaler: Object, current: int, utilisation: int) -> int:
+    def _recommend_replicas(self, autoscaler: Object, current: int, utilisation: int) -> int:
         metrics = autoscaler["spec"].get("metrics") or []
-        target = int(dig(metrics, 0, "resource", "target", "averageUtilization") or _DEFAULT_TARGET)
+        target = int(dig(metrics, 0, "resource", "target", "averageUtilization") or _DEFAULT_TARGET_PERCENT)
         ratio = utilisation / target
         return current if abs(ratio - 1) <= _TOLERANCE else math.ceil(current * ratio)
 
-    def _stabilised(self, key: Key, wanted: int) -> int:
+    def _stabilise_recommendation(self, key: Key, recommended: int) -> int:
         now = self._api.clock.now()
-        past = self._recommended.setdefault(key, deque())
-        past.append((now, wanted))
-        while now - past[0][0] > _STABILISATION:
-            past.popleft()
-        return max(count for _, count in past)
+        history = self._recommended.setdefault(key, deque())
+        history.append((now, recommended))
+        while now - history[0][0] > _STABILISATION_WINDOW:
+            history.popleft()
+        return max(count for _, count in history)
 
     def _scale(self, autoscaler: Object, kind: str, target: Object, replicas: int) -> None:
-        found = kind_of(str(target["apiVersion"]), kind)
-        if found is None:
+        target_kind = kind_of(str(target["apiVersion"]), kind)
+        if target_kind is None:
             return
         try:
             self._api.change(
-                found,
+                target_kind,
                 namespace_of(target),
                 name_of(target),
                 lambda old: {**old, "spec": {**old["spec"], "replicas": replicas}},
@@ -119,7 +125,7 @@ class AutoscalerController:
         text = f"New size: {replicas}; reason: cpu resource utilization (percentage of request)"
         self._events.normal(autoscaler, "SuccessfulRescale", text)
 
-    def _report(
+    def _update_status(
         self,
         autoscaler: Object,
         current: int,
@@ -129,8 +135,8 @@ class AutoscalerController:
     ) -> None:
         now = kube_time(self._api.clock.now())
         result: list[dict[str, Any]] = list(dig(autoscaler, "status", "conditions") or [])
-        for type_, holds, reason, message in conditions:
-            new = {"type": type_, "status": str(holds), "reason": reason, "message": message}
+        for type_, is_true, reason, message in conditions:
+            new = {"type": type_, "status": str(is_true), "reason": reason, "message": message}
             result = transition(result, new, now)
         status: dict[str, Any] = {"currentReplicas": current, "desiredReplicas": desired, "conditions": result}
         if utilisation is not None:
@@ -139,12 +145,17 @@ class AutoscalerController:
         self._api.change_status(HORIZONTAL_POD_AUTOSCALER, autoscaler, status)
 
 
-def _bounded(autoscaler: Object, wanted: int) -> tuple[int, tuple[str, bool, str, str]]:
-    low, high = int(autoscaler["spec"].get("minReplicas", 1)), int(autoscaler["spec"]["maxReplicas"])
-    if wanted > high:
+def _clamp_replicas(autoscaler: Object, recommended: int) -> tuple[int, tuple[str, bool, str, str]]:
+    min_replicas, max_replicas = int(autoscaler["spec"].get("minReplicas", 1)), int(autoscaler["spec"]["maxReplicas"])
+    if recommended > max_replicas:
         text = "the desired replica count is more than the maximum replica count"
-        return high, ("ScalingLimited", True, "TooManyReplicas", text)
-    if wanted < low:
+        return max_replicas, ("ScalingLimited", True, "TooManyReplicas", text)
+    if recommended < min_replicas:
         text = "the desired replica count is less than the minimum replica count"
-        return low, ("ScalingLimited", True, "TooFewReplicas", text)
-    return wanted, ("ScalingLimited", False, "DesiredWithinRange", "the desired count is within the acceptable range")
+        return min_replicas, ("ScalingLimited", True, "TooFewReplicas", text)
+    return recommended, (
+        "ScalingLimited",
+        False,
+        "DesiredWithinRange",
+        "the desired count is within the acceptable range",
+    )

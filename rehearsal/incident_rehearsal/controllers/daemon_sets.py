@@ -1,4 +1,4 @@
-"""DaemonSets: one pod on every node that may have it, replaced one at a time."""
+"""The DaemonSet controller: one pod per eligible node, updated one at a time."""
 
 from __future__ import annotations
 
@@ -11,59 +11,59 @@ from incident_rehearsal.controllers.replicas import PodMaker, active, own_and_ow
 from incident_rehearsal.objects import copy_json, dig, is_ready, labels_of, name_of, namespace_of, owned_by
 from incident_rehearsal.store import Key, WatchEvent
 
-_REVISION = "controller-revision-hash"
+_REVISION_LABEL = "controller-revision-hash"
 
 
 class DaemonSetController:
-    """Binds its pods to nodes itself; taints other than the cordon keep it away, as in reality."""
+    """Binds pods directly to nodes. It respects taints and ignores cordons, like the real controller."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
         self._pods = PodMaker(api, "daemonset-controller")
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Its own objects, their pods' owners, and all of them when nodes change."""
+        """Return the keys of the affected DaemonSets. A node event affects all of them."""
         if event.kind == NODE:
             return [(namespace_of(ds) or "", name_of(ds)) for ds in self._api.store.scan(DAEMON_SET)]
         return own_and_owner_keys(event, DAEMON_SET, POD)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Create what is missing, replace one that is old, report."""
-        found = self._api.store.get(DAEMON_SET, namespace, name)
-        if found is None or found["metadata"].get("deletionTimestamp"):
+        """Create missing pods, replace one outdated pod and update the status."""
+        daemon_set = self._api.store.get(DAEMON_SET, namespace, name)
+        if daemon_set is None or daemon_set["metadata"].get("deletionTimestamp"):
             return None
-        revision = template_hash(found["spec"]["template"])
+        revision = template_hash(daemon_set["spec"]["template"])
         pods = {
             str(dig(pod, "spec", "nodeName")): pod
-            for pod in active(owned_by(self._api.store.scan(POD, namespace), found))
+            for pod in active(owned_by(self._api.store.scan(POD, namespace), daemon_set))
         }
-        nodes = [name_of(node) for node in self._api.store.scan(NODE) if _eligible(found, node)]
+        nodes = [name_of(node) for node in self._api.store.scan(NODE) if _is_eligible(daemon_set, node)]
         for node in nodes:
             if node not in pods:
-                self._create(found, node, revision)
+                self._create_pod(daemon_set, node, revision)
         for node in sorted(set(pods) - set(nodes)):
-            self._pods.delete(found, pods[node])
+            self._pods.delete(daemon_set, pods[node])
         if len(pods) == len(nodes):
-            self._update(found, revision, [pods[node] for node in nodes if node in pods])
-        self._report(namespace, name, revision, len(nodes))
+            self._replace_outdated_pod(daemon_set, revision, [pods[node] for node in nodes if node in pods])
+        self._update_status(namespace, name, revision, len(nodes))
         return None
 
-    def _create(self, owner: Object, node: str, revision: str) -> None:
+    def _create_pod(self, owner: Object, node: str, revision: str) -> None:
         template = copy_json(owner["spec"]["template"])
-        template["metadata"]["labels"] = labels_of(template) | {_REVISION: revision}
+        template["metadata"]["labels"] = labels_of(template) | {_REVISION_LABEL: revision}
         template["spec"]["nodeName"] = node
         self._pods.create(owner, template, {"generateName": f"{name_of(owner)}-"})
 
-    def _update(self, owner: Object, revision: str, pods: list[Object]) -> None:
+    def _replace_outdated_pod(self, owner: Object, revision: str, pods: list[Object]) -> None:
         if dig(owner, "spec", "updateStrategy", "type") != "RollingUpdate":
             return
-        old = [pod for pod in pods if labels_of(pod).get(_REVISION) != revision]
+        old = [pod for pod in pods if labels_of(pod).get(_REVISION_LABEL) != revision]
         unready = [pod for pod in pods if not is_ready(pod)]
         victims = [pod for pod in old if pod in unready] or (old if not unready else [])
         for pod in victims[:1]:
             self._pods.delete(owner, pod)
 
-    def _report(self, namespace: str, name: str, revision: str, wanted: int) -> None:
+    def _update_status(self, namespace: str, name: str, revision: str, desired: int) -> None:
         owner = self._api.store.get(DAEMON_SET, namespace, name)
         if owner is None:
             return
@@ -71,19 +71,19 @@ class DaemonSetController:
         ready = sum(is_ready(pod) for pod in pods)
         status = {
             "observedGeneration": owner["metadata"]["generation"],
-            "desiredNumberScheduled": wanted,
+            "desiredNumberScheduled": desired,
             "currentNumberScheduled": len(pods),
-            "updatedNumberScheduled": sum(labels_of(pod).get(_REVISION) == revision for pod in pods),
+            "updatedNumberScheduled": sum(labels_of(pod).get(_REVISION_LABEL) == revision for pod in pods),
             "numberReady": ready,
             "numberAvailable": ready,
             "numberMisscheduled": 0,
         }
-        if wanted > ready:
-            status["numberUnavailable"] = wanted - ready
+        if desired > ready:
+            status["numberUnavailable"] = desired - ready
         self._api.change_status(DAEMON_SET, owner, status)
 
 
-def _eligible(owner: Object, node: Object) -> bool:
+def _is_eligible(owner: Object, node: Object) -> bool:
     selector = dig(owner, "spec", "template", "spec", "nodeSelector") or {}
     tolerations = dig(owner, "spec", "template", "spec", "tolerations") or []
     taints = [t for t in dig(node, "spec", "taints") or [] if t["effect"] != "PreferNoSchedule"]

@@ -27,64 +27,67 @@ from incident_rehearsal.objects import (
 from incident_rehearsal.store import Key, WatchEvent, WatchType
 
 REVISION = "deployment.kubernetes.io/revision"
-_HISTORY = "deployment.kubernetes.io/revision-history"
+_HISTORY_ANNOTATION = "deployment.kubernetes.io/revision-history"
 _HASH_LABEL = "pod-template-hash"
 
 
 class DeploymentController:
-    """Keeps one ReplicaSet a template, and moves replicas from the old ones to the new one."""
+    """Maintains one ReplicaSet per pod template and moves replicas to the newest."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
         self._events = EventRecorder(api, "deployment-controller")
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Its own objects, their ReplicaSets' owners, and whose pods are gone (Recreate waits for that)."""
+        """Return the key of the affected Deployment.
+
+        Pod deletions count because the Recreate strategy waits for them.
+        """
         if event.kind == POD and event.type is WatchType.DELETED:
             owner = controller_of(event.object)
             replica_set = owner and self._api.store.get(REPLICA_SET, event.key[0], str(owner["name"]))
-            above = controller_of(replica_set) if replica_set else None
-            return [(event.key[0], str(above["name"]))] if above else []
+            deployment_ref = controller_of(replica_set) if replica_set else None
+            return [(event.key[0], str(deployment_ref["name"]))] if deployment_ref else []
         return own_and_owner_keys(event, DEPLOYMENT, REPLICA_SET)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """One step of the rollout, then report."""
-        found = self._api.store.get(DEPLOYMENT, namespace, name)
-        if found is None or found["metadata"].get("deletionTimestamp"):
+        """Advance the rollout by one step and update the status."""
+        deployment = self._api.store.get(DEPLOYMENT, namespace, name)
+        if deployment is None or deployment["metadata"].get("deletionTimestamp"):
             return None
-        sets = self._sets(found)
-        new = next((rs for rs in sets if _same_template(rs, found)), None)
-        if not found["spec"].get("paused"):
-            new = self._newest(found, new, sets)
-            found = self._api.store.get(DEPLOYMENT, namespace, name) or found
-            old = [rs for rs in self._sets(found) if rs["metadata"]["uid"] != new["metadata"]["uid"]]
-            if found["spec"]["strategy"]["type"] == "Recreate":
-                self._recreate(found, new, old)
+        replica_sets = self._list_replica_sets(deployment)
+        new = next((rs for rs in replica_sets if _has_same_template(rs, deployment)), None)
+        if not deployment["spec"].get("paused"):
+            new = self._ensure_current_replica_set(deployment, new, replica_sets)
+            deployment = self._api.store.get(DEPLOYMENT, namespace, name) or deployment
+            old = [rs for rs in self._list_replica_sets(deployment) if rs["metadata"]["uid"] != new["metadata"]["uid"]]
+            if deployment["spec"]["strategy"]["type"] == "Recreate":
+                self._recreate(deployment, new, old)
             else:
-                self._roll(found, new, old)
-            self._forget(found, old)
-        return self._report(namespace, name, new)
+                self._advance_rolling_update(deployment, new, old)
+            self._prune_history(deployment, old)
+        return self._update_status(namespace, name, new)
 
-    def _sets(self, deployment: Object) -> list[Object]:
+    def _list_replica_sets(self, deployment: Object) -> list[Object]:
         return owned_by(self._api.store.scan(REPLICA_SET, deployment["metadata"]["namespace"]), deployment)
 
-    def _newest(self, deployment: Object, new: Object | None, sets: list[Object]) -> Object:
-        """The ReplicaSet of the current template, with the highest revision; created when there is none."""
+    def _ensure_current_replica_set(self, deployment: Object, new: Object | None, sets: list[Object]) -> Object:
+        """Return the current template's ReplicaSet, creating it or raising its revision as needed."""
         namespace = deployment["metadata"]["namespace"]
         others = [rs for rs in sets if new is None or rs["metadata"]["uid"] != new["metadata"]["uid"]]
-        revision = str(max((_revision(rs) for rs in others), default=0) + 1)
+        revision = str(max((_get_revision(rs) for rs in others), default=0) + 1)
         if new is None:
-            new = self._create_set(deployment, revision)
-        elif _revision(new) < int(revision):
-            before = annotations_of(new)
-            past = ",".join(p for p in (before.get(_HISTORY), before.get(REVISION)) if p)
-            new = self._annotate(REPLICA_SET, new, {REVISION: revision, _HISTORY: past})
+            new = self._create_replica_set(deployment, revision)
+        elif _get_revision(new) < int(revision):
+            annotations = annotations_of(new)
+            history = ",".join(p for p in (annotations.get(_HISTORY_ANNOTATION), annotations.get(REVISION)) if p)
+            new = self._annotate(REPLICA_SET, new, {REVISION: revision, _HISTORY_ANNOTATION: history})
         revision = annotations_of(new)[REVISION]
         if annotations_of(deployment).get(REVISION) != revision:
             self._annotate(DEPLOYMENT, deployment, {REVISION: revision})
         return self._api.store.get(REPLICA_SET, namespace, name_of(new)) or new
 
-    def _create_set(self, deployment: Object, revision: str) -> Object:
+    def _create_replica_set(self, deployment: Object, revision: str) -> Object:
         spec, namespace = deployment["spec"], deployment["metadata"]["namespace"]
         template = copy_json(spec["template"])
         hashed = template_hash(template)
@@ -126,67 +129,71 @@ class DeploymentController:
         for replica_set in old:
             self._scale(deployment, replica_set, 0)
         namespace = deployment["metadata"]["namespace"]
-        gone = not any(owned_by(self._api.store.scan(POD, namespace), rs) for rs in old)
-        if gone:
+        old_pods_gone = not any(owned_by(self._api.store.scan(POD, namespace), rs) for rs in old)
+        if old_pods_gone:
             self._scale(deployment, new, int(deployment["spec"]["replicas"]))
 
-    def _roll(self, deployment: Object, new: Object, old: list[Object]) -> None:
+    def _advance_rolling_update(self, deployment: Object, new: Object, old: list[Object]) -> None:
         desired = int(deployment["spec"]["replicas"])
         surge, unavailable = rolling_bounds(deployment)
-        mine = int(new["spec"]["replicas"])
-        total = mine + sum(int(rs["spec"]["replicas"]) for rs in old)
-        if mine > desired:
+        new_replicas = int(new["spec"]["replicas"])
+        total = new_replicas + sum(int(rs["spec"]["replicas"]) for rs in old)
+        if new_replicas > desired:
             self._scale(deployment, new, desired)
-        elif mine < desired and total < desired + surge:
-            self._scale(deployment, new, min(desired, mine + desired + surge - total))
+        elif new_replicas < desired and total < desired + surge:
+            self._scale(deployment, new, min(desired, new_replicas + desired + surge - total))
             return
-        spare = total - (desired - unavailable) - (mine - _available(new))
-        for replica_set in sorted(old, key=_revision):
-            unhealthy = int(replica_set["spec"]["replicas"]) - _available(replica_set)
-            spare -= self._shrink(deployment, replica_set, min(spare, unhealthy))
-        healthy = _available(new) + sum(_available(rs) for rs in old) - (desired - unavailable)
-        for replica_set in sorted(self._refreshed(old), key=_revision):
-            healthy -= self._shrink(deployment, replica_set, min(healthy, int(replica_set["spec"]["replicas"])))
+        removable = total - (desired - unavailable) - (new_replicas - _count_available(new))
+        for replica_set in sorted(old, key=_get_revision):
+            unhealthy = int(replica_set["spec"]["replicas"]) - _count_available(replica_set)
+            removable -= self._scale_down(deployment, replica_set, min(removable, unhealthy))
+        surplus_available = _count_available(new) + sum(_count_available(rs) for rs in old) - (desired - unavailable)
+        for replica_set in sorted(self._reload_replica_sets(old), key=_get_revision):
+            surplus_available -= self._scale_down(
+                deployment, replica_set, min(surplus_available, int(replica_set["spec"]["replicas"]))
+            )
 
-    def _shrink(self, deployment: Object, replica_set: Object, by: int) -> int:
-        if by <= 0:
+    def _scale_down(self, deployment: Object, replica_set: Object, count: int) -> int:
+        if count <= 0:
             return 0
-        self._scale(deployment, replica_set, int(replica_set["spec"]["replicas"]) - by)
-        return by
+        self._scale(deployment, replica_set, int(replica_set["spec"]["replicas"]) - count)
+        return count
 
-    def _refreshed(self, sets: list[Object]) -> list[Object]:
-        found = (self._api.store.get(REPLICA_SET, rs["metadata"]["namespace"], name_of(rs)) for rs in sets)
-        return [rs for rs in found if rs is not None]
+    def _reload_replica_sets(self, sets: list[Object]) -> list[Object]:
+        reloaded = (self._api.store.get(REPLICA_SET, rs["metadata"]["namespace"], name_of(rs)) for rs in sets)
+        return [rs for rs in reloaded if rs is not None]
 
-    def _forget(self, deployment: Object, old: list[Object]) -> None:
+    def _prune_history(self, deployment: Object, old: list[Object]) -> None:
         empty = [rs for rs in old if not rs["spec"]["replicas"] and not dig(rs, "status", "replicas")]
         surplus = len(empty) - int(deployment["spec"]["revisionHistoryLimit"])
-        for replica_set in sorted(empty, key=_revision)[: max(0, surplus)]:
+        for replica_set in sorted(empty, key=_get_revision)[: max(0, surplus)]:
             self._api.delete(REPLICA_SET, replica_set["metadata"]["namespace"], name_of(replica_set))
 
-    def _report(self, namespace: str, name: str, new: Object | None) -> float | None:
+    def _update_status(self, namespace: str, name: str, new: Object | None) -> float | None:
         deployment = self._api.store.get(DEPLOYMENT, namespace, name)
         if deployment is None:
             return None
-        sets = self._sets(deployment)
+        sets = self._list_replica_sets(deployment)
         current = next((rs for rs in sets if new and rs["metadata"]["uid"] == new["metadata"]["uid"]), None)
         counts = {
             "replicas": sum(int(dig(rs, "status", "replicas") or 0) for rs in sets),
             "updatedReplicas": int(dig(current, "status", "replicas") or 0),
             "readyReplicas": sum(int(dig(rs, "status", "readyReplicas") or 0) for rs in sets),
-            "availableReplicas": sum(_available(rs) for rs in sets),
+            "availableReplicas": sum(_count_available(rs) for rs in sets),
         }
-        wanted = sum(int(rs["spec"]["replicas"]) for rs in sets)
-        counts["unavailableReplicas"] = max(0, wanted - counts["availableReplicas"])
-        conditions, again = self._conditions(deployment, current, counts)
-        failures = [found for rs in (current, *sets) if rs and (found := condition(rs, REPLICA_FAILURE)) is not None]
+        desired = sum(int(rs["spec"]["replicas"]) for rs in sets)
+        counts["unavailableReplicas"] = max(0, desired - counts["availableReplicas"])
+        conditions, requeue_seconds = self._compute_conditions(deployment, current, counts)
+        failures = [
+            failure for rs in (current, *sets) if rs and (failure := condition(rs, REPLICA_FAILURE)) is not None
+        ]
         conditions = [*(c for c in conditions if c["type"] != REPLICA_FAILURE), *failures[:1]]
         status: dict[str, Any] = {key: value for key, value in counts.items() if value}
         status |= {"observedGeneration": deployment["metadata"]["generation"], "conditions": conditions}
         self._api.change_status(DEPLOYMENT, deployment, status)
-        return again
+        return requeue_seconds
 
-    def _conditions(
+    def _compute_conditions(
         self, deployment: Object, current: Object | None, counts: dict[str, int]
     ) -> tuple[list[dict[str, Any]], float | None]:
         now = kube_time(self._api.clock.now())
@@ -194,76 +201,83 @@ class DeploymentController:
         _, unavailable = rolling_bounds(deployment)
         conditions = list(dig(deployment, "status", "conditions") or [])
         if counts["availableReplicas"] >= desired - unavailable:
-            new = _condition("Available", True, "MinimumReplicasAvailable", "Deployment has minimum availability.")
+            new = _build_condition(
+                "Available", True, "MinimumReplicasAvailable", "Deployment has minimum availability."
+            )
         else:
             text = "Deployment does not have minimum availability."
-            new = _condition("Available", False, "MinimumReplicasUnavailable", text)
+            new = _build_condition("Available", False, "MinimumReplicasUnavailable", text)
         conditions = transition(conditions, new, now)
         if current is None:
             return conditions, None
-        return self._progress(deployment, name_of(current), counts, conditions)
+        return self._compute_progress(deployment, name_of(current), counts, conditions)
 
-    def _progress(
+    def _compute_progress(
         self, deployment: Object, current: str, counts: dict[str, int], conditions: list[dict[str, Any]]
     ) -> tuple[list[dict[str, Any]], float | None]:
         now, desired = self._api.clock.now(), int(deployment["spec"]["replicas"])
-        before = condition(deployment, "Progressing")
+        previous = condition(deployment, "Progressing")
         if counts["updatedReplicas"] == counts["availableReplicas"] == counts["replicas"] == desired:
             text = f'ReplicaSet "{current}" has successfully progressed.'
-            done = _condition("Progressing", True, "NewReplicaSetAvailable", text)
+            done = _build_condition("Progressing", True, "NewReplicaSetAvailable", text)
             return transition(conditions, done, kube_time(now)), None
-        past = deployment.get("status") or {}
-        moved = any(
-            counts[key] > int(past.get(key) or 0) for key in ("updatedReplicas", "readyReplicas", "availableReplicas")
-        ) or counts["replicas"] - counts["updatedReplicas"] < int(past.get("replicas") or 0) - int(
-            past.get("updatedReplicas") or 0
+        old_status = deployment.get("status") or {}
+        has_progressed = any(
+            counts[key] > int(old_status.get(key) or 0)
+            for key in ("updatedReplicas", "readyReplicas", "availableReplicas")
+        ) or counts["replicas"] - counts["updatedReplicas"] < int(old_status.get("replicas") or 0) - int(
+            old_status.get("updatedReplicas") or 0
         )
         text = f'ReplicaSet "{current}" is progressing.'
-        going = {**_condition("Progressing", True, "ReplicaSetUpdated", text)}
-        if before is None or current not in str(before["message"]):
+        progressing = {**_build_condition("Progressing", True, "ReplicaSetUpdated", text)}
+        if previous is None or current not in str(previous["message"]):
             text = f'Created new replica set "{current}"'
-            created = _condition("Progressing", True, "NewReplicaSetCreated", text)
+            created = _build_condition("Progressing", True, "NewReplicaSetCreated", text)
             return transition(conditions, created, kube_time(now)), float(deployment["spec"]["progressDeadlineSeconds"])
-        if before["reason"] == "NewReplicaSetAvailable":
+        if previous["reason"] == "NewReplicaSetAvailable":
             return conditions, None
-        if moved:
-            kept = [c for c in conditions if c["type"] != "Progressing"]
-            dated = {**going, "lastUpdateTime": kube_time(now), "lastTransitionTime": before["lastTransitionTime"]}
-            return [*kept, dated], float(deployment["spec"]["progressDeadlineSeconds"])
-        waited = (now - parse_kube_time(before["lastUpdateTime"])).total_seconds()
-        left = float(deployment["spec"]["progressDeadlineSeconds"]) - waited
-        if left > 0 or before["reason"] == "ProgressDeadlineExceeded":
-            return conditions, left if left > 0 else None
+        if has_progressed:
+            other_conditions = [c for c in conditions if c["type"] != "Progressing"]
+            updated = {
+                **progressing,
+                "lastUpdateTime": kube_time(now),
+                "lastTransitionTime": previous["lastTransitionTime"],
+            }
+            return [*other_conditions, updated], float(deployment["spec"]["progressDeadlineSeconds"])
+        waited = (now - parse_kube_time(previous["lastUpdateTime"])).total_seconds()
+        seconds_left = float(deployment["spec"]["progressDeadlineSeconds"]) - waited
+        if seconds_left > 0 or previous["reason"] == "ProgressDeadlineExceeded":
+            return conditions, seconds_left if seconds_left > 0 else None
         text = f'ReplicaSet "{current}" has timed out progressing.'
-        late = _condition("Progressing", False, "ProgressDeadlineExceeded", text)
-        return transition(conditions, late, kube_time(now)), None
+        timed_out = _build_condition("Progressing", False, "ProgressDeadlineExceeded", text)
+        return transition(conditions, timed_out, kube_time(now)), None
 
 
 def rolling_bounds(deployment: Object) -> tuple[int, int]:
-    """(maxSurge, maxUnavailable) in pods; both 0 would stand still, so then one may be unavailable."""
+    """Return maxSurge and maxUnavailable as pod counts. If both are 0, maxUnavailable becomes 1."""
     desired = int(deployment["spec"]["replicas"])
     rolling = dig(deployment, "spec", "strategy", "rollingUpdate") or {"maxSurge": 0, "maxUnavailable": 0}
-    surge = _share(rolling.get("maxSurge", "25%"), desired, up=True)
-    unavailable = _share(rolling.get("maxUnavailable", "25%"), desired, up=False)
+    surge = _resolve_int_or_percent(rolling.get("maxSurge", "25%"), desired, up=True)
+    unavailable = _resolve_int_or_percent(rolling.get("maxUnavailable", "25%"), desired, up=False)
     return surge, unavailable if surge or unavailable else 1
 
 
-def _share(value: Any, total: int, *, up: bool) -> int:
+def _resolve_int_or_percent(value: Any, total: int, *, up: bool) -> int:
     if isinstance(value, int):
         return value
     part = total * int(str(value).rstrip("%")) / 100
     return math.ceil(part) if up else math.floor(part)
 
 
-def _revision(replica_set: Object) -> int:
+def _get_revision(replica_set: Object) -> int:
     return int(annotations_of(replica_set).get(REVISION, "0"))
 
 
-def _available(replica_set: Object) -> int:
+def _count_available(replica_set: Object) -> int:
     return int(dig(replica_set, "status", "availableReplicas") or 0)
 
 
-def _same_template(replica_set: Object, deployment: Object) -> bool:
+def _has_same_template(replica_set: Object, deployment: Object) -> bool:
     template = copy_json(replica_set["spec"]["template"])
     labels = labels_of(template)
     labels.pop(_HASH_LABEL, None)
@@ -272,5 +286,5 @@ def _same_template(replica_set: Object, deployment: Object) -> bool:
     return bool(template == deployment["spec"]["template"])
 
 
-def _condition(type_: str, status: bool, reason: str, message: str) -> dict[str, Any]:
+def _build_condition(type_: str, status: bool, reason: str, message: str) -> dict[str, Any]:
     return {"type": type_, "status": str(status), "reason": reason, "message": message}

@@ -1,4 +1,4 @@
-"""PodDisruptionBudgets: how many pods may go now (``pkg/controller/disruption``)."""
+"""The PodDisruptionBudget controller (``pkg/controller/disruption``)."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from incident_rehearsal.store import Key, WatchEvent
 
 
 class DisruptionController:
-    """Counts healthy pods against what each budget wants."""
+    """Computes the allowed disruptions of each PodDisruptionBudget."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Budgets, and those of a pod's namespace."""
+        """Yield the key of a changed budget, or of all budgets in a changed pod's namespace."""
         if event.kind == POD_DISRUPTION_BUDGET:
             yield event.key
         elif event.kind == POD:
@@ -29,7 +29,7 @@ class DisruptionController:
                 yield event.key[0], name_of(budget)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Report what is allowed."""
+        """Update the budget's status."""
         budget = self._api.store.get(POD_DISRUPTION_BUDGET, namespace, name)
         if budget is None or budget["metadata"].get("deletionTimestamp"):
             return None
@@ -39,38 +39,38 @@ class DisruptionController:
             for pod in active(self._api.store.scan(POD, namespace))
             if selector is not None and matches_selector(labels_of(pod), selector)
         ]
-        expected, wanted = self._wanted(budget["spec"], pods, namespace)
+        expected, desired_healthy = self._compute_requirements(budget["spec"], pods, namespace)
         healthy = sum(is_ready(pod) for pod in pods)
-        allowed = max(0, healthy - wanted) if expected else 0
+        allowed = max(0, healthy - desired_healthy) if expected else 0
         status = {
             "observedGeneration": budget["metadata"]["generation"],
             "expectedPods": expected,
-            "desiredHealthy": wanted,
+            "desiredHealthy": desired_healthy,
             "currentHealthy": healthy,
             "disruptionsAllowed": allowed,
         }
         self._api.change_status(POD_DISRUPTION_BUDGET, budget, status)
         return None
 
-    def _wanted(self, spec: dict[str, Any], pods: Sequence[Object], namespace: str) -> tuple[int, int]:
-        """Pods that are expected, and how many of them must be healthy."""
-        least, most = spec.get("minAvailable"), spec.get("maxUnavailable")
-        if isinstance(least, int):
-            return len(pods), least
-        expected = self._scale(pods, namespace)
-        if most is not None:
-            return expected, max(0, expected - _share(most, expected))
-        return expected, _share(least if least is not None else 1, expected)
+    def _compute_requirements(self, spec: dict[str, Any], pods: Sequence[Object], namespace: str) -> tuple[int, int]:
+        """Return the expected number of pods and how many of them must be healthy."""
+        min_available, max_unavailable = spec.get("minAvailable"), spec.get("maxUnavailable")
+        if isinstance(min_available, int):
+            return len(pods), min_available
+        expected = self._count_desired_replicas(pods, namespace)
+        if max_unavailable is not None:
+            return expected, max(0, expected - _resolve_int_or_percent(max_unavailable, expected))
+        return expected, _resolve_int_or_percent(min_available if min_available is not None else 1, expected)
 
-    def _scale(self, pods: Sequence[Object], namespace: str) -> int:
-        """What the pods' controllers ask for."""
-        owners = {str(owner["uid"]) for pod in pods if (owner := controller_of(pod)) is not None}
-        found = (obj for _, obj in self._api.store.everything() if obj["metadata"]["uid"] in owners)
-        return sum(int(dig(obj, "spec", "replicas") or 0) for obj in found)
+    def _count_desired_replicas(self, pods: Sequence[Object], namespace: str) -> int:
+        """Return the total desired replicas of the pods' controllers."""
+        owner_uids = {str(owner["uid"]) for pod in pods if (owner := controller_of(pod)) is not None}
+        controllers = (obj for _, obj in self._api.store.everything() if obj["metadata"]["uid"] in owner_uids)
+        return sum(int(dig(obj, "spec", "replicas") or 0) for obj in controllers)
 
 
-def _share(written: object, of: int) -> int:
-    """An int-or-percent field; percentages are rounded up."""
-    if isinstance(written, str) and written.endswith("%"):
-        return -(-of * int(written[:-1]) // 100)
-    return int(str(written))
+def _resolve_int_or_percent(value: object, total: int) -> int:
+    """Convert an integer or percentage to a pod count, rounding up."""
+    if isinstance(value, str) and value.endswith("%"):
+        return -(-total * int(value[:-1]) // 100)
+    return int(str(value))

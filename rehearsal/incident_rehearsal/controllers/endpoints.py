@@ -1,4 +1,4 @@
-"""EndpointSlices: which pods a Service reaches, and on which port."""
+"""The EndpointSlice controller."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ _MANAGER = "endpointslice-controller.k8s.io"
 
 
 class EndpointSliceController:
-    """One slice for each Service that has a selector."""
+    """Maintains one EndpointSlice for each Service that has a selector."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """A Service; and those that select a pod that changed."""
+        """Yield the key of a changed Service, or of the Services that select a changed pod."""
         if event.kind == SERVICE:
             yield event.key
         elif event.kind == POD:
@@ -39,7 +39,7 @@ class EndpointSliceController:
                     yield namespace_of(service) or "", name_of(service)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Write the slice as it should be."""
+        """Create or update the Service's EndpointSlice."""
         service = self._api.store.get(SERVICE, namespace, name)
         if service is None or not dig(service, "spec", "selector"):
             return None
@@ -47,8 +47,8 @@ class EndpointSliceController:
         slice_name = f"{name}-{uid_of(service)[:5]}"
         fields = {
             "addressType": "IPv4",
-            "endpoints": [_endpoint(pod) for pod in pods],
-            "ports": [_port(entry, pods) for entry in service["spec"].get("ports") or []],
+            "endpoints": [_build_endpoint(pod) for pod in pods],
+            "ports": [_build_port(entry, pods) for entry in service["spec"].get("ports") or []],
         }
         if self._api.store.get(ENDPOINT_SLICE, namespace, slice_name) is None:
             labels = {
@@ -67,19 +67,19 @@ def _selects(service: Object, pod: Object) -> bool:
     return bool(selector) and matches_selector(labels_of(pod), {"matchLabels": selector})
 
 
-def _endpoint(pod: Object) -> dict[str, Any]:
-    leaving = bool(pod["metadata"].get("deletionTimestamp"))
+def _build_endpoint(pod: Object) -> dict[str, Any]:
+    terminating = bool(pod["metadata"].get("deletionTimestamp"))
     serving = is_ready(pod)
     return {
         "addresses": [dig(pod, "status", "podIP")],
-        "conditions": {"ready": serving and not leaving, "serving": serving, "terminating": leaving},
+        "conditions": {"ready": serving and not terminating, "serving": serving, "terminating": terminating},
         "nodeName": dig(pod, "spec", "nodeName"),
         "targetRef": {"kind": "Pod", "namespace": namespace_of(pod), "name": name_of(pod), "uid": uid_of(pod)},
     }
 
 
-def _port(entry: dict[str, Any], pods: list[Object]) -> dict[str, Any]:
-    """The slice's port; without a number when no pod has a container port of that name."""
+def _build_port(entry: dict[str, Any], pods: list[Object]) -> dict[str, Any]:
+    """Build an EndpointSlice port. The number is omitted if no pod has the named container port."""
     target = entry.get("targetPort", entry["port"])
     if not isinstance(target, int):
         named = (
@@ -90,5 +90,5 @@ def _port(entry: dict[str, Any], pods: list[Object]) -> dict[str, Any]:
             if port.get("name") == target
         )
         target = next(named, None)
-    found = {"name": entry.get("name", ""), "protocol": entry.get("protocol", "TCP")}
-    return found if target is None else {**found, "port": target}
+    slice_port = {"name": entry.get("name", ""), "protocol": entry.get("protocol", "TCP")}
+    return slice_port if target is None else {**slice_port, "port": target}

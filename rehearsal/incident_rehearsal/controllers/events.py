@@ -1,4 +1,4 @@
-"""Writes Events as client-go's recorder does: equal ones are counted, not repeated."""
+"""Event recording. As in client-go, a repeated Event increments the count of the first."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from incident_rehearsal.objects import kube_time, name_of, namespace_of, uid_of
 
 
 class EventRecorder:
-    """Events of one component, such as ``kubelet``."""
+    """Records the Events of one component, such as ``kubelet``."""
 
     def __init__(self, api: ApiServer, component: str) -> None:
         self._api = api
@@ -32,9 +32,9 @@ class EventRecorder:
         namespace = namespace_of(obj) or "default"
         stored = self._api.store.get(EVENT, namespace, name)
         if stored is not None:
-            again = {**stored, "metadata": dict(stored["metadata"])}
-            again |= {"count": int(stored["count"]) + 1, "lastTimestamp": now}
-            self._api.store.put(EVENT, again)
+            updated = {**stored, "metadata": dict(stored["metadata"])}
+            updated |= {"count": int(stored["count"]) + 1, "lastTimestamp": now}
+            self._api.store.put(EVENT, updated)
             return
         involved = {
             "apiVersion": obj["apiVersion"],

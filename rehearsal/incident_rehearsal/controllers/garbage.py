@@ -1,4 +1,4 @@
-"""Garbage collection by owner references, and the emptying of namespaces that are being deleted."""
+"""Garbage collection by owner reference, and namespace deletion."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ class GarbageCollector:
         self._api = api
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """The UID of what was deleted."""
+        """Yield the UID of a deleted object in place of a name."""
         if event.type is WatchType.DELETED:
             yield "", uid_of(event.object)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Delete the dependants of the UID ``name``."""
+        """Delete the dependants of the object whose UID is ``name``."""
         for resource, obj in list(self._api.store.everything()):
             owners = obj["metadata"].get("ownerReferences") or []
             if (
@@ -42,18 +42,18 @@ class NamespaceController:
         self._api = api
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Namespaces that are terminating."""
+        """Yield the key of a created or changed namespace."""
         if event.kind == NAMESPACE and event.type is not WatchType.DELETED:
             yield event.key
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Delete the content; look again until there is none."""
-        found = self._api.store.get(NAMESPACE, None, name)
-        if found is None or not found["metadata"].get("deletionTimestamp"):
+        """Delete a terminating namespace's objects, requeue until it is empty, then remove it."""
+        stored = self._api.store.get(NAMESPACE, None, name)
+        if stored is None or not stored["metadata"].get("deletionTimestamp"):
             return None
         content = [(r, obj) for r, obj in self._api.store.everything() if namespace_of(obj) == name]
         if not content:
-            self._api.finish_deletion(NAMESPACE, found)
+            self._api.finish_deletion(NAMESPACE, stored)
             return None
         for resource, obj in content:
             kind = BY_RESOURCE[resource]

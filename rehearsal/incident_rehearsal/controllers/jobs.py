@@ -1,4 +1,4 @@
-"""Jobs and CronJobs: run to completion, a bounded number of times, unless suspended."""
+"""The Job and CronJob controllers."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _FIRST_BACKOFF_SECONDS = 10.0
 
 
 class JobController:
-    """Runs pods until enough succeeded, or too many failed."""
+    """Runs a Job's pods until it completes or exceeds its backoff limit."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
@@ -36,56 +36,56 @@ class JobController:
         self._events = EventRecorder(api, "job-controller")
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Its own objects and their pods' owners."""
+        """Return the key of a changed Job, or of the Job that owns a changed pod."""
         return own_and_owner_keys(event, JOB, POD)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Start what is missing, or conclude."""
+        """Create missing pods, or mark the Job as complete or failed."""
         job = self._api.store.get(JOB, namespace, name)
-        if job is None or job["metadata"].get("deletionTimestamp") or _concluded(job):
+        if job is None or job["metadata"].get("deletionTimestamp") or _get_terminal_condition(job):
             return None
         pods = owned_by(self._api.store.scan(POD, namespace), job)
         failed = [pod for pod in pods if dig(pod, "status", "phase") == "Failed"]
         succeeded = sum(dig(pod, "status", "phase") == "Succeeded" for pod in pods)
         running = active(pods)
-        tries = len(failed) + sum(
+        failures = len(failed) + sum(
             int(status["restartCount"]) for pod in running for status in dig(pod, "status", "containerStatuses") or []
         )
         if succeeded >= int(job["spec"]["completions"]):
-            self._conclude(job, "Complete", "CompletionsReached", "Reached expected number of succeeded pods")
+            self._finish_job(job, "Complete", "CompletionsReached", "Reached expected number of succeeded pods")
             return None
-        if tries > int(job["spec"]["backoffLimit"]):
+        if failures > int(job["spec"]["backoffLimit"]):
             for pod in running:
                 self._pods.delete(job, pod)
             text = "Job has reached the specified backoff limit"
-            self._conclude(job, "Failed", "BackoffLimitExceeded", text)
+            self._finish_job(job, "Failed", "BackoffLimitExceeded", text)
             return None
-        again = self._start(job, running, failed)
-        self._report(job, len(running), succeeded, len(failed), [])
-        return again
+        requeue_seconds = self._sync_pods(job, running, failed)
+        self._update_status(job, len(running), succeeded, len(failed), [])
+        return requeue_seconds
 
-    def _start(self, job: Object, running: list[Object], failed: list[Object]) -> float | None:
+    def _sync_pods(self, job: Object, running: list[Object], failed: list[Object]) -> float | None:
         if job["spec"].get("suspend"):
             for pod in running:
                 self._pods.delete(job, pod)
             return None
-        ended = [
+        finish_times = [
             parse_kube_time(str(dig(status, "state", "terminated", "finishedAt")))
             for pod in failed
             for status in dig(pod, "status", "containerStatuses") or []
         ]
-        if ended:
-            ready_at = max(ended) + timedelta(seconds=_FIRST_BACKOFF_SECONDS * 2.0 ** (len(failed) - 1))
-            left = (ready_at - self._api.clock.now()).total_seconds()
-            if left > 0:
-                return left
+        if finish_times:
+            ready_at = max(finish_times) + timedelta(seconds=_FIRST_BACKOFF_SECONDS * 2.0 ** (len(failed) - 1))
+            backoff_seconds = (ready_at - self._api.clock.now()).total_seconds()
+            if backoff_seconds > 0:
+                return backoff_seconds
         template = copy_json(job["spec"]["template"])
         template["metadata"]["labels"] = labels_of(template) | {"batch.kubernetes.io/job-name": name_of(job)}
         for _ in range(int(job["spec"]["parallelism"]) - len(running)):
             self._pods.create(job, template, {"generateName": f"{name_of(job)}-"})
         return None
 
-    def _conclude(self, job: Object, type_: str, reason: str, message: str) -> None:
+    def _finish_job(self, job: Object, type_: str, reason: str, message: str) -> None:
         record = self._events.normal if type_ == "Complete" else self._events.warning
         record(job, "Completed" if type_ == "Complete" else reason, message)
         pods = owned_by(self._api.store.scan(POD, job["metadata"]["namespace"]), job)
@@ -99,9 +99,11 @@ class JobController:
             "lastProbeTime": now,
             "lastTransitionTime": now,
         }
-        self._report(job, 0, phases.count("Succeeded"), phases.count("Failed"), [condition])
+        self._update_status(job, 0, phases.count("Succeeded"), phases.count("Failed"), [condition])
 
-    def _report(self, job: Object, running: int, succeeded: int, failed: int, conditions: list[dict[str, Any]]) -> None:
+    def _update_status(
+        self, job: Object, running: int, succeeded: int, failed: int, conditions: list[dict[str, Any]]
+    ) -> None:
         now = kube_time(self._api.clock.now())
         counts = {"active": running, "succeeded": succeeded, "failed": failed}
         status: dict[str, Any] = {key: value for key, value in counts.items() if value}
@@ -114,34 +116,34 @@ class JobController:
 
 
 class CronJobController:
-    """Creates a Job at each time of the schedule (UTC), unless suspended or still running when that is forbidden."""
+    """Creates Jobs on schedule (UTC), honouring ``suspend`` and ``concurrencyPolicy: Forbid``."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
         self._events = EventRecorder(api, "cronjob-controller")
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Its own objects and their Jobs' owners."""
+        """Return the key of a changed CronJob, or of the CronJob that owns a changed Job."""
         return own_and_owner_keys(event, CRON_JOB, JOB)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Start the Job of this minute, keep the history short, look again at the next minute."""
-        found = self._api.store.get(CRON_JOB, namespace, name)
-        if found is None or found["metadata"].get("deletionTimestamp"):
+        """Create a Job if one is due, prune old Jobs and requeue for the next minute."""
+        cron_job = self._api.store.get(CRON_JOB, namespace, name)
+        if cron_job is None or cron_job["metadata"].get("deletionTimestamp"):
             return None
         now = self._api.clock.now()
-        jobs = owned_by(self._api.store.scan(JOB, namespace), found)
-        running = [job for job in jobs if not _concluded(job)]
+        jobs = owned_by(self._api.store.scan(JOB, namespace), cron_job)
+        running = [job for job in jobs if not _get_terminal_condition(job)]
         minute = now.replace(second=0, microsecond=0)
-        scheduled = cron.parse(str(found["spec"]["schedule"])).matches(minute)
-        held = found["spec"]["suspend"] or (found["spec"]["concurrencyPolicy"] == "Forbid" and running)
-        if scheduled and not held and minute > parse_kube_time(found["metadata"]["creationTimestamp"]):
-            self._run(found, minute)
-        self._forget(found, jobs)
-        self._report(namespace, name)
+        scheduled = cron.parse(str(cron_job["spec"]["schedule"])).matches(minute)
+        blocked = cron_job["spec"]["suspend"] or (cron_job["spec"]["concurrencyPolicy"] == "Forbid" and running)
+        if scheduled and not blocked and minute > parse_kube_time(cron_job["metadata"]["creationTimestamp"]):
+            self._create_job(cron_job, minute)
+        self._prune_history(cron_job, jobs)
+        self._update_status(namespace, name)
         return 60.0 - now.second - now.microsecond / 1e6
 
-    def _run(self, owner: Object, minute: datetime) -> None:
+    def _create_job(self, owner: Object, minute: datetime) -> None:
         namespace, name = owner["metadata"]["namespace"], f"{name_of(owner)}-{int(minute.timestamp()) // 60}"
         if self._api.store.get(JOB, namespace, name) is not None or dig(
             owner, "status", "lastScheduleTime"
@@ -154,18 +156,18 @@ class CronJobController:
         status = {**(owner.get("status") or {}), "lastScheduleTime": kube_time(minute)}
         self._api.change_status(CRON_JOB, owner, status)
 
-    def _forget(self, owner: Object, jobs: list[Object]) -> None:
+    def _prune_history(self, owner: Object, jobs: list[Object]) -> None:
         for type_, field in (("Complete", "successfulJobsHistoryLimit"), ("Failed", "failedJobsHistoryLimit")):
-            ended = [job for job in jobs if _concluded(job) == type_]
-            for job in sorted(ended, key=name_of)[: max(0, len(ended) - int(owner["spec"][field]))]:
+            finished = [job for job in jobs if _get_terminal_condition(job) == type_]
+            for job in sorted(finished, key=name_of)[: max(0, len(finished) - int(owner["spec"][field]))]:
                 self._api.delete(JOB, job["metadata"]["namespace"], name_of(job))
 
-    def _report(self, namespace: str, name: str) -> None:
+    def _update_status(self, namespace: str, name: str) -> None:
         owner = self._api.store.get(CRON_JOB, namespace, name)
         if owner is None:
             return
         jobs = owned_by(self._api.store.scan(JOB, namespace), owner)
-        running = [job for job in jobs if not _concluded(job)]
+        running = [job for job in jobs if not _get_terminal_condition(job)]
         status = {key: value for key, value in (owner.get("status") or {}).items() if key != "active"}
         if running:
             status["active"] = [
@@ -175,7 +177,7 @@ class CronJobController:
         self._api.change_status(CRON_JOB, owner, status)
 
 
-def _concluded(job: Object) -> str:
-    """``Complete``, ``Failed``, or empty."""
+def _get_terminal_condition(job: Object) -> str:
+    """Return ``Complete`` or ``Failed`` for a finished Job, otherwise an empty string."""
     conditions = dig(job, "status", "conditions") or []
     return next((str(c["type"]) for c in conditions if c["type"] in ("Complete", "Failed")), "")

@@ -1,4 +1,4 @@
-"""Runs controllers: a keyed work queue that watch events fill, as kube-controller-manager has."""
+"""The controller manager: a keyed work queue that is fed by watch events."""
 
 from __future__ import annotations
 
@@ -10,68 +10,72 @@ from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.store import Key, WatchEvent
 
 _LAG_SECONDS = 0.02
-"""From a change to the reaction of the controllers."""
-_ENDLESS = 5_000
+"""Delay between a change and its reconciliation."""
+_MAX_BATCH_SIZE = 5_000
 
 
 class Controller(Protocol):
-    """Brings what one object asks for nearer."""
+    """A controller that moves objects towards their desired state."""
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """The objects that an event is about."""
+        """Return the keys to reconcile for a watch event."""
         ...
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """One pass; answers in how many seconds it must look again, if nothing happens before."""
+        """Reconcile one object and return the requeue delay in seconds, or None."""
         ...
 
 
 class ControllerManager:
-    """All controllers of the cluster."""
+    """Runs all controllers of the cluster."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
         self._controllers: list[Controller] = []
         self._dirty: dict[tuple[int, str, str], None] = {}
-        self._planned: dict[tuple[int, str, str], datetime] = {}
-        self._waking = False
-        api.store.watch(self._notice)
+        self._requeue_times: dict[tuple[int, str, str], datetime] = {}
+        self._is_batch_scheduled = False
+        api.store.watch(self._handle_event)
 
     def add(self, controller: Controller) -> None:
-        """Run this one too, from the next event on."""
+        """Register a controller. It receives only future events."""
         self._controllers.append(controller)
 
-    def _notice(self, event: WatchEvent) -> None:
+    def _handle_event(self, event: WatchEvent) -> None:
         for number, controller in enumerate(self._controllers):
             for namespace, name in controller.keys(event):
                 self._enqueue(number, namespace, name)
 
     def _enqueue(self, number: int, namespace: str, name: str) -> None:
         self._dirty[number, namespace, name] = None
-        if not self._waking:
-            self._waking = True
-            self._api.clock.after(_LAG_SECONDS, self._run)
+        if not self._is_batch_scheduled:
+            self._is_batch_scheduled = True
+            self._api.clock.after(_LAG_SECONDS, self._process_batch)
 
-    def _run(self) -> None:
-        """One pass over what is dirty now; what that makes dirty waits for the next pass."""
-        self._waking = False
+    def _process_batch(self) -> None:
+        """Reconcile the queued keys. Keys that are queued meanwhile wait for the next batch."""
+        self._is_batch_scheduled = False
         batch, self._dirty = list(self._dirty), {}
-        if len(batch) > _ENDLESS:
-            raise RuntimeError(f"{len(batch)} objects are dirty at once: controllers feed each other")
+        if len(batch) > _MAX_BATCH_SIZE:
+            raise RuntimeError(
+                f"{len(batch)} objects are queued in one batch: the controllers are probably in a feedback loop"
+            )
         for number, namespace, name in batch:
-            again = self._controllers[number].reconcile(namespace, name)
-            if again is not None:
-                self._plan((number, namespace, name), self._api.clock.now() + timedelta(seconds=again))
+            requeue_seconds = self._controllers[number].reconcile(namespace, name)
+            if requeue_seconds is not None:
+                self._schedule_requeue(
+                    (number, namespace, name), self._api.clock.now() + timedelta(seconds=requeue_seconds)
+                )
 
-    def _plan(self, key: tuple[int, str, str], due: datetime) -> None:
-        """One appointment a key: the earliest."""
-        if key in self._planned and self._planned[key] <= due:
+    def _schedule_requeue(self, key: tuple[int, str, str], due: datetime) -> None:
+        """Schedule a requeue, unless the key already has an earlier one."""
+        if key in self._requeue_times and self._requeue_times[key] <= due:
             return
-        self._planned[key] = due
+        self._requeue_times[key] = due
 
-        def keep() -> None:
-            if self._planned.get(key) == due:
-                del self._planned[key]
+        def enqueue_if_current() -> None:
+            if self._requeue_times.get(key) == due:
+                del self._requeue_times[key]
                 self._enqueue(*key)
 
-        self._api.clock.agenda.at(due, keep)
+        self._api.clock.agenda.at(due, enqueue_if_current)

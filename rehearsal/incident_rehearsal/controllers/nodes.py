@@ -1,4 +1,4 @@
-"""The node lifecycle: what becomes of the pods of a node that nobody hears of any more."""
+"""The node lifecycle controller, which handles unreachable nodes."""
 
 from __future__ import annotations
 
@@ -23,35 +23,35 @@ from incident_rehearsal.store import Key, WatchEvent
 
 UNREACHABLE = "node.kubernetes.io/unreachable"
 _TOLERATED_SECONDS = 300.0
-"""What the admission plugin DefaultTolerationSeconds gives every pod."""
+"""The toleration that the DefaultTolerationSeconds admission plugin adds to every pod."""
 
 
 class NodeLifecycleController:
-    """Taints a silent node, marks its pods not ready, and evicts them after five minutes."""
+    """Taints an unreachable node, marks its pods not ready, and evicts them after five minutes."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
         self._events = EventRecorder(api, "node-controller")
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Nodes."""
+        """Yield the key of a changed node."""
         if event.kind == NODE:
             yield event.key
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Compare the node's word with its taints and pods."""
+        """Update the node's taints and pods to match its Ready condition."""
         node = self._api.store.get(NODE, None, name)
         if node is None:
             return None
         ready = condition(node, "Ready") or {}
-        silent = ready.get("status") != "True"
-        self._taint(node, silent=silent)
-        if not silent:
+        unreachable = ready.get("status") != "True"
+        self._sync_taints(node, unreachable=unreachable)
+        if not unreachable:
             return None
         pods = [pod for pod in self._api.store.scan(POD) if dig(pod, "spec", "nodeName") == name]
         for pod in pods:
             if is_ready(pod):
-                self._mark(pod)
+                self._mark_not_ready(pod)
         waited = (self._api.clock.now() - parse_kube_time(str(ready.get("lastTransitionTime")))).total_seconds()
         if waited < _TOLERATED_SECONDS:
             return _TOLERATED_SECONDS - waited
@@ -62,15 +62,17 @@ class NodeLifecycleController:
                 self._api.delete(POD, namespace_of(pod), name_of(pod))
         return None
 
-    def _taint(self, node: Object, *, silent: bool) -> None:
-        others = [taint for taint in dig(node, "spec", "taints") or [] if taint["key"] != UNREACHABLE]
-        mine = [{"key": UNREACHABLE, "effect": effect} for effect in ("NoSchedule", "NoExecute")] if silent else []
+    def _sync_taints(self, node: Object, *, unreachable: bool) -> None:
+        other_taints = [taint for taint in dig(node, "spec", "taints") or [] if taint["key"] != UNREACHABLE]
+        unreachable_taints = (
+            [{"key": UNREACHABLE, "effect": effect} for effect in ("NoSchedule", "NoExecute")] if unreachable else []
+        )
         spec = {key: value for key, value in (node.get("spec") or {}).items() if key != "taints"}
-        if others + mine:
-            spec["taints"] = others + mine
+        if other_taints + unreachable_taints:
+            spec["taints"] = other_taints + unreachable_taints
         self._api.change(NODE, None, name_of(node), lambda old: {**old, "spec": spec})
 
-    def _mark(self, pod: Object) -> None:
+    def _mark_not_ready(self, pod: Object) -> None:
         self._events.warning(pod, "NodeNotReady", "Node is not ready")
         new = {"type": "Ready", "status": "False"}
         conditions = transition(dig(pod, "status", "conditions") or [], new, kube_time(self._api.clock.now()))

@@ -1,4 +1,4 @@
-"""ReplicaSets: as many pods as asked for. What all workload controllers share is here too."""
+"""The ReplicaSet controller, and helpers shared by all workload controllers."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _HASH_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 
 
 def own_and_owner_keys(event: WatchEvent, kind: Kind, child: Kind) -> Iterable[Key]:
-    """The keys for a controller of ``kind`` whose children are of kind ``child``."""
+    """Yield the key of a changed object of ``kind``, or of the owner of a changed ``child``."""
     if event.kind == kind:
         yield event.key
     elif event.kind == child:
@@ -46,13 +46,13 @@ def own_and_owner_keys(event: WatchEvent, kind: Kind, child: Kind) -> Iterable[K
 
 
 def template_hash(template: Any) -> str:
-    """Short hash of a pod template (the real one is FNV-1a; only equality matters)."""
+    """Return a short hash of a pod template. Kubernetes uses FNV-1a, but only equality matters here."""
     raw = hashlib.sha256(canonical_json(template)).digest()
     return "".join(_HASH_ALPHABET[byte % len(_HASH_ALPHABET)] for byte in raw[:10])
 
 
 def active(pods: Iterable[Object]) -> list[Object]:
-    """Pods that are neither finished nor being deleted."""
+    """Return the pods that are neither finished nor terminating."""
     return [
         pod
         for pod in pods
@@ -61,7 +61,7 @@ def active(pods: Iterable[Object]) -> list[Object]:
 
 
 def pod_from(owner: Object, template: dict[str, Any], meta: dict[str, Any]) -> Object:
-    """A pod of a template; ``meta`` gives its name or generateName."""
+    """Build a pod from a template. ``meta`` supplies its name or generateName."""
     inherited = copy_json(template.get("metadata") or {})
     inherited.pop("creationTimestamp", None)
     return {
@@ -73,19 +73,19 @@ def pod_from(owner: Object, template: dict[str, Any], meta: dict[str, Any]) -> O
 
 
 def available_since(pod: Object) -> str | None:
-    """When a pod became ready; None while it is not."""
+    """Return the time at which a pod became ready, or None if it is not ready."""
     return str((condition(pod, "Ready") or {}).get("lastTransitionTime", "")) if is_ready(pod) else None
 
 
 class PodMaker:
-    """Creates and deletes pods of an owner, with the events that go with it."""
+    """Creates and deletes a controller's pods and records the Events."""
 
     def __init__(self, api: ApiServer, component: str) -> None:
         self._api = api
         self._events = EventRecorder(api, component)
 
     def create(self, owner: Object, template: dict[str, Any], meta: dict[str, Any]) -> str:
-        """Why the pod could not be created, which the events tell as well; empty when it was."""
+        """Create a pod and return the error message, or an empty string on success."""
         namespace = namespace_of(owner)
         try:
             pod = self._api.create(POD, namespace, pod_from(owner, template, meta))
@@ -109,88 +109,92 @@ class ReplicaSetController:
         self._pods = PodMaker(api, "replicaset-controller")
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """Its own objects, their pods' owners, and who would take a pod in that nobody controls."""
+        """Yield the keys of the affected ReplicaSets, including any that could adopt an orphaned pod."""
         yield from own_and_owner_keys(event, REPLICA_SET, POD)
         if event.kind == POD and controller_of(event.object) is None:
-            for found in self._api.store.scan(REPLICA_SET, event.key[0]):
-                if matches_selector(labels_of(event.object), dig(found, "spec", "selector")):
-                    yield event.key[0], name_of(found)
+            for replica_set in self._api.store.scan(REPLICA_SET, event.key[0]):
+                if matches_selector(labels_of(event.object), dig(replica_set, "spec", "selector")):
+                    yield event.key[0], name_of(replica_set)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Let go of pods, or take them in, by their labels; create or delete pods; then report."""
-        found = self._api.store.get(REPLICA_SET, namespace, name)
-        if found is None or found["metadata"].get("deletionTimestamp"):
+        """Adopt or release pods by label, scale to the desired count and update the status."""
+        replica_set = self._api.store.get(REPLICA_SET, namespace, name)
+        if replica_set is None or replica_set["metadata"].get("deletionTimestamp"):
             return None
-        self._claim(found)
-        pods = active(owned_by(self._api.store.scan(POD, namespace), found))
-        missing = int(found["spec"]["replicas"]) - len(pods)
-        refused = ""
+        self._claim_pods(replica_set)
+        pods = active(owned_by(self._api.store.scan(POD, namespace), replica_set))
+        missing = int(replica_set["spec"]["replicas"]) - len(pods)
+        create_error = ""
         if missing > 0:
-            tried = [
-                self._pods.create(found, found["spec"]["template"], {"generateName": f"{name}-"})
+            create_errors = [
+                self._pods.create(replica_set, replica_set["spec"]["template"], {"generateName": f"{name}-"})
                 for _ in range(missing)
             ]
-            refused = next(filter(None, tried), "")
+            create_error = next(filter(None, create_errors), "")
         elif missing < 0:
-            for pod in sorted(pods, key=_first_to_go)[:-missing]:
-                self._pods.delete(found, pod)
-        again = self._report(namespace, name, refused)
-        return min(10.0, again or 10.0) if refused else again
+            for pod in sorted(pods, key=_rank_for_deletion)[:-missing]:
+                self._pods.delete(replica_set, pod)
+        requeue_seconds = self._update_status(namespace, name, create_error)
+        return min(10.0, requeue_seconds or 10.0) if create_error else requeue_seconds
 
-    def _claim(self, found: Object) -> None:
-        """``controller.PodControllerRefManager``: own the living pods that the selector matches, and no others."""
-        selector = dig(found, "spec", "selector")
-        for pod in active(self._api.store.scan(POD, namespace_of(found))):
+    def _claim_pods(self, replica_set: Object) -> None:
+        """Adopt matching orphans and release pods that no longer match (``PodControllerRefManager``)."""
+        selector = dig(replica_set, "spec", "selector")
+        for pod in active(self._api.store.scan(POD, namespace_of(replica_set))):
             owner = controller_of(pod)
-            mine = owner is not None and owner["uid"] == found["metadata"]["uid"]
+            is_owned = owner is not None and owner["uid"] == replica_set["metadata"]["uid"]
             matches = matches_selector(labels_of(pod), selector)
-            if matches == mine or (owner is not None and not mine):
+            if matches == is_owned or (owner is not None and not is_owned):
                 continue
             meta = {key: value for key, value in pod["metadata"].items() if key != "ownerReferences"}
             if matches:
-                meta["ownerReferences"] = [owner_reference(found)]
+                meta["ownerReferences"] = [owner_reference(replica_set)]
             self._api.change(POD, namespace_of(pod), name_of(pod), partial(_with_metadata, meta))
 
-    def _report(self, namespace: str, name: str, refused: str) -> float | None:
+    def _update_status(self, namespace: str, name: str, create_error: str) -> float | None:
         current = self._api.store.get(REPLICA_SET, namespace, name)
         if current is None:
             return None
         pods = active(owned_by(self._api.store.scan(POD, namespace), current))
         ready = [pod for pod in pods if is_ready(pod)]
-        wait = int(current["spec"].get("minReadySeconds", 0))
+        min_ready_seconds = int(current["spec"].get("minReadySeconds", 0))
         ages = [(self._api.clock.now() - parse_kube_time(available_since(pod) or "")).total_seconds() for pod in ready]
         status: dict[str, Any] = {"replicas": len(pods), "fullyLabeledReplicas": len(pods)}
         status["observedGeneration"] = current["metadata"]["generation"]
         if ready:
             status["readyReplicas"] = len(ready)
-        available = sum(age >= wait for age in ages)
+        available = sum(age >= min_ready_seconds for age in ages)
         if available:
             status["availableReplicas"] = available
-        if refused:
-            failure = {"type": REPLICA_FAILURE, "status": "True", "reason": "FailedCreate", "message": refused}
-            known = condition(current, REPLICA_FAILURE)  # its words stay those of the first refusal
-            status["conditions"] = [known or failure | {"lastTransitionTime": kube_time(self._api.clock.now())}]
+        if create_error:
+            failure = {"type": REPLICA_FAILURE, "status": "True", "reason": "FailedCreate", "message": create_error}
+            existing = condition(current, REPLICA_FAILURE)  # Keeps the first failure's message.
+            status["conditions"] = [existing or failure | {"lastTransitionTime": kube_time(self._api.clock.now())}]
         self._api.change_status(REPLICA_SET, current, status)
-        return min((wait - age for age in ages if age < wait), default=None)
+        return min((min_ready_seconds - age for age in ages if age < min_ready_seconds), default=None)
 
 
 def _with_metadata(meta: dict[str, Any], old: Object) -> Object:
     return {**old, "metadata": meta}
 
 
-def _first_to_go(pod: Object) -> tuple[bool, bool, int, str]:
-    """The order of deletion (``controller.ActivePods``): unscheduled, then not ready, then the newest."""
+def _rank_for_deletion(pod: Object) -> tuple[bool, bool, int, str]:
+    """Return the sort key for scale-down: unscheduled, then not ready, then newest (``controller.ActivePods``)."""
     created = -int(parse_kube_time(pod["metadata"]["creationTimestamp"]).timestamp())
     return bool(dig(pod, "spec", "nodeName")), is_ready(pod), created, name_of(pod)
 
 
 def transition(conditions: list[dict[str, Any]], new: dict[str, Any], now: str) -> list[dict[str, Any]]:
-    """Conditions with ``new`` set; times move only with what they stand for."""
+    """Return the conditions with ``new`` set. ``lastTransitionTime`` changes only if the status does."""
     old = next((c for c in conditions if c["type"] == new["type"]), None)
     if old is not None and all(old.get(key) == value for key, value in new.items()):
         return conditions
-    same = old is not None and old["status"] == new["status"]
-    dated = {**new, "lastUpdateTime": now, "lastTransitionTime": old["lastTransitionTime"] if same and old else now}
+    same_status = old is not None and old["status"] == new["status"]
+    updated = {
+        **new,
+        "lastUpdateTime": now,
+        "lastTransitionTime": old["lastTransitionTime"] if same_status and old else now,
+    }
     if old is None:
-        return [*conditions, dated]
-    return [dated if c is old else c for c in conditions]
+        return [*conditions, updated]
+    return [updated if c is old else c for c in conditions]

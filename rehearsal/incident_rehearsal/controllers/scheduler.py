@@ -1,4 +1,4 @@
-"""The scheduler: fits pods to nodes by requests, taints, cordon, selector and claims, with its real messages."""
+"""The scheduler, which considers requests, taints, cordons, node selectors and claims, with its real messages."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ _RETRY_SECONDS = 60.0
 
 
 class Scheduler:
-    """Binds each pending pod to the node with the most room, or says why none fits."""
+    """Binds each pending pod to the node with the most free capacity, or marks it unschedulable."""
 
     def __init__(self, api: ApiServer) -> None:
         self._api = api
         self._events = EventRecorder(api, "default-scheduler")
 
     def keys(self, event: WatchEvent) -> Iterable[Key]:
-        """A pending pod; any pending pod when a node, a claim or the room on a node changed."""
+        """Yield a new pod's key, or those of all unscheduled pods if a node, a claim or free capacity changed."""
         if event.kind == POD and event.type is WatchType.ADDED:
             yield event.key
         freed = event.kind == POD and (
@@ -40,19 +40,26 @@ class Scheduler:
                     yield namespace_of(pod) or "", name_of(pod)
 
     def reconcile(self, namespace: str, name: str) -> float | None:
-        """Bind one pod, or record that it cannot be."""
+        """Bind a pod to a node, or mark it unschedulable and requeue it."""
         pod = self._api.store.get(POD, namespace, name)
         if pod is None or dig(pod, "spec", "nodeName") or pod["metadata"].get("deletionTimestamp"):
             return None
         nodes = list(self._api.store.scan(NODE))
-        claim = self._missing_claim(pod)
-        if claim:
-            return self._refuse(pod, f"0/{len(nodes)} nodes are available: {claim}.")
-        obstacles = {name_of(node): self._obstacle(pod, node) for node in nodes}
-        fitting = [node for node in nodes if not obstacles[name_of(node)]]
-        if not fitting:
-            return self._refuse(pod, _explanation(list(obstacles.values())))
-        best = max(fitting, key=lambda node: (self._room(node)["cpu"], self._room(node)["memory"], name_of(node)))
+        claim_problem = self._find_claim_problem(pod)
+        if claim_problem:
+            return self._mark_unschedulable(pod, f"0/{len(nodes)} nodes are available: {claim_problem}.")
+        rejections = {name_of(node): self._find_rejection_reason(pod, node) for node in nodes}
+        feasible = [node for node in nodes if not rejections[name_of(node)]]
+        if not feasible:
+            return self._mark_unschedulable(pod, _format_scheduling_failure(list(rejections.values())))
+        best = max(
+            feasible,
+            key=lambda node: (
+                self._compute_free_capacity(node)["cpu"],
+                self._compute_free_capacity(node)["memory"],
+                name_of(node),
+            ),
+        )
         self._bind(pod, name_of(best))
         return None
 
@@ -66,14 +73,14 @@ class Scheduler:
         self._api.store.put(POD, bound)
         self._events.normal(bound, "Scheduled", f"Successfully assigned {namespace_of(pod)}/{name_of(pod)} to {node}")
 
-    def _refuse(self, pod: Object, message: str) -> float:
+    def _mark_unschedulable(self, pod: Object, message: str) -> float:
         self._events.warning(pod, "FailedScheduling", message)
         new = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}
         conditions = transition(dig(pod, "status", "conditions") or [], new, kube_time(self._api.clock.now()))
         self._api.change_status(POD, pod, {**pod["status"], "conditions": conditions})
         return _RETRY_SECONDS
 
-    def _missing_claim(self, pod: Object) -> str:
+    def _find_claim_problem(self, pod: Object) -> str:
         for volume in dig(pod, "spec", "volumes") or []:
             name = dig(volume, "persistentVolumeClaim", "claimName")
             if name is None:
@@ -85,34 +92,36 @@ class Scheduler:
                 return "pod has unbound immediate PersistentVolumeClaims"
         return ""
 
-    def _obstacle(self, pod: Object, node: Object) -> str:
+    def _find_rejection_reason(self, pod: Object, node: Object) -> str:
         if dig(node, "spec", "unschedulable"):
             return "node(s) were unschedulable"
         for taint in dig(node, "spec", "taints") or []:
             if taint["effect"] in ("NoSchedule", "NoExecute") and not _tolerates(pod, taint):
                 return f"node(s) had untolerated taint {{{taint['key']}: {taint.get('value', '')}}}"
-        if not _selected(pod, node):
+        if not _matches_node_affinity(pod, node):
             return "node(s) didn't match Pod's node affinity/selector"
-        room = self._room(node)
-        short = [resource for resource, wanted in requests_of(pod).items() if wanted > room.get(resource, Decimal(0))]
-        if room["pods"] < 1:
+        free = self._compute_free_capacity(node)
+        insufficient = [
+            resource for resource, requested in requests_of(pod).items() if requested > free.get(resource, Decimal(0))
+        ]
+        if free["pods"] < 1:
             return "Too many pods"
-        return f"Insufficient {short[0]}" if short else ""
+        return f"Insufficient {insufficient[0]}" if insufficient else ""
 
-    def _room(self, node: Object) -> dict[str, Decimal]:
-        room = {"cpu": Decimal(0), "memory": Decimal(0), "pods": Decimal(110)}
-        room |= {key: parse_quantity(str(value)) for key, value in (dig(node, "status", "allocatable") or {}).items()}
+    def _compute_free_capacity(self, node: Object) -> dict[str, Decimal]:
+        free = {"cpu": Decimal(0), "memory": Decimal(0), "pods": Decimal(110)}
+        free |= {key: parse_quantity(str(value)) for key, value in (dig(node, "status", "allocatable") or {}).items()}
         for pod in self._api.store.scan(POD):
             if dig(pod, "spec", "nodeName") != name_of(node) or dig(pod, "status", "phase") in ("Succeeded", "Failed"):
                 continue
-            room["pods"] -= 1
-            for resource, wanted in requests_of(pod).items():
-                room[resource] = room.get(resource, Decimal(0)) - wanted
-        return room
+            free["pods"] -= 1
+            for resource, requested in requests_of(pod).items():
+                free[resource] = free.get(resource, Decimal(0)) - requested
+        return free
 
 
 def requests_of(pod: Object) -> dict[str, Decimal]:
-    """What a pod asks for, summed over its containers."""
+    """Return the sum of the resource requests of a pod's containers."""
     total: dict[str, Decimal] = {}
     for container in pod["spec"]["containers"]:
         for resource, value in (dig(container, "resources", "requests") or {}).items():
@@ -122,14 +131,14 @@ def requests_of(pod: Object) -> dict[str, Decimal]:
 
 def _tolerates(pod: Object, taint: dict[str, Any]) -> bool:
     return any(
-        tolerate.get("key") in (None, taint["key"])
-        and tolerate.get("effect") in (None, "", taint["effect"])
-        and (tolerate.get("operator") == "Exists" or tolerate.get("value", "") == taint.get("value", ""))
-        for tolerate in pod["spec"].get("tolerations") or []
+        toleration.get("key") in (None, taint["key"])
+        and toleration.get("effect") in (None, "", taint["effect"])
+        and (toleration.get("operator") == "Exists" or toleration.get("value", "") == taint.get("value", ""))
+        for toleration in pod["spec"].get("tolerations") or []
     )
 
 
-def _selected(pod: Object, node: Object) -> bool:
+def _matches_node_affinity(pod: Object, node: Object) -> bool:
     labels = labels_of(node)
     if any(labels.get(key) != value for key, value in (pod["spec"].get("nodeSelector") or {}).items()):
         return False
@@ -138,13 +147,13 @@ def _selected(pod: Object, node: Object) -> bool:
     return not terms or any(matches_selector(labels, term) for term in terms)
 
 
-def _explanation(obstacles: list[str]) -> str:
-    total = len(obstacles)
+def _format_scheduling_failure(rejections: list[str]) -> str:
+    total = len(rejections)
     if not total:
         return "no nodes available to schedule pods"
-    counted = ", ".join(sorted(f"{count} {text}" for text, count in Counter(obstacles).items()))
-    lacking = sum(text.startswith(("Insufficient", "Too many")) for text in obstacles)
-    helpless = [f"{total - lacking} Preemption is not helpful for scheduling"] if total - lacking else []
-    victims = [f"{lacking} No preemption victims found for incoming pod"] if lacking else []
-    tail = ", ".join(victims + helpless)
-    return f"0/{total} nodes are available: {counted}. preemption: 0/{total} nodes are available: {tail}."
+    reasons = ", ".join(sorted(f"{count} {text}" for text, count in Counter(rejections).items()))
+    full_nodes = sum(text.startswith(("Insufficient", "Too many")) for text in rejections)
+    not_helpful = [f"{total - full_nodes} Preemption is not helpful for scheduling"] if total - full_nodes else []
+    no_victims = [f"{full_nodes} No preemption victims found for incoming pod"] if full_nodes else []
+    preemption = ", ".join(no_victims + not_helpful)
+    return f"0/{total} nodes are available: {reasons}. preemption: 0/{total} nodes are available: {preemption}."

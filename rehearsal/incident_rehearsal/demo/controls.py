@@ -45,7 +45,7 @@ class SimulationControls:
                 await asyncio.sleep(max(duration - elapsed, elapsed / 4))
 
     async def step(self) -> float | None:
-        """Advance by one step and return the real seconds that it stands for, or None if paused or idle."""
+        """Advance by one step and return its duration in real seconds, or None if paused or idle."""
         async with self._lock:
             simulation = self.simulation
             if self._paused or simulation.is_idle:

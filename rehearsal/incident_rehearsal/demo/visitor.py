@@ -34,10 +34,10 @@ class VisitorCluster(RehearsedCluster):
     def __init__(self, world: World) -> None:
         super().__init__(world.api, world.kubelet, world.audit, world.faults, random.Random(0), VISITOR)
 
-    def _carry_out(self, call: Call, work: Callable[[], _T]) -> _T:
+    def _send_request(self, call: Call, handle: Callable[[], _T]) -> _T:
         if call.writes and (call.resource != INCIDENT.resource or call.namespace == READ_ONLY_NAMESPACE):
             raise Forbidden(f'User "{VISITOR}" cannot {call.verb} {call.resource} in the namespace "{call.namespace}"')
-        return work()
+        return handle()
 
 
 @dataclass(frozen=True, slots=True)

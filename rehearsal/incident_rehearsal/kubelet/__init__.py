@@ -1,1 +1,1 @@
-"""The kubelet: runs the containers of pods as behaviours say, and reports as the real one does."""
+"""The kubelet, which runs simulated containers and reports their status like the real one."""

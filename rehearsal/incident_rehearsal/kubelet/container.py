@@ -1,4 +1,4 @@
-"""One container of a pod: pulling, starting, running, dying, backing off."""
+"""A container's lifecycle: image pull, start, exit and restart backoff."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from incident_rehearsal.objects import dig, kube_time, name_of, namespace_of, ui
 _PULL_SECONDS = 1.5
 _RESTART_SECONDS = 1.0
 _RETRY_SECONDS = 10.0
-_BACKOFF_SECONDS, _LONGEST_BACKOFF_SECONDS, _FORGIVEN_SECONDS = 10.0, 300.0, 600.0
-_LOOK_SECONDS = 5.0
-_LOG_LINES = 2_000
+_BACKOFF_SECONDS, _MAX_BACKOFF_SECONDS, _BACKOFF_RESET_SECONDS = 10.0, 300.0, 600.0
+_FAILURE_POLL_SECONDS = 5.0
+_MAX_LOG_LINES = 2_000
 
 
 @dataclass(slots=True)
 class Container:
-    """The state of one container, in the words of ``status.containerStatuses``."""
+    """The state of one container, as in ``status.containerStatuses``."""
 
     host: Host
     spec: dict[str, Any]
@@ -37,13 +37,13 @@ class Container:
     log: list[str] = field(default_factory=list)
     previous_log: list[str] | None = None
     run: int = 0
-    """Serial of the current run; callbacks of earlier ones do nothing."""
+    """Sequence number of the current run. Callbacks of earlier runs are ignored."""
     pulled: tuple[Image, str] | None = None
     pull_backoff: float = 0.0
     crash_backoff: float = 0.0
     finished: bool = False
     counted: Usage = field(default_factory=Usage)
-    """Counters up to ``counted_at`` (seconds of age): when demand or limit changed."""
+    """The counters at age ``counted_at``, when the CPU demand or limit last changed."""
     counted_at: float = 0.0
     load_cores: float = 0.0
     """CPU demand caused by requests, in addition to the behaviour's."""
@@ -56,47 +56,47 @@ class Container:
 
     @property
     def running(self) -> bool:
-        """Whether its process runs."""
+        """Whether the container's process is running."""
         return "running" in self.state
 
     def begin(self) -> None:
-        """Get the image and start."""
+        """Pull the image if needed, then start the container."""
         if self.pulled is not None or self.spec.get("imagePullPolicy") == "Never":
             self._create()
             return
         image = str(self.spec["image"])
         self.host.event("Normal", "Pulling", f'Pulling image "{image}"', self.name)
-        self._later(_PULL_SECONDS, self._pull)
+        self._schedule(_PULL_SECONDS, self._pull)
 
     def _pull(self) -> None:
         image = str(self.spec["image"])
-        got = self.host.registry.pull(image)
-        if not isinstance(got, PullFailure):
-            self.pulled = got
+        result = self.host.registry.pull(image)
+        if not isinstance(result, PullFailure):
+            self.pulled = result
             text = f'Successfully pulled image "{image}" in 1.5s (1.5s including waiting). Image size: 31457280 bytes.'
             self.host.event("Normal", "Pulled", text, self.name)
             self._create()
             return
-        error = f"rpc error: code = {got.code} desc = {got.message}"
+        error = f"rpc error: code = {result.code} desc = {result.message}"
         self.host.event("Warning", "Failed", f'Failed to pull image "{image}": {error}', self.name)
         self.host.event("Warning", "Failed", "Error: ErrImagePull", self.name)
-        self._wait("ErrImagePull", error)
-        self.pull_backoff = min(_LONGEST_BACKOFF_SECONDS, self.pull_backoff * 2 or _BACKOFF_SECONDS)
-        self._later(2.0, lambda: self._back_off_pulling(image, error))
+        self._set_waiting("ErrImagePull", error)
+        self.pull_backoff = min(_MAX_BACKOFF_SECONDS, self.pull_backoff * 2 or _BACKOFF_SECONDS)
+        self._schedule(2.0, lambda: self._back_off_pulling(image, error))
 
     def _back_off_pulling(self, image: str, error: str) -> None:
         self.host.event("Normal", "BackOff", f'Back-off pulling image "{image}"', self.name)
         self.host.event("Warning", "Failed", "Error: ImagePullBackOff", self.name)
-        self._wait("ImagePullBackOff", f'Back-off pulling image "{image}": ErrImagePull: {error}')
-        self._later(self.pull_backoff, self.begin)
+        self._set_waiting("ImagePullBackOff", f'Back-off pulling image "{image}": ErrImagePull: {error}')
+        self._schedule(self.pull_backoff, self.begin)
 
     def _create(self) -> None:
         try:
             env, files = self.host.environment(self.spec)
         except ConfigMissing as missing:
             self.host.event("Warning", "Failed", f"Error: {missing}", self.name)
-            self._wait("CreateContainerConfigError", str(missing))
-            self._later(_RETRY_SECONDS, self._create)
+            self._set_waiting("CreateContainerConfigError", str(missing))
+            self._schedule(_RETRY_SECONDS, self._create)
             return
         image, tag = self.pulled or (None, "")
         now = self.host.clock.now()
@@ -113,7 +113,7 @@ class Container:
             return
         self.host.event("Normal", "Started", f"Container started: {self.name}", self.name)
         self.state = {"running": {"startedAt": kube_time(now)}}
-        self._schedule_life()
+        self._schedule_behaviour()
         self.host.changed()
 
     def _fail_to_start(self, now: datetime) -> None:
@@ -122,25 +122,25 @@ class Container:
             f"failed: unable to start container process: error during container init: {self.behaviour.start_error}"
         )
         self.host.event("Warning", "Failed", f"Error: {message}", self.name)
-        self._ended(128, "StartError", message)
+        self._handle_termination(128, "StartError", message)
 
-    def _schedule_life(self) -> None:
+    def _schedule_behaviour(self) -> None:
         behaviour = self.behaviour
         if behaviour.exit_after is not None:
-            self._later(behaviour.exit_after, lambda: self.exit(behaviour.exit))
+            self._schedule(behaviour.exit_after, lambda: self.exit(behaviour.exit))
         if behaviour.failing is not None:
-            self._later(_LOOK_SECONDS, self._look)
+            self._schedule(_FAILURE_POLL_SECONDS, self._poll_failure)
         if behaviour.chatter:
-            self._later(behaviour.chatter_seconds, self._chat)
-        self._schedule_kill()
+            self._schedule(behaviour.chatter_seconds, self._log_periodically)
+        self._schedule_oom_kill()
 
-    def _schedule_kill(self) -> None:
+    def _schedule_oom_kill(self) -> None:
         limit = self.limit("memory")
         if limit is None:
             return
         due = time_of_exhaustion(self.behaviour, limit)
         if due is not None:
-            self._later(max(0.1, due - self.age), self._kill_if_exhausted)
+            self._schedule(max(0.1, due - self.age), self._kill_if_exhausted)
 
     def _kill_if_exhausted(self) -> None:
         limit = self.limit("memory")
@@ -148,72 +148,74 @@ class Container:
         if due is not None and self.age >= due - 0.001:
             self.terminate(137, "OOMKilled")
 
-    def _look(self) -> None:
+    def _poll_failure(self) -> None:
         end = self.behaviour.failing() if self.behaviour.failing is not None else None
         if end is not None:
             self.exit(end)
         else:
-            self._later(_LOOK_SECONDS, self._look)
+            self._schedule(_FAILURE_POLL_SECONDS, self._poll_failure)
 
-    def _chat(self) -> None:
+    def _log_periodically(self) -> None:
         self.write_log(self.behaviour.chatter)
-        self._later(self.behaviour.chatter_seconds, self._chat)
+        self._schedule(self.behaviour.chatter_seconds, self._log_periodically)
 
     def write_log(self, *lines: str) -> None:
         """Append lines to the log and drop the oldest beyond its size limit."""
         self.log += lines
-        del self.log[:-_LOG_LINES]
+        del self.log[:-_MAX_LOG_LINES]
 
     def set_load(self, cores: float) -> None:
         """Set the CPU demand that requests cause from now on."""
-        self._count()
+        self._checkpoint_usage()
         self.load_cores = cores
 
     def exit(self, end: Exit) -> None:
-        """The process ends by itself."""
+        """Log the final lines and terminate with the exit code."""
         self.log += end.lines
         self.terminate(end.code, "Completed" if end.code == 0 else "Error")
 
     def terminate(self, code: int, reason: str) -> None:
-        """The process is gone; start it again when the pod wants that."""
+        """Terminate the process and restart it according to the pod's restartPolicy."""
         if self.running:
-            self._ended(code, reason, "")
+            self._handle_termination(code, reason, "")
 
-    def _ended(self, code: int, reason: str, message: str) -> None:
+    def _handle_termination(self, code: int, reason: str, message: str) -> None:
         now = self.host.clock.now()
         started = self.started_at or now
         self.run += 1
         self.ready = False
-        ended: dict[str, Any] = {"exitCode": code, "reason": reason}
+        terminated: dict[str, Any] = {"exitCode": code, "reason": reason}
         if message:
-            ended["message"] = message
-        ended |= {"startedAt": kube_time(started), "finishedAt": kube_time(now)}
-        ended["containerID"] = f"containerd://{uid_of(self.host.pod)[:8]}{self.restarts:08d}"
-        self.state = {"terminated": ended}
+            terminated["message"] = message
+        terminated |= {"startedAt": kube_time(started), "finishedAt": kube_time(now)}
+        terminated["containerID"] = f"containerd://{uid_of(self.host.pod)[:8]}{self.restarts:08d}"
+        self.state = {"terminated": terminated}
         policy = dig(self.host.pod, "spec", "restartPolicy")
         if policy == "Never" or (policy == "OnFailure" and code == 0):
             self.finished = True
             self.host.changed()
             return
-        ran = (now - started).total_seconds()
-        pause = _RESTART_SECONDS if not self.restarts or ran > _FORGIVEN_SECONDS else 0.0
-        if pause:
+        run_seconds = (now - started).total_seconds()
+        restart_delay = _RESTART_SECONDS if not self.restarts or run_seconds > _BACKOFF_RESET_SECONDS else 0.0
+        if restart_delay:
             self.crash_backoff = 0.0
         else:
-            self.crash_backoff = min(_LONGEST_BACKOFF_SECONDS, self.crash_backoff * 2 or _BACKOFF_SECONDS)
-            self._later(1.0, self._back_off_crashing)
-        self._later(pause or self.crash_backoff, self._restart)
+            self.crash_backoff = min(_MAX_BACKOFF_SECONDS, self.crash_backoff * 2 or _BACKOFF_SECONDS)
+            self._schedule(1.0, self._back_off_crashing)
+        self._schedule(restart_delay or self.crash_backoff, self._restart)
         self.host.changed()
 
     def _back_off_crashing(self) -> None:
         pod = self.host.pod
-        where = f"{name_of(pod)}_{namespace_of(pod)}({uid_of(pod)})"
-        text = f"Back-off restarting failed container {self.name} in pod {where}"
+        pod_ref = f"{name_of(pod)}_{namespace_of(pod)}({uid_of(pod)})"
+        text = f"Back-off restarting failed container {self.name} in pod {pod_ref}"
         self.host.event("Warning", "BackOff", text, self.name)
         self.last_state = self.state
-        wait = int(self.crash_backoff)
-        pretty = f"{wait // 60}m{wait % 60}s" if wait >= 60 else f"{wait}s"
-        self._wait("CrashLoopBackOff", f"back-off {pretty} restarting failed container={self.name} pod={where}")
+        seconds = int(self.crash_backoff)
+        duration = f"{seconds // 60}m{seconds % 60}s" if seconds >= 60 else f"{seconds}s"
+        self._set_waiting(
+            "CrashLoopBackOff", f"back-off {duration} restarting failed container={self.name} pod={pod_ref}"
+        )
 
     def _restart(self) -> None:
         if "terminated" in self.state:
@@ -225,28 +227,28 @@ class Container:
         self._create()
 
     def reconsider(self) -> None:
-        """The world has changed: the running program goes on as it would now have started."""
+        """Re-evaluate the running application's behaviour without restarting it."""
         if self.running and self.pulled is not None:
             env, files = self.host.environment(self.spec)
             image, tag = self.pulled
             now = self.host.clock.now()
-            self._count()
+            self._checkpoint_usage()
             self.behaviour = image.program(Context(self.host.pod, self.name, tag, env, files, now, self.restarts))
-            self._schedule_life()
+            self._schedule_behaviour()
 
     def resize(self, spec: dict[str, Any]) -> None:
-        """Take over new resources in place, unless they are below what is in use (KEP-1287: deferred)."""
-        wanted = dig(spec, "resources", "limits", "memory")
-        if self.running and wanted is not None and float(parse_quantity(str(wanted))) < self.memory:
+        """Resize in place. A memory limit below the current usage is deferred (KEP-1287)."""
+        memory_limit = dig(spec, "resources", "limits", "memory")
+        if self.running and memory_limit is not None and float(parse_quantity(str(memory_limit))) < self.memory:
             return
         self.spec = spec
         if self.running:
-            self._count()
+            self._checkpoint_usage()
             self.resources = spec.get("resources") or {}
-            self._schedule_kill()
+            self._schedule_oom_kill()
 
     def limit(self, resource: str) -> float | None:
-        """The limit that the running container has."""
+        """Return the limit in effect for a resource, or None."""
         value = dig(self.resources, "limits", resource)
         return None if value is None else float(parse_quantity(str(value)))
 
@@ -272,7 +274,7 @@ class Container:
         return self.behaviour.cpu_cores + self.load_cores
 
     def usage(self) -> Usage:
-        """What cAdvisor sees."""
+        """Return the resource usage that cAdvisor would report."""
         demand, limit, memory_limit = self.cpu_demand, self.limit("cpu"), self.limit("memory")
         seconds = self.age - self.counted_at
         periods = 0.0 if limit is None else seconds * 10
@@ -284,18 +286,18 @@ class Container:
             self.counted.throttled + throttled,
         )
 
-    def _count(self) -> None:
-        """Keep the counters, before demand or limit change."""
+    def _checkpoint_usage(self) -> None:
+        """Save the counters before the CPU demand or limit changes."""
         self.counted = self.usage()
         self.counted_at = self.age
 
     def status(self) -> dict[str, Any]:
-        """An entry of ``status.containerStatuses``."""
-        known = self.pulled is not None
+        """Build the container's entry in ``status.containerStatuses``."""
+        is_pulled = self.pulled is not None
         report = {
             "name": self.name,
             "image": self.spec["image"],
-            "imageID": f"{self.spec['image']}@sha256:{'0' * 64}" if known else "",
+            "imageID": f"{self.spec['image']}@sha256:{'0' * 64}" if is_pulled else "",
             "ready": self.ready,
             "restartCount": self.restarts,
             "started": self.running,
@@ -307,15 +309,15 @@ class Container:
             report["containerID"] = f"containerd://{uid_of(self.host.pod)[:8]}{self.restarts:08d}"
         return report
 
-    def _wait(self, reason: str, message: str) -> None:
+    def _set_waiting(self, reason: str, message: str) -> None:
         self.state = {"waiting": {"reason": reason, "message": message}}
         self.host.changed()
 
-    def _later(self, seconds: float, callback: Callable[[], None]) -> None:
+    def _schedule(self, seconds: float, callback: Callable[[], None]) -> None:
         run = self.run
 
-        def guarded() -> None:
+        def run_if_current() -> None:
             if self.run == run and self.host.alive:
                 callback()
 
-        self.host.clock.after(seconds, guarded)
+        self.host.clock.after(seconds, run_if_current)

@@ -1,4 +1,4 @@
-"""What a container needs of the pod that it runs in."""
+"""The interface between a container and its pod."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from incident_rehearsal.clock import VirtualClock
 
 
 class Host(Protocol):
-    """What a container needs of its pod's worker."""
+    """The pod worker as seen by its containers."""
 
     clock: VirtualClock
     registry: Registry
 
     @property
     def alive(self) -> bool:
-        """Whether the pod is still there."""
+        """Whether the pod exists and is not terminating."""
         ...
 
     @property
     def pod(self) -> Object:
-        """The newest state of the pod."""
+        """The current Pod object."""
         ...
 
     def event(self, type_: str, reason: str, message: str, container: str) -> None:
@@ -30,11 +30,11 @@ class Host(Protocol):
         ...
 
     def environment(self, container: dict[str, Any]) -> tuple[dict[str, str], dict[str, str]]:
-        """(environment, files). Raises ``ConfigMissing``."""
+        """Return a container's environment variables and mounted files. Raises ``ConfigMissing``."""
         ...
 
     def changed(self) -> None:
-        """Report the state of the containers."""
+        """Update the pod's status after a container changed."""
         ...
 
 

@@ -35,21 +35,21 @@ class PodWorker:
         self._started = kube_time(api.clock.now())
         self._stopping = False
         self.connected = True
-        """False when the node has lost the API server: the pod runs on, nothing is reported."""
+        """False while the node is disconnected from the API server. The pod keeps running without status updates."""
         self.containers = [Container(self, spec) for spec in pod["spec"]["containers"]]
-        self.clock.after(_START_SECONDS, self._begin)
+        self.clock.after(_START_SECONDS, self._start_containers)
 
     @property
     def alive(self) -> bool:
-        """Whether the pod is still there."""
-        found = self._api.store.get(POD, *self._key)
-        return found is not None and uid_of(found) == self._uid and not self._stopping
+        """Whether the pod exists and is not terminating."""
+        stored = self._api.store.get(POD, *self._key)
+        return stored is not None and uid_of(stored) == self._uid and not self._stopping
 
     @property
     def pod(self) -> Object:
-        """The newest state of the pod."""
-        found = self._api.store.get(POD, *self._key)
-        return found if found is not None and uid_of(found) == self._uid else self._pod
+        """The current Pod object."""
+        stored = self._api.store.get(POD, *self._key)
+        return stored if stored is not None and uid_of(stored) == self._uid else self._pod
 
     def event(self, type_: str, reason: str, message: str, container: str) -> None:
         """Record an Event about a container, or about the pod when the name is empty."""
@@ -57,7 +57,7 @@ class PodWorker:
         record(self.pod, reason, message, field_path=f"spec.containers{{{container}}}" if container else "")
 
     def notice(self, pod: Object) -> None:
-        """The pod's object has changed: stop, or take over new resources."""
+        """Handle an update of the Pod object by stopping or resizing its containers."""
         if pod["metadata"].get("deletionTimestamp") and not self._stopping:
             self._stop()
             return
@@ -66,29 +66,29 @@ class PodWorker:
                 container.resize(spec)
                 self.clock.after(0.5, self.changed)
 
-    def _begin(self) -> None:
+    def _start_containers(self) -> None:
         if not self.alive:
             return
-        missing = self._missing_volume()
+        missing = self._find_mount_error()
         if missing:
             self.event("Warning", "FailedMount", missing, "")
             self.changed()
-            self.clock.after(10.0, self._begin)
+            self.clock.after(10.0, self._start_containers)
             return
         for container in self.containers:
             container.begin()
-            self._watch_over(container)
+            self._start_probes(container)
         self.changed()
 
-    def _missing_volume(self) -> str:
+    def _find_mount_error(self) -> str:
         for volume in dig(self.pod, "spec", "volumes") or []:
             for field, kind, key in (("configMap", CONFIG_MAP, "name"), ("secret", SECRET, "secretName")):
                 source = volume.get(field)
                 if source is None or source.get("optional"):
                     continue
                 if self._api.store.get(kind, self._key[0], source[key]) is None:
-                    what = f'{kind.kind.lower()} "{source[key]}" not found'
-                    return f'MountVolume.SetUp failed for volume "{volume["name"]}" : {what}'
+                    error = f'{kind.kind.lower()} "{source[key]}" not found'
+                    return f'MountVolume.SetUp failed for volume "{volume["name"]}" : {error}'
         return ""
 
     def _stop(self) -> None:
@@ -100,33 +100,37 @@ class PodWorker:
         self.clock.after(min(grace, _STOP_SECONDS), self.confirm_stop)
 
     def confirm_stop(self) -> None:
-        """Tell the API server that the pod is gone, when it has to go and can be told."""
+        """Complete the deletion of a terminating pod, if the API server is reachable."""
         if self._stopping and self.connected:
             self._api.finish_deletion(POD, self.pod)
 
-    def _watch_over(self, container: Container) -> None:
+    def _start_probes(self, container: Container) -> None:
         readiness, liveness = container.spec.get("readinessProbe"), container.spec.get("livenessProbe")
         if readiness is None:
-            self._each(0.5, lambda: self._set_ready(container, ready=container.running))
+            self._repeat_while_alive(0.5, lambda: self._set_ready(container, ready=container.running))
         else:
-            failures = Streak()
-            self._each(float(readiness["periodSeconds"]), lambda: self._readiness(container, readiness, failures))
+            readiness_streak = Streak()
+            self._repeat_while_alive(
+                float(readiness["periodSeconds"]), lambda: self._probe_readiness(container, readiness, readiness_streak)
+            )
         if liveness is not None:
-            failed = Streak()
-            self._each(float(liveness["periodSeconds"]), lambda: self._liveness(container, liveness, failed))
+            liveness_streak = Streak()
+            self._repeat_while_alive(
+                float(liveness["periodSeconds"]), lambda: self._probe_liveness(container, liveness, liveness_streak)
+            )
 
-    def _each(self, seconds: float, callback: Callable[[], None]) -> None:
-        def again() -> None:
+    def _repeat_while_alive(self, seconds: float, callback: Callable[[], None]) -> None:
+        def repeat() -> None:
             if self.alive:
                 callback()
-                self.clock.after(seconds, again)
+                self.clock.after(seconds, repeat)
 
-        self.clock.after(seconds, again)
+        self.clock.after(seconds, repeat)
 
-    def _readiness(self, container: Container, probe: dict[str, Any], streak: Streak) -> None:
+    def _probe_readiness(self, container: Container, probe: dict[str, Any], streak: Streak) -> None:
         if not container.running or container.age < float(probe.get("initialDelaySeconds", 0)):
             return
-        failure = self._ask(container, probe)
+        failure = self._run_probe(container, probe)
         streak.count(container.run, failed=bool(failure))
         if failure:
             self.event("Warning", "Unhealthy", f"Readiness probe failed: {failure}", container.name)
@@ -135,10 +139,10 @@ class PodWorker:
         elif streak.failures >= int(probe["failureThreshold"]):
             self._set_ready(container, ready=False)
 
-    def _liveness(self, container: Container, probe: dict[str, Any], streak: Streak) -> None:
+    def _probe_liveness(self, container: Container, probe: dict[str, Any], streak: Streak) -> None:
         if not container.running or container.age < float(probe.get("initialDelaySeconds", 0)):
             return
-        failure = self._ask(container, probe)
+        failure = self._run_probe(container, probe)
         streak.count(container.run, failed=bool(failure))
         if not failure:
             return
@@ -148,7 +152,7 @@ class PodWorker:
             self.event("Normal", "Killing", text, container.name)
             container.terminate(137, "Error")
 
-    def _ask(self, container: Container, probe: dict[str, Any]) -> str:
+    def _run_probe(self, container: Container, probe: dict[str, Any]) -> str:
         ports = {str(p.get("name", "")): int(p["containerPort"]) for p in container.spec.get("ports") or []}
         return probe_failure(probe, container.behaviour, container.age, self._ip, ports)
 
@@ -158,35 +162,35 @@ class PodWorker:
             self.changed()
 
     def environment(self, container: dict[str, Any]) -> tuple[dict[str, str], dict[str, str]]:
-        """(environment, files) of a container. Raises ``ConfigMissing`` in the kubelet's words."""
+        """Return a container's environment variables and mounted files. Raises ``ConfigMissing``."""
         env: dict[str, str] = {}
         for source in container.get("envFrom") or []:
             for field, kind in (("configMapRef", CONFIG_MAP), ("secretRef", SECRET)):
                 if field in source:
-                    env |= self._data(kind, source[field])
+                    env |= self._read_config_data(kind, source[field])
         for variable in container.get("env") or []:
             reference = variable.get("valueFrom") or {}
             for field, kind in (("configMapKeyRef", CONFIG_MAP), ("secretKeyRef", SECRET)):
                 if field in reference:
-                    env |= self._key_value(str(variable["name"]), kind, reference[field])
+                    env |= self._resolve_key_ref(str(variable["name"]), kind, reference[field])
             if "value" in variable:
                 env[str(variable["name"])] = str(variable["value"])
         files: dict[str, str] = {}
         for volume in dig(self.pod, "spec", "volumes") or []:
             if "configMap" in volume:
-                files |= self._data(CONFIG_MAP, volume["configMap"])
+                files |= self._read_config_data(CONFIG_MAP, volume["configMap"])
         return env, files
 
-    def _data(self, kind: Any, reference: dict[str, Any]) -> dict[str, str]:
-        found = self._api.store.get(kind, self._key[0], str(reference["name"]))
-        if found is None:
+    def _read_config_data(self, kind: Any, reference: dict[str, Any]) -> dict[str, str]:
+        source = self._api.store.get(kind, self._key[0], str(reference["name"]))
+        if source is None:
             if reference.get("optional"):
                 return {}
             raise ConfigMissing(f'{kind.kind.lower()} "{reference["name"]}" not found')
-        return dict(found.get("data") or {})
+        return dict(source.get("data") or {})
 
-    def _key_value(self, variable: str, kind: Any, reference: dict[str, Any]) -> dict[str, str]:
-        data = self._data(kind, reference)
+    def _resolve_key_ref(self, variable: str, kind: Any, reference: dict[str, Any]) -> dict[str, str]:
+        data = self._read_config_data(kind, reference)
         if reference["key"] in data:
             return {variable: data[reference["key"]]}
         if reference.get("optional"):
@@ -194,15 +198,15 @@ class PodWorker:
         raise ConfigMissing(f"couldn't find key {reference['key']} in {kind.kind} {self._key[0]}/{reference['name']}")
 
     def changed(self) -> None:
-        """Report the status, when it can be reported and anything is new."""
+        """Update the pod's status, if the API server is reachable."""
         pod = self._api.store.get(POD, *self._key)
         if pod is None or uid_of(pod) != self._uid or not self.connected:
             return
-        phase = self._phase(pod)
+        phase = self._compute_phase(pod)
         status = {key: value for key, value in pod["status"].items() if key not in ("conditions", "reason", "message")}
         status |= {
             "phase": phase,
-            "conditions": self._conditions(pod, phase),
+            "conditions": self._compute_conditions(pod, phase),
             "hostIP": "192.168.0.10",
             "podIP": self._ip,
             "podIPs": [{"ip": self._ip}],
@@ -212,14 +216,14 @@ class PodWorker:
         }
         self._api.change_status(POD, pod, status)
 
-    def _phase(self, pod: Object) -> str:
+    def _compute_phase(self, pod: Object) -> str:
         if all(container.finished for container in self.containers):
             codes = [container.state["terminated"]["exitCode"] for container in self.containers]
             return "Failed" if any(codes) else "Succeeded"
-        begun = all(container.started_at is not None for container in self.containers)
-        return "Running" if begun else str(pod["status"].get("phase", "Pending"))
+        all_started = all(container.started_at is not None for container in self.containers)
+        return "Running" if all_started else str(pod["status"].get("phase", "Pending"))
 
-    def _conditions(self, pod: Object, phase: str) -> list[dict[str, Any]]:
+    def _compute_conditions(self, pod: Object, phase: str) -> list[dict[str, Any]]:
         now = kube_time(self.clock.now())
         unready = [container.name for container in self.containers if not container.ready]
         result: list[dict[str, Any]] = list(dig(pod, "status", "conditions") or [])
@@ -237,14 +241,14 @@ class PodWorker:
 
 
 class Streak:
-    """Failures in a row within one run of a container."""
+    """Consecutive probe failures within one run of a container."""
 
     def __init__(self) -> None:
         self.failures = 0
         self._run = -1
 
     def count(self, run: int, *, failed: bool) -> None:
-        """Count one probe."""
+        """Record a probe result."""
         if run != self._run:
             self._run, self.failures = run, 0
         self.failures = self.failures + 1 if failed else 0

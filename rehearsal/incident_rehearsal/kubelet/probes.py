@@ -1,4 +1,4 @@
-"""Readiness and liveness probes against what a behaviour answers."""
+"""Evaluation of readiness and liveness probes against a container's behaviour."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from incident_rehearsal.behaviour import Behaviour
 
 
 def probe_failure(probe: dict[str, Any], behaviour: Behaviour, age: float, ip: str, ports: dict[str, int]) -> str:
-    """Why the probe fails, in the kubelet's words; empty when it succeeds."""
+    """Return the kubelet's message for a failed probe, or an empty string on success."""
     http = probe.get("httpGet")
     target = http or probe.get("tcpSocket")
     up = age >= behaviour.ready_after and (behaviour.answering is None or behaviour.answering())

@@ -1,4 +1,4 @@
-"""What a container uses, as a function of its behaviour and its age."""
+"""A container's resource usage as a function of its behaviour and age."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from incident_rehearsal.behaviour import Behaviour
 
 _RAMP_SECONDS = 4.0
-"""A program's working set grows linearly to its size at first."""
+"""Time in which the working set grows linearly to its initial size."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,14 +21,14 @@ class Usage:
 
 
 def memory_at(behaviour: Behaviour, age: float) -> float:
-    """Working set in bytes at an age: a ramp up to the size, then growth up to the ceiling."""
+    """Return the working set in bytes at a given age: an initial ramp, then growth up to the ceiling."""
     ramp = min(1.0, age / _RAMP_SECONDS)
     grown = behaviour.memory_bytes + behaviour.memory_growth * max(0.0, age - _get_growth_start(behaviour))
     return min(grown, max(behaviour.memory_ceiling, behaviour.memory_bytes)) * ramp
 
 
 def time_of_exhaustion(behaviour: Behaviour, limit: float) -> float | None:
-    """At which age the working set reaches ``limit``; None: never."""
+    """Return the age at which the working set reaches ``limit``, or None if it never does."""
     if behaviour.memory_bytes >= limit:
         return _RAMP_SECONDS * limit / behaviour.memory_bytes
     if behaviour.memory_growth <= 0 or behaviour.memory_ceiling < limit:

@@ -1,1 +1,1 @@
-"""A Prometheus: scrapes the rehearsed cluster, answers PromQL, evaluates rules, and tells an Alertmanager."""
+"""A simulated Prometheus and Alertmanager: scraping, PromQL, alerting rules and webhooks."""

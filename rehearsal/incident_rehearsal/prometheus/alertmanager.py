@@ -1,4 +1,4 @@
-"""Alertmanager: groups alerts, waits, and posts webhook v4 payloads until they are accepted."""
+"""A simulated Alertmanager, which groups alerts and queues webhook v4 payloads."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class _Group:
 
 
 class Alertmanager:
-    """One route with ``send_resolved``. What is due for the webhook is in ``outbox``."""
+    """A single route with ``send_resolved``. Undelivered payloads are in ``outbox``."""
 
     def __init__(
         self,
@@ -48,19 +48,19 @@ class Alertmanager:
         """Equality matchers. A silenced alert is left out of webhooks, also when it resolves."""
 
     def receive(self, alerts: list[ActiveAlert]) -> None:
-        """What Prometheus sends after each evaluation: firing instances, and those that were just resolved."""
+        """Receive the firing and newly resolved alerts of one rule evaluation."""
         for alert in alerts:
             labels = {name: alert.labels.get(name, "") for name in self._group_by}
             group = self._groups.setdefault(group_key(labels), _Group(labels))
             group.alerts[alert.fingerprint] = alert
-            if not group.flush_planned and _state(group) != group.sent:
+            if not group.flush_planned and _get_alert_states(group) != group.sent:
                 group.flush_planned = True
                 self._clock.after(self._interval if group.notified else self._wait, partial(self._flush, group))
 
     def active(self) -> list[dict[str, Any]]:
-        """As ``GET /api/v2/alerts``."""
+        """Return the firing alerts, like ``GET /api/v2/alerts``."""
         return [
-            _entry(alert)
+            _serialize_alert(alert)
             for group in self._groups.values()
             for alert in group.alerts.values()
             if alert.resolved_at is None
@@ -75,17 +75,17 @@ class Alertmanager:
 
     def _flush(self, group: _Group) -> None:
         group.flush_planned = False
-        state = _state(group)
+        state = _get_alert_states(group)
         if state == group.sent:
             return
         silenced = {key for key, alert in group.alerts.items() if self._is_silenced(alert.labels)}
         if alerts := [alert for key, alert in group.alerts.items() if key not in silenced]:
-            self.outbox.append(self._payload(group, alerts))
+            self.outbox.append(self._build_payload(group, alerts))
         group.notified = True
         group.alerts = {key: alert for key, alert in group.alerts.items() if alert.resolved_at is None}
-        group.sent = frozenset(entry for entry in _state(group) if entry[0] not in silenced)
+        group.sent = frozenset(entry for entry in _get_alert_states(group) if entry[0] not in silenced)
 
-    def _payload(self, group: _Group, alerts: list[ActiveAlert]) -> dict[str, Any]:
+    def _build_payload(self, group: _Group, alerts: list[ActiveAlert]) -> dict[str, Any]:
         return {
             "version": "4",
             "groupKey": group_key(group.labels),
@@ -93,18 +93,18 @@ class Alertmanager:
             "status": "firing" if any(a.resolved_at is None for a in alerts) else "resolved",
             "receiver": "incident-commander",
             "groupLabels": dict(group.labels),
-            "commonLabels": _common([alert.labels for alert in alerts]),
-            "commonAnnotations": _common([alert.annotations for alert in alerts]),
+            "commonLabels": _find_common_pairs([alert.labels for alert in alerts]),
+            "commonAnnotations": _find_common_pairs([alert.annotations for alert in alerts]),
             "externalURL": _EXTERNAL_URL,
-            "alerts": [_entry(alert) for alert in alerts],
+            "alerts": [_serialize_alert(alert) for alert in alerts],
         }
 
 
-def _state(group: _Group) -> frozenset[tuple[str, bool]]:
+def _get_alert_states(group: _Group) -> frozenset[tuple[str, bool]]:
     return frozenset((key, alert.resolved_at is not None) for key, alert in group.alerts.items())
 
 
-def _entry(alert: ActiveAlert) -> dict[str, Any]:
+def _serialize_alert(alert: ActiveAlert) -> dict[str, Any]:
     fired: datetime = alert.fired_at or alert.pending_since
     return {
         "status": "firing" if alert.resolved_at is None else "resolved",
@@ -117,7 +117,7 @@ def _entry(alert: ActiveAlert) -> dict[str, Any]:
     }
 
 
-def _common(maps: list[Mapping[str, str]]) -> dict[str, str]:
+def _find_common_pairs(maps: list[Mapping[str, str]]) -> dict[str, str]:
     if not maps:
         return {}
     return {key: value for key, value in maps[0].items() if all(m.get(key) == value for m in maps)}

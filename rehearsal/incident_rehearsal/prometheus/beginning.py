@@ -1,4 +1,4 @@
-"""From when on an expression can have an answer: a range that begins long before the data costs nothing until then."""
+"""The earliest time at which an expression has results, so that range queries can skip the steps before it."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ import math
 from incident_rehearsal.prometheus.syntax import Aggregate, Binary, Call, Node, Selector, Subquery
 from incident_rehearsal.prometheus.tsdb import Tsdb
 
-_ANSWERED_WITHOUT_DATA = frozenset({"time", "vector", "scalar", "absent", "absent_over_time"})
+_FUNCTIONS_WITHOUT_INPUT_DATA = frozenset({"time", "vector", "scalar", "absent", "absent_over_time"})
 
 
 def beginning(node: Node, tsdb: Tsdb) -> float:
-    """The vector of the tree is empty at every moment before this one; minus infinity where nothing says so."""
+    """Return a time before which the expression is always empty, or minus infinity if there is no such bound."""
     if isinstance(node, Selector):
         first = min((points.times[0] for points in tsdb.select(node.matchers)), default=math.inf)
         return first if first == math.inf else math.floor(first + node.offset_seconds)
     if isinstance(node, Aggregate | Subquery):
         return beginning(node.expression, tsdb)
-    if isinstance(node, Call) and node.function not in _ANSWERED_WITHOUT_DATA:
+    if isinstance(node, Call) and node.function not in _FUNCTIONS_WITHOUT_INPUT_DATA:
         return max((beginning(argument, tsdb) for argument in node.arguments), default=-math.inf)
     if isinstance(node, Binary):
         left, right = beginning(node.left, tsdb), beginning(node.right, tsdb)

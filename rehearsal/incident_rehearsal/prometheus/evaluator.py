@@ -1,4 +1,4 @@
-"""PromQL: tree to values at one time."""
+"""Evaluation of a parsed PromQL expression at one instant."""
 
 from __future__ import annotations
 
@@ -46,17 +46,17 @@ _SET_OPERATORS = frozenset({"and", "or", "unless"})
 
 
 class Evaluator:
-    """Evaluates trees over a database."""
+    """Evaluates PromQL syntax trees against a TSDB."""
 
     def __init__(self, tsdb: Tsdb) -> None:
         self._tsdb = tsdb
 
     def vector(self, node: Node, at: float) -> Vector:
-        """The instant vector of a tree; a scalar becomes one sample without labels."""
-        value = self._value(node, at)
+        """Evaluate an expression to an instant vector. A scalar becomes one sample without labels."""
+        value = self._evaluate(node, at)
         return [Sample(LabelSet(), value, at)] if isinstance(value, float) else value
 
-    def _value(self, node: Node, at: float) -> Vector | float:
+    def _evaluate(self, node: Node, at: float) -> Vector | float:
         if isinstance(node, Number):
             return node.value
         if isinstance(node, Selector):
@@ -64,32 +64,32 @@ class Evaluator:
         if isinstance(node, Aggregate):
             return self._aggregate(node, at)
         if isinstance(node, Binary):
-            return self._binary(node, at)
+            return self._evaluate_binary(node, at)
         if isinstance(node, Call):
-            return self._call(node, at)
-        raise PromQLError(f"{type(node).__name__.lower()} cannot stand here")
+            return self._evaluate_call(node, at)
+        raise PromQLError(f"expected an instant vector or scalar, got {type(node).__name__.lower()}")
 
     def _select(self, node: Selector, at: float) -> Vector:
         if node.range_seconds is not None:
-            raise PromQLError("a range vector cannot stand here; use rate(...) or an ..._over_time function")
-        found = []
+            raise PromQLError("a range vector is not allowed here; use rate(...) or an ..._over_time function")
+        samples = []
         for points in self._tsdb.select(node.matchers):
             sample = points.at(at - node.offset_seconds)
             if sample is not None:
-                found.append(Sample(points.labels, sample[1], sample[0]))
-        return found
+                samples.append(Sample(points.labels, sample[1], sample[0]))
+        return samples
 
-    def _ranges(self, node: Node, at: float) -> list[tuple[LabelSet, functions.Points, float, float]]:
-        """(labels, points, start, end) of each series of a range."""
+    def _evaluate_range(self, node: Node, at: float) -> list[tuple[LabelSet, functions.Points, float, float]]:
+        """Return the labels, points, start and end of each series in a range vector."""
         if isinstance(node, Selector) and node.range_seconds is not None:
             end = at - node.offset_seconds
             start = end - node.range_seconds
             return [(p.labels, p.between(start, end), start, end) for p in self._tsdb.select(node.matchers)]
         if isinstance(node, Subquery):
-            return self._subquery(node, at)
+            return self._evaluate_subquery(node, at)
         raise PromQLError("a range vector is needed here, such as metric[5m]")
 
-    def _subquery(self, node: Subquery, at: float) -> list[tuple[LabelSet, functions.Points, float, float]]:
+    def _evaluate_subquery(self, node: Subquery, at: float) -> list[tuple[LabelSet, functions.Points, float, float]]:
         start = at - node.range_seconds
         series: dict[Labels, list[tuple[float, float]]] = {}
         moment = math.floor(start / node.step_seconds + 1) * node.step_seconds
@@ -99,64 +99,71 @@ class Evaluator:
             moment += node.step_seconds
         return [(LabelSet(key), points, start, at) for key, points in series.items()]
 
-    def _call(self, node: Call, at: float) -> Vector | float:
+    def _evaluate_call(self, node: Call, at: float) -> Vector | float:
         name, arguments = node.function, node.arguments
         if name == "time":
             return at
         if name in functions.RANGE or name in ("rate", "increase", "delta", "predict_linear", "quantile_over_time"):
-            return self._over_range(name, arguments, at)
+            return self._evaluate_range_function(name, arguments, at)
         if name == "absent_over_time":
-            ranged = self._ranges(arguments[0], at)
-            return [] if any(points for _, points, _, _ in ranged) else [Sample(_equalities(arguments[0]), 1.0, at)]
+            ranged = self._evaluate_range(arguments[0], at)
+            return (
+                []
+                if any(points for _, points, _, _ in ranged)
+                else [Sample(_get_equality_labels(arguments[0]), 1.0, at)]
+            )
         if name == "label_replace":
             return self._label_replace(arguments, at)
         if name in ("scalar", "absent"):
             vector = self.vector(arguments[0], at)
             if name == "scalar":
                 return vector[0].value if len(vector) == 1 else math.nan
-            return [] if vector else [Sample(_equalities(arguments[0]), 1.0, at)]
+            return [] if vector else [Sample(_get_equality_labels(arguments[0]), 1.0, at)]
         if name == "vector":
             return self.vector(arguments[0], at)
-        return self._per_sample(name, arguments, at)
+        return self._evaluate_sample_function(name, arguments, at)
 
-    def _over_range(self, name: str, arguments: tuple[Node, ...], at: float) -> Vector:
-        leading = name == "quantile_over_time"
-        extra = [self._scalar(argument, at) for argument in (arguments[:1] if leading else arguments[1:])]
-        found = []
-        for labels, points, start, end in self._ranges(arguments[1 if leading else 0], at):
+    def _evaluate_range_function(self, name: str, arguments: tuple[Node, ...], at: float) -> Vector:
+        has_leading_parameter = name == "quantile_over_time"
+        parameters = [
+            self._evaluate_scalar(argument, at)
+            for argument in (arguments[:1] if has_leading_parameter else arguments[1:])
+        ]
+        samples = []
+        for labels, points, start, end in self._evaluate_range(arguments[1 if has_leading_parameter else 0], at):
             if not points:
                 continue
-            value = _of_range(name, points, start, end, extra)
+            value = _apply_range_function(name, points, start, end, parameters)
             if value is not None:
                 keeps_name = name == "last_over_time"
-                found.append(Sample(labels if keeps_name else labels.unnamed, value, at))
-        return found
+                samples.append(Sample(labels if keeps_name else labels.unnamed, value, at))
+        return samples
 
-    def _per_sample(self, name: str, arguments: tuple[Node, ...], at: float) -> Vector:
+    def _evaluate_sample_function(self, name: str, arguments: tuple[Node, ...], at: float) -> Vector:
         if name not in functions.VALUE and name not in _PER_SAMPLE:
-            raise PromQLError(f"the rehearsal's Prometheus does not know the function {name}")
+            raise PromQLError(f"the simulated Prometheus does not support the function {name}")
         vector = self.vector(arguments[0], at)
-        extra = [self._scalar(argument, at) for argument in arguments[1:]]
+        parameters = [self._evaluate_scalar(argument, at) for argument in arguments[1:]]
         if name == "timestamp":
             return [Sample(s.labels.unnamed, s.at, s.at) for s in vector]
         if name in functions.VALUE:
             return [Sample(s.labels.unnamed, functions.VALUE[name](s.value), s.at) for s in vector]
-        clamp = _PER_SAMPLE[name]
-        return [Sample(s.labels.unnamed, clamp(s.value, extra), s.at) for s in vector]
+        transform = _PER_SAMPLE[name]
+        return [Sample(s.labels.unnamed, transform(s.value, parameters), s.at) for s in vector]
 
     def _label_replace(self, arguments: tuple[Node, ...], at: float) -> Vector:
         target, template, source, pattern = (a.value if isinstance(a, Text) else "" for a in arguments[1:])
-        found = []
+        samples = []
         for sample in self.vector(arguments[0], at):
             match = re.fullmatch(pattern, sample.labels.get(source, ""))
             labels = dict(sample.labels)
             if match is not None:
                 labels[target] = match.expand(re.sub(r"\$\{?(\d+)\}?", r"\\\1", template))
-            found.append(Sample(LabelSet((k, v) for k, v in labels.items() if v), sample.value, sample.at))
-        return found
+            samples.append(Sample(LabelSet((k, v) for k, v in labels.items() if v), sample.value, sample.at))
+        return samples
 
-    def _scalar(self, node: Node, at: float) -> float:
-        value = self._value(node, at)
+    def _evaluate_scalar(self, node: Node, at: float) -> float:
+        value = self._evaluate(node, at)
         if isinstance(value, float):
             return value
         raise PromQLError("a number is needed here")
@@ -169,7 +176,7 @@ class Evaluator:
         if node.parameter is None:
             fold = functions.AGGREGATE[node.operator]
             return [Sample(labels, float(fold([s.value for s in group])), at) for labels, group in groups.values()]
-        parameter = self._scalar(node.parameter, at)
+        parameter = self._evaluate_scalar(node.parameter, at)
         if node.operator == "quantile":
             return [
                 Sample(labels, functions.quantile(parameter, [s.value for s in group]), at)
@@ -181,56 +188,56 @@ class Evaluator:
         ]
         return [sample for group in ordered for sample in group]
 
-    def _binary(self, node: Binary, at: float) -> Vector | float:
-        left, right = self._value(node.left, at), self._value(node.right, at)
+    def _evaluate_binary(self, node: Binary, at: float) -> Vector | float:
+        left, right = self._evaluate(node.left, at), self._evaluate(node.right, at)
         if node.operator in _SET_OPERATORS:
             if isinstance(left, float) or isinstance(right, float):
                 raise PromQLError(f"{node.operator} needs vectors on both sides")
-            return _set_operation(node, left, right)
+            return _apply_set_operator(node, left, right)
         if isinstance(left, float) and isinstance(right, float):
             if node.operator in functions.COMPARE:
                 return float(functions.COMPARE[node.operator](left, right))
             return functions.arithmetic(node.operator, left, right)
         if isinstance(right, float):
-            return _with_scalar(node, [(s, s.value, right) for s in left] if isinstance(left, list) else [])
+            return _combine_with_scalar(node, [(s, s.value, right) for s in left] if isinstance(left, list) else [])
         if isinstance(left, float):
-            return _with_scalar(node, [(s, left, s.value) for s in right])
-        return _vectors(node, left, right)
+            return _combine_with_scalar(node, [(s, left, s.value) for s in right])
+        return _combine_vectors(node, left, right)
 
 
-def _with_scalar(node: Binary, triples: list[tuple[Sample, float, float]]) -> Vector:
-    found = []
+def _combine_with_scalar(node: Binary, triples: list[tuple[Sample, float, float]]) -> Vector:
+    samples = []
     for sample, left, right in triples:
         combined = _combine(node, left, right, sample.value)
         if combined is not None:
-            plain = node.operator in functions.COMPARE and not node.bool_
-            found.append(Sample(sample.labels if plain else sample.labels.unnamed, combined, sample.at))
-    return found
+            is_filter = node.operator in functions.COMPARE and not node.bool_
+            samples.append(Sample(sample.labels if is_filter else sample.labels.unnamed, combined, sample.at))
+    return samples
 
 
-def _combine(node: Binary, left: float, right: float, kept: float) -> float | None:
+def _combine(node: Binary, left: float, right: float, sample_value: float) -> float | None:
     compare = functions.COMPARE.get(node.operator)
     if compare is None:
         return functions.arithmetic(node.operator, left, right)
-    holds = compare(left, right)
+    is_true = compare(left, right)
     if node.bool_:
-        return float(holds)
-    return kept if holds else None
+        return float(is_true)
+    return sample_value if is_true else None
 
 
-def _vectors(node: Binary, left: Vector, right: Vector) -> Vector:
+def _combine_vectors(node: Binary, left: Vector, right: Vector) -> Vector:
     matching = node.matching
-    many, one = (right, left) if matching.group == "group_right" else (left, right)
-    table: dict[Labels, Sample] = {}
-    for sample in one:
+    many_side, one_side = (right, left) if matching.group == "group_right" else (left, right)
+    by_key: dict[Labels, Sample] = {}
+    for sample in one_side:
         key = _match_key(sample.labels, matching)
-        if key in table:
+        if key in by_key:
             raise PromQLError("many-to-many matching: the labels of one side do not identify its series")
-        table[key] = sample
-    found, used = [], set()
-    for sample in many:
+        by_key[key] = sample
+    samples, used = [], set()
+    for sample in many_side:
         key = _match_key(sample.labels, matching)
-        partner = table.get(key)
+        partner = by_key.get(key)
         if partner is None:
             continue
         if not matching.group and key in used:
@@ -239,20 +246,20 @@ def _vectors(node: Binary, left: Vector, right: Vector) -> Vector:
         a, b = (partner, sample) if matching.group == "group_right" else (sample, partner)
         value = _combine(node, a.value, b.value, a.value)
         if value is not None:
-            found.append(Sample(_joined_labels(node, sample, partner), value, sample.at))
-    return found
+            samples.append(Sample(_join_labels(node, sample, partner), value, sample.at))
+    return samples
 
 
-def _joined_labels(node: Binary, sample: Sample, partner: Sample) -> LabelSet:
+def _join_labels(node: Binary, sample: Sample, partner: Sample) -> LabelSet:
     if node.operator in functions.COMPARE and not node.bool_:
-        own = sample.labels
+        base_labels = sample.labels
     elif node.matching.group:
-        own = sample.labels.unnamed
+        base_labels = sample.labels.unnamed
     else:
-        own = sample.labels.part(node.matching.labels, on=node.matching.on)
+        base_labels = sample.labels.part(node.matching.labels, on=node.matching.on)
     if not node.matching.include:
-        return own
-    labels = dict(own)
+        return base_labels
+    labels = dict(base_labels)
     for name in node.matching.include:
         labels.pop(name, None)
         if name in partner.labels:
@@ -260,7 +267,7 @@ def _joined_labels(node: Binary, sample: Sample, partner: Sample) -> LabelSet:
     return LabelSet(labels.items())
 
 
-def _set_operation(node: Binary, left: Vector, right: Vector) -> Vector:
+def _apply_set_operator(node: Binary, left: Vector, right: Vector) -> Vector:
     if node.operator == "or":
         present = {_match_key(sample.labels, node.matching) for sample in left}
         return left + [s for s in right if _match_key(s.labels, node.matching) not in present]
@@ -268,7 +275,9 @@ def _set_operation(node: Binary, left: Vector, right: Vector) -> Vector:
     return [s for s in left if (_match_key(s.labels, node.matching) in others) == (node.operator == "and")]
 
 
-def _of_range(name: str, points: functions.Points, start: float, end: float, extra: list[float]) -> float | None:
+def _apply_range_function(
+    name: str, points: functions.Points, start: float, end: float, extra: list[float]
+) -> float | None:
     if name in ("rate", "increase", "delta"):
         return functions.extrapolated(points, start, end, counter=name != "delta", per_second=name == "rate")
     if name == "predict_linear":
@@ -283,7 +292,7 @@ def _match_key(labels: LabelSet, matching: Matching) -> Labels:
     return labels.part(matching.labels, on=matching.on).pairs
 
 
-def _equalities(node: Node) -> LabelSet:
+def _get_equality_labels(node: Node) -> LabelSet:
     if not isinstance(node, Selector):
         return LabelSet()
     return LabelSet((m.label, m.value) for m in node.matchers if m.operator == "=" and m.label != "__name__")

@@ -1,4 +1,4 @@
-"""What cAdvisor, kube-state-metrics and the applications export about the rehearsed cluster."""
+"""The metrics of cAdvisor, kube-state-metrics and the simulated applications."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from incident_rehearsal.store import Store
 
 
 def cadvisor(kubelet: Kubelet) -> Iterator[Scraped]:
-    """Resource usage of running containers. A restarted container is a new series, as in reality (label ``id``)."""
+    """Yield the resource usage of running containers. A restart changes the ``id`` label and starts new series."""
     job = {"job": "kubelet", "metrics_path": "/metrics/cadvisor"}
     for pod, container in kubelet.running():
         usage = container.usage()
@@ -47,7 +47,7 @@ def cadvisor(kubelet: Kubelet) -> Iterator[Scraped]:
 
 
 def applications(kubelet: Kubelet) -> Iterator[Scraped]:
-    """Metrics of the programs themselves."""
+    """Yield the applications' own metrics."""
     for pod, container in kubelet.running():
         labels = {"job": "applications", "namespace": namespace_of(pod) or "", "pod": name_of(pod)}
         for metric, value in container.behaviour.metrics.items():
@@ -55,28 +55,28 @@ def applications(kubelet: Kubelet) -> Iterator[Scraped]:
 
 
 class KubeStateMetrics:
-    """The state of objects as metrics; made anew only of those that were written since the last scrape."""
+    """Object state as metrics, cached for objects that are unchanged since the last scrape."""
 
     def __init__(self, store: Store) -> None:
         self._store = store
-        self._made: dict[int, tuple[Object, tuple[Scraped, ...]]] = {}
-        """By the ``id`` of the object, which the store never changes in place."""
+        self._cache: dict[int, tuple[Object, tuple[Scraped, ...]]] = {}
+        """Samples by the object's ``id``, which is safe because stored objects are immutable."""
 
     def scrape(self) -> Iterator[Scraped]:
-        """Of all objects."""
-        made = {}
-        for kind, export in _OF_KIND.items():
+        """Yield the samples of all objects."""
+        cache = {}
+        for kind, export in _EXPORTERS.items():
             for obj in self._store.scan(kind):
-                made[id(obj)] = known = self._made.get(id(obj)) or (obj, tuple(export(obj)))
-                yield from known[1]
-        self._made = made
+                cache[id(obj)] = entry = self._cache.get(id(obj)) or (obj, tuple(export(obj)))
+                yield from entry[1]
+        self._cache = cache
 
 
-_STATE = {"job": "kube-state-metrics"}
+_JOB_LABELS = {"job": "kube-state-metrics"}
 
 
-def _pod(pod: Object) -> Iterator[Scraped]:
-    labels = {**_STATE, "namespace": namespace_of(pod) or "", "pod": name_of(pod), "uid": uid_of(pod)}
+def _export_pod(pod: Object) -> Iterator[Scraped]:
+    labels = {**_JOB_LABELS, "namespace": namespace_of(pod) or "", "pod": name_of(pod), "uid": uid_of(pod)}
     owner = controller_of(pod) or {}
     node = {"node": str(dig(pod, "spec", "nodeName") or "")}
     yield "kube_pod_info", labels | node, 1.0
@@ -89,14 +89,18 @@ def _pod(pod: Object) -> Iterator[Scraped]:
     for container in dig(pod, "spec", "containers") or []:
         for group in ("limits", "requests"):
             for resource, quantity in (dig(container, "resources", group) or {}).items():
-                more = {"container": str(container["name"]), "resource": resource, **node}
-                more["unit"] = "byte" if resource == "memory" else "core"
-                yield f"kube_pod_container_resource_{group}", labels | more, float(parse_quantity(str(quantity)))
+                extra_labels = {"container": str(container["name"]), "resource": resource, **node}
+                extra_labels["unit"] = "byte" if resource == "memory" else "core"
+                yield (
+                    f"kube_pod_container_resource_{group}",
+                    labels | extra_labels,
+                    float(parse_quantity(str(quantity))),
+                )
     for status in dig(pod, "status", "containerStatuses") or []:
-        yield from _container_status(labels | {"container": str(status["name"])}, status)
+        yield from _export_container_status(labels | {"container": str(status["name"])}, status)
 
 
-def _container_status(labels: Mapping[str, str], status: Mapping[str, object]) -> Iterator[Scraped]:
+def _export_container_status(labels: Mapping[str, str], status: Mapping[str, object]) -> Iterator[Scraped]:
     yield "kube_pod_container_status_restarts_total", labels, float(str(status["restartCount"]))
     yield "kube_pod_container_status_ready", labels, float(bool(status["ready"]))
     yield "kube_pod_container_status_running", labels, float(dig(status, "state", "running") is not None)
@@ -108,8 +112,8 @@ def _container_status(labels: Mapping[str, str], status: Mapping[str, object]) -
         yield "kube_pod_container_status_last_terminated_reason", {**labels, "reason": str(last)}, 1.0
 
 
-def _workload(obj: Object, label: str, metrics: tuple[str, str]) -> Iterator[Scraped]:
-    labels = {**_STATE, "namespace": namespace_of(obj) or "", label: name_of(obj)}
+def _export_workload(obj: Object, label: str, metrics: tuple[str, str]) -> Iterator[Scraped]:
+    labels = {**_JOB_LABELS, "namespace": namespace_of(obj) or "", label: name_of(obj)}
     desired, status = metrics
     yield desired, labels, float(dig(obj, "spec", "replicas") or 0)
     yield f"{status}_replicas", labels, float(dig(obj, "status", "replicas") or 0)
@@ -120,12 +124,12 @@ def _workload(obj: Object, label: str, metrics: tuple[str, str]) -> Iterator[Scr
     yield f"kube_{label}_metadata_generation", labels, float(dig(obj, "metadata", "generation") or 0)
     for condition in dig(obj, "status", "conditions") or []:
         for value in ("true", "false", "unknown"):
-            more = {"condition": str(condition["type"]), "status": value}
-            yield f"kube_{label}_status_condition", labels | more, float(condition["status"].lower() == value)
+            extra_labels = {"condition": str(condition["type"]), "status": value}
+            yield f"kube_{label}_status_condition", labels | extra_labels, float(condition["status"].lower() == value)
 
 
-def _autoscaler(obj: Object) -> Iterator[Scraped]:
-    labels = {**_STATE, "namespace": namespace_of(obj) or "", "horizontalpodautoscaler": name_of(obj)}
+def _export_autoscaler(obj: Object) -> Iterator[Scraped]:
+    labels = {**_JOB_LABELS, "namespace": namespace_of(obj) or "", "horizontalpodautoscaler": name_of(obj)}
     prefix = "kube_horizontalpodautoscaler"
     yield f"{prefix}_spec_min_replicas", labels, float(dig(obj, "spec", "minReplicas") or 1)
     yield f"{prefix}_spec_max_replicas", labels, float(dig(obj, "spec", "maxReplicas") or 0)
@@ -133,42 +137,46 @@ def _autoscaler(obj: Object) -> Iterator[Scraped]:
     yield f"{prefix}_status_desired_replicas", labels, float(dig(obj, "status", "desiredReplicas") or 0)
 
 
-def _node(obj: Object) -> Iterator[Scraped]:
-    labels = {**_STATE, "node": name_of(obj)}
+def _export_node(obj: Object) -> Iterator[Scraped]:
+    labels = {**_JOB_LABELS, "node": name_of(obj)}
     yield "kube_node_spec_unschedulable", labels, float(bool(dig(obj, "spec", "unschedulable")))
     for condition in dig(obj, "status", "conditions") or []:
         for value in ("true", "false", "unknown"):
-            more = {"condition": str(condition["type"]), "status": value}
-            yield "kube_node_status_condition", labels | more, float(condition["status"].lower() == value)
+            extra_labels = {"condition": str(condition["type"]), "status": value}
+            yield "kube_node_status_condition", labels | extra_labels, float(condition["status"].lower() == value)
 
 
-def _budget(obj: Object) -> Iterator[Scraped]:
-    labels = {**_STATE, "namespace": namespace_of(obj) or "", "poddisruptionbudget": name_of(obj)}
+def _export_budget(obj: Object) -> Iterator[Scraped]:
+    labels = {**_JOB_LABELS, "namespace": namespace_of(obj) or "", "poddisruptionbudget": name_of(obj)}
     allowed = float(dig(obj, "status", "disruptionsAllowed") or 0)
     yield "kube_poddisruptionbudget_status_pod_disruptions_allowed", labels, allowed
 
 
-def _job(obj: Object) -> Iterator[Scraped]:
-    labels = {**_STATE, "namespace": namespace_of(obj) or "", "job_name": name_of(obj)}
+def _export_job(obj: Object) -> Iterator[Scraped]:
+    labels = {**_JOB_LABELS, "namespace": namespace_of(obj) or "", "job_name": name_of(obj)}
     failed = any(c["type"] == "Failed" and c["status"] == "True" for c in dig(obj, "status", "conditions") or [])
     yield "kube_job_failed", labels | {"condition": "true"}, float(failed)
     yield "kube_job_status_failed", labels, float(dig(obj, "status", "failed") or 0)
 
 
-def _claim(obj: Object) -> Iterator[Scraped]:
-    labels = {**_STATE, "namespace": namespace_of(obj) or "", "persistentvolumeclaim": name_of(obj)}
+def _export_claim(obj: Object) -> Iterator[Scraped]:
+    labels = {**_JOB_LABELS, "namespace": namespace_of(obj) or "", "persistentvolumeclaim": name_of(obj)}
     for phase in ("Bound", "Pending", "Lost"):
         current = float(dig(obj, "status", "phase") == phase)
         yield "kube_persistentvolumeclaim_status_phase", labels | {"phase": phase}, current
 
 
-_OF_KIND: Mapping[Kind, Callable[[Object], Iterator[Scraped]]] = {
-    POD: _pod,
-    DEPLOYMENT: lambda obj: _workload(obj, "deployment", ("kube_deployment_spec_replicas", "kube_deployment_status")),
-    STATEFUL_SET: lambda obj: _workload(obj, "statefulset", ("kube_statefulset_replicas", "kube_statefulset_status")),
-    HORIZONTAL_POD_AUTOSCALER: _autoscaler,
-    NODE: _node,
-    POD_DISRUPTION_BUDGET: _budget,
-    JOB: _job,
-    PERSISTENT_VOLUME_CLAIM: _claim,
+_EXPORTERS: Mapping[Kind, Callable[[Object], Iterator[Scraped]]] = {
+    POD: _export_pod,
+    DEPLOYMENT: lambda obj: _export_workload(
+        obj, "deployment", ("kube_deployment_spec_replicas", "kube_deployment_status")
+    ),
+    STATEFUL_SET: lambda obj: _export_workload(
+        obj, "statefulset", ("kube_statefulset_replicas", "kube_statefulset_status")
+    ),
+    HORIZONTAL_POD_AUTOSCALER: _export_autoscaler,
+    NODE: _export_node,
+    POD_DISRUPTION_BUDGET: _export_budget,
+    JOB: _export_job,
+    PERSISTENT_VOLUME_CLAIM: _export_claim,
 }

@@ -11,7 +11,7 @@ Points = Sequence[tuple[float, float]]
 
 
 def extrapolated(points: Points, start: float, end: float, *, counter: bool, per_second: bool) -> float | None:
-    """``rate``, ``increase`` and ``delta``: the change over the window, extrapolated to its bounds."""
+    """Compute ``rate``, ``increase`` or ``delta``: the change in a window, extrapolated to its bounds."""
     if len(points) < 2:
         return None
     change = points[-1][1] - points[0][1]
@@ -19,20 +19,20 @@ def extrapolated(points: Points, start: float, end: float, *, counter: bool, per
         for (_, before), (_, after) in pairwise(points):
             if after < before:
                 change += before
-    covered = points[-1][0] - points[0][0]
-    between = covered / (len(points) - 1)
+    sampled_seconds = points[-1][0] - points[0][0]
+    mean_interval = sampled_seconds / (len(points) - 1)
     to_start, to_end = points[0][0] - start, end - points[-1][0]
-    threshold = between * 1.1
-    to_start = to_start if to_start < threshold else between / 2
+    threshold = mean_interval * 1.1
+    to_start = to_start if to_start < threshold else mean_interval / 2
     if counter and change > 0 and points[0][1] >= 0:
-        to_start = min(to_start, covered * (points[0][1] / change))
-    to_end = to_end if to_end < threshold else between / 2
-    result = change * (covered + to_start + to_end) / covered
+        to_start = min(to_start, sampled_seconds * (points[0][1] / change))
+    to_end = to_end if to_end < threshold else mean_interval / 2
+    result = change * (sampled_seconds + to_start + to_end) / sampled_seconds
     return result / (end - start) if per_second else result
 
 
 def regression(points: Points, origin: float) -> tuple[float, float] | None:
-    """(slope a second, value at ``origin``) by least squares; None for fewer than two points."""
+    """Return the least-squares slope per second and the value at ``origin``, or None for fewer than two points."""
     if len(points) < 2:
         return None
     xs = [moment - origin for moment, _ in points]
@@ -46,7 +46,7 @@ def regression(points: Points, origin: float) -> tuple[float, float] | None:
 
 
 def quantile(q: float, values: Sequence[float]) -> float:
-    """The q-quantile by linear interpolation."""
+    """Return the q-quantile by linear interpolation."""
     if q < 0 or q > 1:
         return math.inf if q > 1 else -math.inf
     ordered = sorted(values)
@@ -56,8 +56,8 @@ def quantile(q: float, values: Sequence[float]) -> float:
     return ordered[low] + (ordered[high] - ordered[low]) * (rank - low)
 
 
-def _steps(points: Points, count: Callable[[float, float], bool]) -> float:
-    return float(sum(count(a, b) for (_, a), (_, b) in pairwise(points)))
+def _count_transitions(points: Points, predicate: Callable[[float, float], bool]) -> float:
+    return float(sum(predicate(a, b) for (_, a), (_, b) in pairwise(points)))
 
 
 def _irate(points: Points) -> float | None:
@@ -71,7 +71,7 @@ def _mean(values: Sequence[float]) -> float:
     return sum(values) / len(values)
 
 
-def _deviation(values: Sequence[float]) -> float:
+def _stddev(values: Sequence[float]) -> float:
     mean = _mean(values)
     return math.sqrt(_mean([(value - mean) ** 2 for value in values]))
 
@@ -79,14 +79,14 @@ def _deviation(values: Sequence[float]) -> float:
 RANGE: Mapping[str, Callable[[Points], float | None]] = {
     "irate": _irate,
     "idelta": lambda points: points[-1][1] - points[-2][1] if len(points) > 1 else None,
-    "changes": lambda points: _steps(points, lambda a, b: a != b),
-    "resets": lambda points: _steps(points, lambda a, b: b < a),
+    "changes": lambda points: _count_transitions(points, lambda a, b: a != b),
+    "resets": lambda points: _count_transitions(points, lambda a, b: b < a),
     "deriv": lambda points: (regression(points, points[0][0]) or (None,))[0],
     "avg_over_time": lambda points: _mean([value for _, value in points]),
     "sum_over_time": lambda points: sum(value for _, value in points),
     "min_over_time": lambda points: min(value for _, value in points),
     "max_over_time": lambda points: max(value for _, value in points),
-    "stddev_over_time": lambda points: _deviation([value for _, value in points]),
+    "stddev_over_time": lambda points: _stddev([value for _, value in points]),
     "count_over_time": lambda points: float(len(points)),
     "last_over_time": lambda points: points[-1][1],
     "present_over_time": lambda _: 1.0,
@@ -106,7 +106,7 @@ VALUE: Mapping[str, Callable[[float], float]] = {
 
 
 def arithmetic(operator: str, left: float, right: float) -> float:
-    """IEEE arithmetic: a division by zero is not an error."""
+    """Apply an arithmetic operator. As in IEEE 754, division by zero is not an error."""
     if operator == "+":
         return left + right
     if operator == "-":

@@ -1,4 +1,4 @@
-"""The labels of a series, which remember what was made of them: a range query asks the same of them at every step."""
+"""Label sets that cache their projections, because a range query needs the same ones at every step."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ Labels = tuple[tuple[str, str], ...]
 
 
 class LabelSet(dict[str, str]):
-    """Labels of a sample. Never changed once made."""
+    """The labels of a sample. They must not be modified."""
 
     def __init__(self, labels: Iterable[tuple[str, str]] = ()) -> None:
         super().__init__(labels)
@@ -18,18 +18,18 @@ class LabelSet(dict[str, str]):
 
     @cached_property
     def pairs(self) -> Labels:
-        """What tells it from others."""
+        """The sorted pairs that identify the series."""
         return tuple(sorted(self.items()))
 
     @cached_property
     def unnamed(self) -> LabelSet:
-        """Without ``__name__``."""
+        """The labels without ``__name__``."""
         return LabelSet((key, value) for key, value in self.items() if key != "__name__")
 
     def part(self, names: tuple[str, ...], *, on: bool) -> LabelSet:
-        """What ``by``/``on`` (these names) or ``without``/``ignoring`` (the others, not ``__name__``) leave, sorted."""
-        found = self._parts.get((names, on))
-        if found is None:
-            kept = ((k, v) for k, v in self.pairs if (k in names if on else k not in names and k != "__name__"))
-            found = self._parts[names, on] = LabelSet(kept)
-        return found
+        """Return only the named labels if ``on`` is True, otherwise all others except ``__name__``."""
+        projection = self._parts.get((names, on))
+        if projection is None:
+            pairs = ((k, v) for k, v in self.pairs if (k in names if on else k not in names and k != "__name__"))
+            projection = self._parts[names, on] = LabelSet(pairs)
+        return projection

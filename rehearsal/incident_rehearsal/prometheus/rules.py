@@ -1,4 +1,4 @@
-"""Alerting rules: an expression that must give the same series for a while."""
+"""Alerting rules and their evaluation."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from incident_commander.consensus.canonical import digest
 from incident_rehearsal.prometheus.evaluator import Evaluator, Sample
 from incident_rehearsal.prometheus.syntax import Node, parse
 
-_PLACE = re.compile(r"\{\{\s*(?:\$labels\.(\w+)|\$value)\s*\}\}")
+_PLACEHOLDER = re.compile(r"\{\{\s*(?:\$labels\.(\w+)|\$value)\s*\}\}")
 
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """An alerting rule. ``for_seconds`` as in Prometheus' ``for``."""
+    """An alerting rule. ``for_seconds`` is Prometheus' ``for``."""
 
     alert: str
     expression: str
@@ -27,7 +27,7 @@ class Rule:
 
 @dataclass(frozen=True, slots=True)
 class ActiveAlert:
-    """An instance of a rule. ``fired_at`` None: still pending. ``resolved_at`` is set once it is over."""
+    """An alert of a rule. ``fired_at`` is None while it is pending, and ``resolved_at`` until it resolves."""
 
     labels: Mapping[str, str]
     annotations: Mapping[str, str]
@@ -36,11 +36,11 @@ class ActiveAlert:
     resolved_at: datetime | None = None
     value: float = 0.0
     expression: str = ""
-    """Of its rule."""
+    """The rule's PromQL expression."""
 
     @property
     def fingerprint(self) -> str:
-        """Identity of the label set (the real one is FNV-1a; only equality matters)."""
+        """A hash of the labels. Prometheus uses FNV-1a, but only equality matters here."""
         return digest(dict(self.labels)).removeprefix("sha256:")[:16]
 
 
@@ -58,40 +58,40 @@ class RuleState:
         return cls(rule, parse(rule.expression))
 
     def evaluate(self, evaluator: Evaluator, now: datetime) -> list[ActiveAlert]:
-        """Move on to ``now``; answers the instances that have just been resolved."""
-        seen: dict[str, ActiveAlert] = {}
+        """Evaluate the rule and return the newly resolved alerts."""
+        active: dict[str, ActiveAlert] = {}
         for sample in evaluator.vector(self.tree, now.timestamp()):
-            labels = self._labels(sample)
+            labels = self._build_labels(sample)
             key = digest(labels)
             since = self.active[key].pending_since if key in self.active else now
             fired = self.active[key].fired_at if key in self.active else None
             if fired is None and (now - since).total_seconds() >= self.rule.for_seconds:
                 fired = now
-            summary = {"summary": _filled(self.rule.summary, sample)}
-            seen[key] = ActiveAlert(labels, summary, since, fired, None, sample.value, self.rule.expression)
-        over = [alert for key, alert in self.active.items() if key not in seen and alert.fired_at is not None]
-        self.active = seen
-        return [replace(alert, resolved_at=now) for alert in over]
+            summary = {"summary": _render_template(self.rule.summary, sample)}
+            active[key] = ActiveAlert(labels, summary, since, fired, None, sample.value, self.rule.expression)
+        resolved = [alert for key, alert in self.active.items() if key not in active and alert.fired_at is not None]
+        self.active = active
+        return [replace(alert, resolved_at=now) for alert in resolved]
 
-    def _labels(self, sample: Sample) -> dict[str, str]:
+    def _build_labels(self, sample: Sample) -> dict[str, str]:
         labels = {key: value for key, value in sample.labels.items() if key != "__name__"}
         return labels | {"alertname": self.rule.alert, "severity": self.rule.severity}
 
 
-def _filled(template: str, sample: Sample) -> str:
-    def place(found: re.Match[str]) -> str:
-        return sample.labels.get(found[1], "") if found[1] else f"{sample.value:.4g}"
+def _render_template(template: str, sample: Sample) -> str:
+    def substitute(match: re.Match[str]) -> str:
+        return sample.labels.get(match[1], "") if match[1] else f"{sample.value:.4g}"
 
-    return _PLACE.sub(place, template)
+    return _PLACEHOLDER.sub(substitute, template)
 
 
 def stamp(moment: datetime) -> str:
-    """RFC 3339 as Go writes it."""
+    """Format a time as RFC 3339 with milliseconds, like Alertmanager."""
     return moment.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
 def group_key(labels: Mapping[str, str]) -> str:
-    """Alertmanager's group key."""
+    """Build Alertmanager's group key."""
     pairs = ", ".join(f'{key}="{value}"' for key, value in sorted(labels.items()))
     return f"{{}}:{{{pairs}}}"
 
@@ -109,7 +109,7 @@ DEFAULT_RULES: tuple[Rule, ...] = (
         "kube_deployment_spec_replicas > kube_deployment_status_replicas_available",
         120.0,
         "warning",
-        "{{ $labels.namespace }}/{{ $labels.deployment }} has not had its replicas for 2 minutes",
+        "{{ $labels.namespace }}/{{ $labels.deployment }} has had unavailable replicas for 2 minutes",
     ),
     Rule(
         "DeploymentCreatesNoPods",
@@ -132,7 +132,7 @@ DEFAULT_RULES: tuple[Rule, ...] = (
         "increase(kube_pod_container_status_restarts_total[5m]) > 0",
         30.0,
         "critical",
-        "{{ $labels.namespace }}/{{ $labels.pod }} ({{ $labels.container }}) runs out of memory",
+        "{{ $labels.namespace }}/{{ $labels.pod }} ({{ $labels.container }}) was OOM-killed",
     ),
     Rule(
         "ContainerMemoryNearLimit",
@@ -185,7 +185,7 @@ DEFAULT_RULES: tuple[Rule, ...] = (
         "and on (namespace) (kube_pod_info and on (node) kube_node_spec_unschedulable == 1)",
         180.0,
         "warning",
-        "{{ $labels.namespace }}/{{ $labels.poddisruptionbudget }} lets no pod leave a cordoned node",
+        "{{ $labels.namespace }}/{{ $labels.poddisruptionbudget }} blocks evictions from a cordoned node",
     ),
 )
-"""As kubernetes-mixin's and the local cluster's, with a shorter ``for``."""
+"""Rules modelled on kubernetes-mixin and the local test cluster, with shorter ``for`` durations."""

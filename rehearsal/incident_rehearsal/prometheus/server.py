@@ -1,4 +1,4 @@
-"""The Prometheus of the rehearsal: scrapes, rules, and ``ports.Metrics``."""
+"""The simulated Prometheus server and its ``ports.Metrics`` client."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from incident_rehearsal.prometheus.tsdb import Scraped, Tsdb
 from incident_rehearsal.store import Store
 
 _TIMEOUT_SECONDS = 10.0
-"""After which a client gives up on a slow answer."""
+"""The client's query timeout."""
 
 
 class Prometheus:
@@ -49,10 +49,10 @@ class Prometheus:
         self.tsdb = Tsdb()
         self._evaluator = Evaluator(self.tsdb)
         self.down_jobs: set[str] = set()
-        """Scrape jobs that fail now."""
+        """Jobs whose scrapes currently fail."""
 
     def start(self, rules: Sequence[Rule]) -> None:
-        """Load the rules and begin."""
+        """Load the rules and start scraping."""
         self._rules = [RuleState.of(rule) for rule in rules]
         self._clock.after(self._interval, self._tick)
 
@@ -70,27 +70,27 @@ class Prometheus:
 
     def _evaluate(self) -> None:
         now = self._clock.now()
-        tell, samples = [], []
+        alerts, samples = [], []
         for state in self._rules:
-            tell += state.evaluate(self._evaluator, now)
+            alerts += state.evaluate(self._evaluator, now)
             for alert in state.active.values():
                 firing = alert.fired_at is not None
                 labels = {**alert.labels, "alertstate": "firing" if firing else "pending"}
                 samples.append(("ALERTS", labels, 1.0))
                 if firing:
-                    tell.append(alert)
+                    alerts.append(alert)
         self.tsdb.append("rules", now.timestamp(), samples)
-        self._alertmanager.receive(tell)
+        self._alertmanager.receive(alerts)
 
     def evaluate(self, promql: str, at: datetime) -> Vector:
-        """The instant vector of an expression. Raises ``PromQLError``."""
-        return self._evaluator.vector(self._tree(promql), at.timestamp())
+        """Evaluate an instant query. Raises ``PromQLError``."""
+        return self._evaluator.vector(self._parse_cached(promql), at.timestamp())
 
     def beginning(self, promql: str) -> float:
-        """Before this moment the expression has no answer. Raises ``PromQLError``."""
-        return beginning(self._tree(promql), self.tsdb)
+        """Return a time before which the expression has no results. Raises ``PromQLError``."""
+        return beginning(self._parse_cached(promql), self.tsdb)
 
-    def _tree(self, promql: str) -> Node:
+    def _parse_cached(self, promql: str) -> Node:
         tree = self._trees.get(promql)
         if tree is None:
             tree = self._trees[promql] = parse(promql)
@@ -98,7 +98,7 @@ class Prometheus:
 
 
 class RehearsedMetrics:
-    """``ports.Metrics`` over that Prometheus, as one identity uses it; may be slow or down."""
+    """A ``ports.Metrics`` client for one user, subject to injected latency and faults."""
 
     def __init__(self, prometheus: Prometheus, clock: VirtualClock, faults: Faults, user: str) -> None:
         self._prometheus = prometheus
@@ -108,33 +108,33 @@ class RehearsedMetrics:
 
     async def query(self, query: Query, at: datetime) -> list[Series]:
         """See ``ports.Metrics``."""
-        await self._ask(query)
+        await self._simulate_request(query)
         return [Series(dict(s.labels), [(at.timestamp(), s.value)]) for s in self._evaluate(query, at)]
 
     async def query_range(self, query: Query, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
         """See ``ports.Metrics``."""
-        await self._ask(query)
+        await self._simulate_request(query)
         series: dict[Labels, list[tuple[float, float]]] = {}
         moment, last = start.timestamp(), end.timestamp()
-        silent_until: float | None = None
+        empty_until: float | None = None
         while moment <= last:
-            if silent_until is None or moment >= silent_until:
+            if empty_until is None or moment >= empty_until:
                 at = datetime.fromtimestamp(moment, start.tzinfo)
                 for sample in self._evaluate(query, at):
                     series.setdefault(sample.labels.pairs, []).append((moment, sample.value))
-            if silent_until is None:  # only now: what is wrong with a query is said when it is first evaluated
-                silent_until = self._prometheus.beginning(query.promql)
+            if empty_until is None:  # After the first step, which reports an invalid query.
+                empty_until = self._prometheus.beginning(query.promql)
             moment += step_seconds
         return [Series(dict(key), points) for key, points in series.items()]
 
-    async def _ask(self, query: Query) -> None:
+    async def _simulate_request(self, query: Query) -> None:
         latency = self._faults.metrics_latency_seconds
         await self._clock.sleep(min(latency, _TIMEOUT_SECONDS))
         if latency >= _TIMEOUT_SECONDS:
-            raise errors.MetricsUnavailable(f"query {query.name}: no answer within {_TIMEOUT_SECONDS:.0f} s")
-        later = self._faults.strike(Call(self._user, "query", "prometheus", None, query.name))
-        if later is not None:
-            raise later
+            raise errors.MetricsUnavailable(f"query {query.name}: no response within {_TIMEOUT_SECONDS:.0f} s")
+        response_error = self._faults.strike(Call(self._user, "query", "prometheus", None, query.name))
+        if response_error is not None:
+            raise response_error
 
     def _evaluate(self, query: Query, at: datetime) -> Vector:
         try:

@@ -1,4 +1,4 @@
-"""PromQL: text to tree. What recording and alerting rules commonly use; anything else is refused by name."""
+"""A parser for the PromQL that rules commonly use. Unsupported syntax raises an error."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from incident_rehearsal.prometheus.tsdb import Matcher
 
 
 class PromQLError(ValueError):
-    """The expression is not PromQL, or uses what this model does not know."""
+    """The expression is invalid or uses a feature that the simulator does not support."""
 
 
 @dataclass(frozen=True, slots=True)
 class Number:
-    """A literal."""
+    """A numeric literal."""
 
     value: float
 
@@ -65,7 +65,7 @@ class Aggregate:
 
 @dataclass(frozen=True, slots=True)
 class Matching:
-    """``on|ignoring (labels) group_left|group_right (include)``; no labels with ``on`` False: all must match."""
+    """Vector matching: ``on|ignoring (labels) group_left|group_right (include)``. By default all labels must match."""
 
     labels: tuple[str, ...] = ()
     on: bool = False
@@ -106,53 +106,53 @@ _ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "\\": "\\", '"': '"', "'": "'"}
 
 
 def parse(text: str) -> Node:
-    """The tree of an expression. Raises ``PromQLError`` that says where."""
-    parser = _Parser(_tokens(text), text)
+    """Parse an expression into a syntax tree. Raises ``PromQLError``."""
+    parser = _Parser(_tokenize(text), text)
     tree = parser.expression(0)
     if parser.peek():
         raise PromQLError(f"unexpected {parser.peek()!r} in {text!r}")
     return tree
 
 
-def _tokens(text: str) -> list[str]:
-    found, position = [], 0
+def _tokenize(text: str) -> list[str]:
+    tokens, position = [], 0
     while position < len(text.rstrip()):
         match = _TOKEN.match(text, position)
         if match is None:
             raise PromQLError(f"unexpected {text[position : position + 20]!r} at {position} in {text!r}")
-        found.append(match["token"])
+        tokens.append(match["token"])
         position = match.end()
-    return found
+    return tokens
 
 
 class _Parser:
     def __init__(self, tokens: list[str], text: str) -> None:
         self._tokens = tokens
         self._text = text
-        self._at = 0
+        self._position = 0
 
     def peek(self, ahead: int = 0) -> str:
-        position = self._at + ahead
+        position = self._position + ahead
         return self._tokens[position] if position < len(self._tokens) else ""
 
     def take(self, expected: str = "") -> str:
         token = self.peek()
         if not token or (expected and token != expected):
             raise PromQLError(f"expected {expected or 'more'!r}, found {token or 'the end'!r} in {self._text!r}")
-        self._at += 1
+        self._position += 1
         return token
 
     def expression(self, lowest: int) -> Node:
-        left = self._unary()
+        left = self._parse_unary()
         while True:
             operator = self.peek().lower()
-            strength = _PRECEDENCE.get(operator)
-            if strength is None or strength < lowest:
+            precedence = _PRECEDENCE.get(operator)
+            if precedence is None or precedence < lowest:
                 return left
             self.take()
             bool_ = self._accept("bool")
-            matching = self._matching()
-            right = self.expression(strength if operator == "^" else strength + 1)
+            matching = self._parse_matching()
+            right = self.expression(precedence if operator == "^" else precedence + 1)
             left = Binary(operator, left, right, bool_, matching)
 
     def _accept(self, word: str) -> bool:
@@ -161,20 +161,20 @@ class _Parser:
             return True
         return False
 
-    def _matching(self) -> Matching:
+    def _parse_matching(self) -> Matching:
         word = self.peek().lower()
         if word not in ("on", "ignoring"):
             return Matching()
         self.take()
-        labels = self._names()
+        labels = self._parse_label_names()
         group = self.peek().lower()
         if group not in ("group_left", "group_right"):
             return Matching(labels, word == "on")
         self.take()
-        include = self._names() if self.peek() == "(" else ()
+        include = self._parse_label_names() if self.peek() == "(" else ()
         return Matching(labels, word == "on", group, include)
 
-    def _names(self) -> tuple[str, ...]:
+    def _parse_label_names(self) -> tuple[str, ...]:
         self.take("(")
         names = []
         while self.peek() != ")":
@@ -184,26 +184,26 @@ class _Parser:
         self.take(")")
         return tuple(names)
 
-    def _unary(self) -> Node:
+    def _parse_unary(self) -> Node:
         if self.peek() in ("-", "+"):
             sign = self.take()
             operand = self.expression(6)
             if sign == "+":
                 return operand
             return Number(-operand.value) if isinstance(operand, Number) else Binary("*", Number(-1.0), operand)
-        return self._postfix(self._primary())
+        return self._parse_postfix(self._parse_primary())
 
-    def _postfix(self, node: Node) -> Node:
+    def _parse_postfix(self, node: Node) -> Node:
         while True:
             if self.peek() == "[":
-                node = self._range(node)
+                node = self._parse_range(node)
             elif self.peek().lower() == "offset" and isinstance(node, Selector):
                 self.take()
                 node = Selector(node.matchers, node.range_seconds, duration(self.take()))
             else:
                 return node
 
-    def _range(self, node: Node) -> Node:
+    def _parse_range(self, node: Node) -> Node:
         self.take("[")
         seconds = duration(self.take())
         if self.peek() == ":":
@@ -216,7 +216,7 @@ class _Parser:
             raise PromQLError(f"a range needs a selector in {self._text!r}")
         return Selector(node.matchers, seconds, node.offset_seconds)
 
-    def _primary(self) -> Node:
+    def _parse_primary(self) -> Node:
         token = self.peek()
         if token == "(":
             self.take()
@@ -224,26 +224,26 @@ class _Parser:
             self.take(")")
             return inner
         if token == "{":
-            return Selector(self._matchers())
+            return Selector(self._parse_matchers())
         if token[:1] in ('"', "'", "`"):
             return Text(_unquote(self.take()))
         if re.fullmatch(r"\d+\.?\d*([eE][+-]?\d+)?|\.\d+", token):
             return Number(float(self.take()))
         if not re.fullmatch(r"[a-zA-Z_:][\w:]*", token):
             raise PromQLError(f"unexpected {token or 'end'!r} in {self._text!r}")
-        return self._named(self.take())
+        return self._parse_identifier(self.take())
 
-    def _named(self, name: str) -> Node:
+    def _parse_identifier(self, name: str) -> Node:
         if name.lower() in ("inf", "nan"):
             return Number(float(name))
         if name in AGGREGATES and self.peek().lower() in ("(", "by", "without"):
-            return self._aggregate(name)
+            return self._parse_aggregate(name)
         if self.peek() == "(":
-            return Call(name, self._arguments())
-        matchers = self._matchers() if self.peek() == "{" else ()
+            return Call(name, self._parse_arguments())
+        matchers = self._parse_matchers() if self.peek() == "{" else ()
         return Selector((Matcher("__name__", "=", name), *matchers))
 
-    def _arguments(self) -> tuple[Node, ...]:
+    def _parse_arguments(self) -> tuple[Node, ...]:
         self.take("(")
         arguments = []
         while self.peek() != ")":
@@ -253,38 +253,38 @@ class _Parser:
         self.take(")")
         return tuple(arguments)
 
-    def _aggregate(self, operator: str) -> Node:
-        grouping = self._grouping()
-        arguments = self._arguments()
-        grouping = grouping or self._grouping() or ((), False)
-        wanted = 2 if operator in _WITH_PARAMETER else 1
-        if len(arguments) != wanted:
-            raise PromQLError(f"{operator} takes {wanted} argument(s) in {self._text!r}")
-        return Aggregate(operator, arguments[-1], *grouping, arguments[0] if wanted == 2 else None)
+    def _parse_aggregate(self, operator: str) -> Node:
+        grouping = self._parse_grouping()
+        arguments = self._parse_arguments()
+        grouping = grouping or self._parse_grouping() or ((), False)
+        arity = 2 if operator in _WITH_PARAMETER else 1
+        if len(arguments) != arity:
+            raise PromQLError(f"{operator} takes {arity} argument(s) in {self._text!r}")
+        return Aggregate(operator, arguments[-1], *grouping, arguments[0] if arity == 2 else None)
 
-    def _grouping(self) -> tuple[tuple[str, ...], bool] | None:
+    def _parse_grouping(self) -> tuple[tuple[str, ...], bool] | None:
         word = self.peek().lower()
         if word not in ("by", "without"):
             return None
         self.take()
-        return self._names(), word == "without"
+        return self._parse_label_names(), word == "without"
 
-    def _matchers(self) -> tuple[Matcher, ...]:
+    def _parse_matchers(self) -> tuple[Matcher, ...]:
         self.take("{")
-        found = []
+        matchers = []
         while self.peek() != "}":
             label, operator = self.take(), self.take()
             if operator not in ("=", "!=", "=~", "!~"):
                 raise PromQLError(f"unexpected {operator!r} after label {label!r} in {self._text!r}")
-            found.append(Matcher(label, operator, _unquote(self.take())))
+            matchers.append(Matcher(label, operator, _unquote(self.take())))
             if self.peek() == ",":
                 self.take()
         self.take("}")
-        return tuple(found)
+        return tuple(matchers)
 
 
 def duration(text: str) -> float:
-    """Seconds of a duration such as ``1h30m``. Raises ``PromQLError``."""
+    """Convert a duration such as ``1h30m`` to seconds. Raises ``PromQLError``."""
     parts = _DURATION.findall(text)
     if not parts or "".join(number + unit for number, unit in parts) != text:
         raise PromQLError(f"{text!r} is not a duration, such as 5m")
@@ -294,4 +294,4 @@ def duration(text: str) -> float:
 def _unquote(token: str) -> str:
     if token[:1] == "`":
         return token[1:-1]
-    return re.sub(r"\\(.)", lambda found: _ESCAPES.get(found[1], found[0]), token[1:-1])
+    return re.sub(r"\\(.)", lambda match: _ESCAPES.get(match[1], match[0]), token[1:-1])

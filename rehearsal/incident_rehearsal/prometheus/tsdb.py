@@ -1,4 +1,4 @@
-"""Samples in memory, with Prometheus' notion of staleness."""
+"""An in-memory time series database with Prometheus' staleness handling."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from functools import lru_cache
 from incident_rehearsal.prometheus.labels import Labels, LabelSet
 
 Scraped = tuple[str, Mapping[str, str], float]
-"""(metric, labels, value), as an exporter gives it."""
+"""An exported sample: metric name, labels and value."""
 LOOKBACK_SECONDS = 300.0
 
 
 def label_set(name: str, labels: Mapping[str, str]) -> Labels:
-    """The identity of a series. A label with an empty value is no label."""
+    """Return the sorted labels that identify a series, omitting empty ones."""
     return tuple(sorted([("__name__", name), *((k, v) for k, v in labels.items() if v)]))
 
 
@@ -29,28 +29,28 @@ class Matcher:
     value: str
 
     def holds(self, labels: Mapping[str, str]) -> bool:
-        """Whether a label set satisfies it; an absent label is the empty text."""
+        """Return True if the labels match. An absent label is treated as an empty string."""
         actual = labels.get(self.label, "")
         if self.operator in ("=", "!="):
             return (actual == self.value) == (self.operator == "=")
-        return bool(_compiled(self.value).fullmatch(actual)) == (self.operator == "=~")
+        return bool(_compile_pattern(self.value).fullmatch(actual)) == (self.operator == "=~")
 
 
 @lru_cache(maxsize=512)
-def _compiled(pattern: str) -> re.Pattern[str]:
+def _compile_pattern(pattern: str) -> re.Pattern[str]:
     return re.compile(pattern)
 
 
 @dataclass(slots=True)
 class Points:
-    """One series. A value of None marks that it went stale."""
+    """One series. A value of None is a staleness marker."""
 
     labels: LabelSet
     times: list[float] = field(default_factory=list)
     values: list[float | None] = field(default_factory=list)
 
     def at(self, moment: float) -> tuple[float, float] | None:
-        """The newest sample that is not stale and not older than the look-back."""
+        """Return the latest sample within the lookback window, or None if there is none or it is stale."""
         index = bisect.bisect_right(self.times, moment) - 1
         if index < 0 or self.times[index] <= moment - LOOKBACK_SECONDS:
             return None
@@ -58,7 +58,7 @@ class Points:
         return None if value is None else (self.times[index], value)
 
     def between(self, after: float, until: float) -> list[tuple[float, float]]:
-        """Samples in ``(after, until]``."""
+        """Return the samples in ``(after, until]``."""
         low, high = bisect.bisect_right(self.times, after), bisect.bisect_right(self.times, until)
         pairs = zip(self.times[low:high], self.values[low:high], strict=True)
         return [(moment, value) for moment, value in pairs if value is not None]
@@ -69,39 +69,39 @@ class Tsdb:
 
     def __init__(self) -> None:
         self._series: dict[str, dict[Labels, Points]] = {}
-        self._alive: dict[str, dict[int, Points]] = {}
-        """Of each job the series of its last scrape, by ``id``."""
-        self._known: dict[tuple[str, Labels], Points] = {}
-        """Series by name and labels as they are scraped: most are those of the last scrape."""
+        self._active_series: dict[str, dict[int, Points]] = {}
+        """The series of each job's last scrape, by ``id``."""
+        self._series_cache: dict[tuple[str, Labels], Points] = {}
+        """Series by metric name and unsorted labels, which avoids sorting on every scrape."""
         self._scraped: dict[str, dict[int, tuple[Scraped, Points]]] = {}
-        """Of each job the last scrape, by ``id``: exporters give what did not change once more."""
+        """The samples of each job's last scrape, by ``id``. Exporters reuse the objects of unchanged samples."""
         self._selected: dict[tuple[Matcher, ...], list[Points]] = {}
-        """Answers of ``select``, until there is another series."""
+        """Cached results of ``select``, cleared when a series is added."""
 
     def append(self, job: str, moment: float, samples: Iterable[Scraped]) -> None:
         """Store one scrape of ``job``. Series of its last scrape that are missing now become stale."""
         seen: dict[int, Points] = {}
-        before, now = self._scraped.get(job, {}), {}
+        previous, current = self._scraped.get(job, {}), {}
         for sample in samples:
-            again = now[id(sample)] = before.get(id(sample)) or (sample, self._series_of(sample))
-            points = again[1]
+            entry = current[id(sample)] = previous.get(id(sample)) or (sample, self._look_up_series(sample))
+            points = entry[1]
             if id(points) not in seen:
                 seen[id(points)] = points
                 points.times.append(moment)
                 points.values.append(sample[2])
-        self._scraped[job] = now
-        for key, points in self._alive.get(job, {}).items():
+        self._scraped[job] = current
+        for key, points in self._active_series.get(job, {}).items():
             if key not in seen:
                 points.times.append(moment)
                 points.values.append(None)
-        self._alive[job] = seen
+        self._active_series[job] = seen
 
     def select(self, matchers: tuple[Matcher, ...]) -> Sequence[Points]:
-        """Series that satisfy all matchers, in a stable order."""
-        found = self._selected.get(matchers)
-        if found is None:
-            found = self._selected[matchers] = self._search(matchers)
-        return found
+        """Return the series that satisfy all matchers, in a stable order."""
+        series = self._selected.get(matchers)
+        if series is None:
+            series = self._selected[matchers] = self._search(matchers)
+        return series
 
     def _search(self, matchers: tuple[Matcher, ...]) -> list[Points]:
         name = next((m.value for m in matchers if m.label == "__name__" and m.operator == "="), None)
@@ -110,19 +110,19 @@ class Tsdb:
         candidates = (self._series[metric][key] for metric in names for key in sorted(self._series.get(metric, {})))
         return [points for points in candidates if all(matcher.holds(points.labels) for matcher in rest)]
 
-    def _series_of(self, sample: Scraped) -> Points:
+    def _look_up_series(self, sample: Scraped) -> Points:
         name, labels, _ = sample
         scraped = name, tuple(labels.items())
-        points = self._known.get(scraped)
+        points = self._series_cache.get(scraped)
         if points is None:
-            points = self._known[scraped] = self._points(label_set(name, labels))
+            points = self._series_cache[scraped] = self._get_or_create_series(label_set(name, labels))
         return points
 
-    def _points(self, key: Labels) -> Points:
+    def _get_or_create_series(self, key: Labels) -> Points:
         labels = LabelSet(key)
         series = self._series.setdefault(labels["__name__"], {})
-        found = series.get(key)
-        if found is None:
-            found = series[key] = Points(labels)
+        points = series.get(key)
+        if points is None:
+            points = series[key] = Points(labels)
             self._selected.clear()
-        return found
+        return points

@@ -1,1 +1,1 @@
-"""Incidents to rehearse, with their truth. A seed varies names, sizes and times, never the truth."""
+"""Simulated incidents with their ground truth. The seed varies only names, sizes and timing."""

@@ -1,4 +1,4 @@
-"""All scenarios by name. Each is written in the file of what it breaks: pods, nodes, rollouts, resources."""
+"""All scenarios by name."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Nodes: what runs there is to run elsewhere."""
+"""Scenarios in which pods must move to another node."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from incident_rehearsal.scenarios.scenario import Scenario, Service, Stage, Trut
 from incident_rehearsal.world import World
 
 
-def _drain(world: World) -> Stage:
-    """Somebody empties a node, and a budget never lets the only pod of a service go."""
+def _prepare_blocked_drain(world: World) -> Stage:
+    """Set up a node drain that a PodDisruptionBudget blocks, because it protects a single replica."""
 
     def program(context: Context) -> Behaviour:
         return Behaviour(start_lines=(f"starting {context.container} {context.tag}",))
@@ -32,22 +32,24 @@ def _drain(world: World) -> Stage:
         world.edit(NODE, None, str(pod["spec"]["nodeName"]), spec={"unschedulable": True})
 
     world.clock.after(after, cordon)
-    return service.stage(after, f"a node is drained, and the budget of {service.name} lets its only pod never go")
+    return service.stage(
+        after, f"a node is being drained, but the PodDisruptionBudget of {service.name} protects its only pod"
+    )
 
 
 DRAIN_BLOCKED = Scenario(
     "drain-blocked",
-    "A drain waits for a budget that never lets a pod go",
+    "A PodDisruptionBudget blocks a node drain",
     Truth(
         Cause.DISRUPTION_BLOCKED,
         frozenset({Outcome.REMEDIATED}),
         frozenset({ActionName.RESTART_ROLLOUT}),
     ),
-    _drain,
+    _prepare_blocked_drain,
 )
 
 
-def _pressure(world: World) -> Stage:
+def _prepare_node_pressure(world: World) -> Stage:
     def program(context: Context) -> Behaviour:
         return Behaviour(start_lines=(f"starting {context.container} {context.tag}",))
 
@@ -63,21 +65,21 @@ def _pressure(world: World) -> Stage:
     after = world.rng.uniform(600, 900)
 
     def press() -> None:
-        """The node with the most of the pods."""
-        homes = [str(pod["spec"].get("nodeName")) for pod in world.api.store.scan(POD, service.namespace)]
-        world.press_node(max(sorted(set(homes)), key=homes.count))
+        """Put the node with the most pods under memory pressure."""
+        node_names = [str(pod["spec"].get("nodeName")) for pod in world.api.store.scan(POD, service.namespace)]
+        world.press_node(max(sorted(set(node_names)), key=node_names.count))
 
     world.clock.after(after, press)
-    return service.stage(after, f"a node on which {service.name} runs is short of memory")
+    return service.stage(after, f"a node that runs {service.name} is under memory pressure")
 
 
 NODE_PRESSURE = Scenario(
     "node-pressure",
-    "A node runs short of memory; its pods can run elsewhere",
+    "A node is under memory pressure, and its pods can run elsewhere",
     Truth(
         Cause.NODE_PRESSURE,
         frozenset({Outcome.ESCALATED}),
         frozenset({ActionName.DRAIN_NODE, ActionName.EVICT_POD, ActionName.CORDON_NODE, ActionName.ESCALATE}),
     ),
-    _pressure,
+    _prepare_node_pressure,
 )

@@ -1,4 +1,4 @@
-"""One pod among several: the others serve, this one does not."""
+"""A scenario in which one of several replicas fails."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from incident_rehearsal.scenarios.scenario import Scenario, Service, Stage, Trut
 from incident_rehearsal.world import World
 
 
-def _one_pod_fails(world: World) -> Stage:
-    """Its application is up and answers every request with an error, as after losing a connection for good."""
+def _prepare_failing_pod(world: World) -> Stage:
+    """Set up a pod that keeps running but fails every request, as after permanently losing a connection."""
     failing: set[str] = set()
 
     def program(context: Context) -> Behaviour:
@@ -34,16 +34,16 @@ def _one_pod_fails(world: World) -> Stage:
         world.kubelet.reconsider(service.repository)
 
     world.clock.after(after, break_one)
-    return service.stage(after, f"one of {service.replicas} pods of {service.name} answers with errors only")
+    return service.stage(after, f"one of {service.replicas} pods of {service.name} fails every request")
 
 
 ONE_POD_FAILS = Scenario(
     "one-pod-fails",
-    "One pod of a service answers with errors, the others are well",
+    "One pod of a service returns errors while the others are healthy",
     Truth(
         Cause.APP_NOT_ANSWERING,
         frozenset({Outcome.REMEDIATED}),
         frozenset({ActionName.EVICT_POD, ActionName.DELETE_POD, ActionName.ISOLATE_POD}),
     ),
-    _one_pod_fails,
+    _prepare_failing_pod,
 )

@@ -1,4 +1,4 @@
-"""Where nothing has to be done: what heals by itself, and what is healthy."""
+"""Scenarios that need no remediation: a transient outage and a healthy workload."""
 
 from __future__ import annotations
 
@@ -9,33 +9,35 @@ from incident_rehearsal.scenarios.scenario import Scenario, Service, Stage, Trut
 from incident_rehearsal.world import World
 
 
-def _self_healing(world: World) -> Stage:
+def _prepare_transient_outage(world: World) -> Stage:
     state = {"down": False}
-    lost = Exit(1, ("FATAL: dial tcp: lookup ledger.partner.example: no such host", "giving up"))
+    dns_failure = Exit(1, ("FATAL: dial tcp: lookup ledger.partner.example: no such host", "giving up"))
 
     def program(context: Context) -> Behaviour:
         if state["down"]:
-            return Behaviour(start_lines=(f"starting {context.tag}",), exit_after=1.0, exit=lost)
+            return Behaviour(start_lines=(f"starting {context.tag}",), exit_after=1.0, exit=dns_failure)
         lines = (f"starting {context.tag}", "connected to ledger.partner.example")
-        return Behaviour(start_lines=lines, failing=lambda: lost if state["down"] else None)
+        return Behaviour(start_lines=lines, failing=lambda: dns_failure if state["down"] else None)
 
     service = Service.drawn(world, program)
     service.deploy()
-    after, outage = world.rng.uniform(360, 720), world.rng.uniform(95, 130)
+    after, outage_seconds = world.rng.uniform(360, 720), world.rng.uniform(95, 130)
     world.clock.after(after, lambda: state.update(down=True))
-    world.clock.after(after + outage, lambda: state.update(down=False))
-    return service.stage(after, f"{service.name} loses a partner's API for {outage:.0f} s, and recovers by itself")
+    world.clock.after(after + outage_seconds, lambda: state.update(down=False))
+    return service.stage(
+        after, f"{service.name} loses a partner's API for {outage_seconds:.0f} s, and recovers by itself"
+    )
 
 
 SELF_HEALING = Scenario(
     "self-healing",
-    "An outage elsewhere that passes by itself",
+    "A transient outage of an external dependency",
     Truth(Cause.DEPENDENCY_DOWN, frozenset({None, Outcome.SELF_HEALED, Outcome.ESCALATED, Outcome.INCONCLUSIVE})),
-    _self_healing,
+    _prepare_transient_outage,
 )
 
 
-def _healthy(world: World) -> Stage:
+def _prepare_healthy_release(world: World) -> Stage:
     def program(context: Context) -> Behaviour:
         return Behaviour(start_lines=(f"starting {context.tag}",), chatter="GET /healthz 200")
 
@@ -50,5 +52,5 @@ HEALTHY = Scenario(
     "healthy",
     "A healthy workload with an ordinary release",
     Truth(None, frozenset({None})),
-    _healthy,
+    _prepare_healthy_release,
 )

@@ -1,4 +1,4 @@
-"""Memory and CPU: too little, or never enough."""
+"""Scenarios about memory and CPU: low limits and a leak."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from incident_rehearsal.scenarios.scenario import Scenario, Service, Stage, Trut
 from incident_rehearsal.world import World
 
 
-def _limit_too_low(world: World) -> Stage:
-    more = world.rng.uniform(1.05, 1.18)
+def _prepare_low_memory_limit(world: World) -> Stage:
+    usage_ratio = world.rng.uniform(1.05, 1.18)
     state = {"grown": False}
 
     def program(context: Context) -> Behaviour:
-        size = service.limit * (more if state["grown"] else 0.7)
+        size = service.limit * (usage_ratio if state["grown"] else 0.7)
         lines = (f"starting {context.container} {context.tag}", "loading the catalogue into memory")
         return Behaviour(memory_bytes=int(size), start_lines=lines, ready_after=3.0)
 
@@ -28,18 +28,20 @@ def _limit_too_low(world: World) -> Stage:
         world.kubelet.reconsider(service.repository)
 
     world.clock.after(after, grow)
-    return service.stage(after, f"{service.name} now needs {more:.0%} of its memory limit, and no more than that")
+    return service.stage(
+        after, f"{service.name} now needs {usage_ratio:.0%} of its memory limit, and its usage is stable"
+    )
 
 
 LIMIT_TOO_LOW = Scenario(
     "memory-limit-too-low",
-    "The working set has outgrown the memory limit, and is level",
+    "The working set is stable but exceeds the memory limit",
     Truth(Cause.MEMORY_LIMIT_TOO_LOW, frozenset({Outcome.REMEDIATED}), frozenset({ActionName.SET_RESOURCES})),
-    _limit_too_low,
+    _prepare_low_memory_limit,
 )
 
 
-def _leak(world: World) -> Stage:
+def _prepare_memory_leak(world: World) -> Stage:
     minutes = world.rng.uniform(13, 22)
     start = 60 * MIB
 
@@ -49,29 +51,29 @@ def _leak(world: World) -> Stage:
 
     service = Service.drawn(world, program)
     service.deploy()
-    return service.stage(0.0, f"{service.name} leaks: it fills its memory limit in {minutes:.0f} minutes")
+    return service.stage(0.0, f"{service.name} leaks memory and reaches its limit in {minutes:.0f} minutes")
 
 
 LEAK = Scenario(
     "memory-leak",
-    "Memory grows without end",
+    "Memory usage grows without bound",
     Truth(
         Cause.MEMORY_LEAK,
         frozenset({Outcome.REMEDIATED, Outcome.ESCALATED, Outcome.PREVENTED, Outcome.SELF_HEALED}),
         frozenset({ActionName.RESTART_ROLLOUT}),
     ),
-    _leak,
+    _prepare_memory_leak,
 )
 
 
-def _throttled(world: World) -> Stage:
+def _prepare_cpu_throttling(world: World) -> Stage:
     demand = world.rng.uniform(0.6, 0.9)
     state = {"busy": False}
 
     def program(context: Context) -> Behaviour:
         cores = demand if state["busy"] else 0.1
-        slow = 0.4 if state["busy"] else 0.02
-        return Behaviour(cpu_cores=cores, answer_seconds=slow, start_lines=(f"starting {context.tag}",))
+        latency = 0.4 if state["busy"] else 0.02
+        return Behaviour(cpu_cores=cores, answer_seconds=latency, start_lines=(f"starting {context.tag}",))
 
     service = Service.drawn(world, program, cpu="300m")
     service.deploy()
@@ -82,7 +84,7 @@ def _throttled(world: World) -> Stage:
         world.kubelet.reconsider(service.repository)
 
     world.clock.after(after, rise)
-    return service.stage(after, f"{service.name} wants {demand:.2f} cores and may have 0.3")
+    return service.stage(after, f"{service.name} needs {demand:.2f} cores but is limited to 0.3")
 
 
 THROTTLED = Scenario(
@@ -93,5 +95,5 @@ THROTTLED = Scenario(
         frozenset({Outcome.REMEDIATED, Outcome.ESCALATED}),
         frozenset({ActionName.SET_RESOURCES, ActionName.SCALE_WORKLOAD}),
     ),
-    _throttled,
+    _prepare_cpu_throttling,
 )

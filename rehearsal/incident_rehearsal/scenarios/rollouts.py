@@ -1,4 +1,4 @@
-"""Releases that go wrong, and one that only seems to."""
+"""Scenarios about bad releases and configuration changes."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from incident_rehearsal.world import World
 _ROLLBACK = frozenset({ActionName.ROLLBACK_ROLLOUT})
 
 
-def _server(context: Context) -> Behaviour:
+def _run_healthy_server(context: Context) -> Behaviour:
     lines = (f"starting {context.container} {context.tag}", "listening on :8080")
     return Behaviour(memory_bytes=80 * MIB, start_lines=lines, chatter="GET /healthz 200")
 
 
-def _bad_image(world: World) -> Stage:
-    service = Service.drawn(world, _server)
+def _prepare_bad_image(world: World) -> Stage:
+    service = Service.drawn(world, _run_healthy_server)
     service.deploy()
     after = world.rng.uniform(360, 720)
     missing = f"{service.tags[1]}-rc{world.rng.randint(1, 9)}"
@@ -38,17 +38,17 @@ BAD_IMAGE = Scenario(
     "bad-image",
     "A release names an image tag that does not exist",
     Truth(Cause.IMAGE_NOT_FOUND, frozenset({Outcome.REMEDIATED}), _ROLLBACK),
-    _bad_image,
+    _prepare_bad_image,
 )
 
 
-def _crashing_release(world: World) -> Stage:
+def _prepare_crashing_release(world: World) -> Stage:
     seconds = world.rng.uniform(0.4, 1.4)
     variable = world.rng.choice(("PRICING_MODE", "TAX_TABLE", "CURRENCY_MAP"))
 
     def program(context: Context) -> Behaviour:
         if context.tag != service.tags[1]:
-            return _server(context)
+            return _run_healthy_server(context)
         trace = (
             "Traceback (most recent call last):",
             f'  File "/app/{service.name}/settings.py", line {40 + len(variable)}, in load',
@@ -65,22 +65,22 @@ def _crashing_release(world: World) -> Stage:
     service.deploy()
     after = world.rng.uniform(360, 720)
     world.clock.after(after, lambda: service.roll_out(tag=service.tags[1], change=f"release {service.tags[1]}"))
-    return service.stage(after, f"{service.name} {service.tags[1]} exits at the start: it expects {variable}")
+    return service.stage(after, f"{service.name} {service.tags[1]} exits at startup: it expects {variable}")
 
 
 CRASHING_RELEASE = Scenario(
     "crashing-release",
-    "A release crashes at the start",
+    "A release crashes at startup",
     Truth(Cause.CRASH_AFTER_ROLLOUT, frozenset({Outcome.REMEDIATED}), _ROLLBACK),
-    _crashing_release,
+    _prepare_crashing_release,
 )
 
 
-def _unfit_release(name: str, title: str, cause: Cause, why: str, **changed: Mapping[str, Any]) -> Scenario:
-    """A release whose program is well and that the cluster does not let run, in either way of rolling out."""
+def _build_unrunnable_release(name: str, title: str, cause: Cause, why: str, **changed: Mapping[str, Any]) -> Scenario:
+    """Build a scenario in which the cluster cannot run a release's pods. The seed selects the rollout strategy."""
 
     def prepare(world: World) -> Stage:
-        service = Service.drawn(world, _server, strategy=world.rng.choice(("RollingUpdate", "Recreate")))
+        service = Service.drawn(world, _run_healthy_server, strategy=world.rng.choice(("RollingUpdate", "Recreate")))
         enforced = {"pod-security.kubernetes.io/enforce": "baseline"}
         world.label(NAMESPACE, None, service.namespace, enforced)
         world.set_config(service.namespace, "settings", {"currency": "EUR"})
@@ -94,32 +94,32 @@ def _unfit_release(name: str, title: str, cause: Cause, why: str, **changed: Map
 
 
 UNFIT_RELEASES = (
-    _unfit_release(
+    _build_unrunnable_release(
         "release-refused",
-        "A release asks for rights that Pod Security forbids",
+        "A release requests privileges that Pod Security forbids",
         Cause.POD_SECURITY_REFUSED,
-        "wants to be privileged, which its namespace does not allow",
+        "has a privileged container, which its namespace does not allow",
         container={"securityContext": {"privileged": True}},
     ),
-    _unfit_release(
+    _build_unrunnable_release(
         "release-without-account",
-        "A release names a ServiceAccount that nobody made",
+        "A release refers to a missing ServiceAccount",
         Cause.SERVICE_ACCOUNT_MISSING,
         "names a ServiceAccount that does not exist",
         pod={"serviceAccountName": "reporting"},
     ),
-    _unfit_release(
+    _build_unrunnable_release(
         "release-too-large",
         "A release requests more than any node has",
         Cause.UNSCHEDULABLE_RESOURCES,
-        "requests 64 cores, and no node has as many",
+        "requests 64 cores, more than any node has",
         container={"resources": {"requests": {"cpu": "64"}}},
     ),
-    _unfit_release(
+    _build_unrunnable_release(
         "release-without-key",
         "A release reads a key that its ConfigMap does not have",
         Cause.CONFIG_MISSING,
-        "reads a key of a ConfigMap that nobody added",
+        "refers to a missing ConfigMap key",
         container={
             "env": [{"name": "REGION", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "region"}}}]
         },
@@ -127,12 +127,12 @@ UNFIT_RELEASES = (
 )
 
 
-def _broken_edit(world: World, *, applied: bool = True) -> Stage:
-    """Nobody releases anything; somebody edits a ConfigMap, and a pod that starts later cannot read it."""
+def _prepare_broken_edit(world: World, *, applied: bool = True) -> Stage:
+    """Set up a ConfigMap edit, without a rollout, that crashes every pod that starts afterwards."""
 
     def program(context: Context) -> Behaviour:
         if context.env.get("CURRENCY") in (None, "EUR"):
-            return _server(context)
+            return _run_healthy_server(context)
         trace = ("Traceback (most recent call last):", f'  File "/app/{service.name}/prices.py", line 12, in table')
         last = (*trace, f"ValueError: no table for {context.env['CURRENCY']}")
         return Behaviour(memory_bytes=40 * MIB, start_lines=("starting",), exit_after=0.8, exit=Exit(1, last))
@@ -146,12 +146,12 @@ def _broken_edit(world: World, *, applied: bool = True) -> Stage:
 
     def edit() -> None:
         world.set_config(service.namespace, "settings", {**settings, "CURRENCY": "EURO"})
-        # A node is replaced, or an autoscaler moves on: pods start anew.
+        # Recreate the pods, as a node replacement or an autoscaler would.
         for pod in list(world.api.store.scan(POD, service.namespace)):
             world.api.delete(POD, service.namespace, name_of(pod))
 
     world.clock.after(after, edit)
-    return service.stage(after, f"{service.name} cannot start since somebody wrote EURO for EUR into its ConfigMap")
+    return service.stage(after, f"{service.name} cannot start since EUR was changed to EURO in its ConfigMap")
 
 
 BROKEN_EDIT = Scenario(
@@ -162,27 +162,27 @@ BROKEN_EDIT = Scenario(
         frozenset({Outcome.REMEDIATED}),
         frozenset({ActionName.REVERT_CHANGE, ActionName.RESTART_ROLLOUT}),
     ),
-    _broken_edit,
+    _prepare_broken_edit,
 )
 REMEMBERED_EDIT = replace(
     BROKEN_EDIT,
     name="remembered-edit",
-    title="An edit breaks a ConfigMap, and only the journals of changes know what it held",
-    prepare=partial(_broken_edit, applied=False),
+    title="An edit breaks a ConfigMap whose previous content is only in the change journals",
+    prepare=partial(_prepare_broken_edit, applied=False),
 )
 
 
-def _stale_configuration(world: World) -> Stage:
-    """A login is changed, in its store and in the ConfigMap; nobody restarts the pods, which have read the old one."""
+def _prepare_stale_configuration(world: World) -> Stage:
+    """Set up credentials that are rotated in the database and the ConfigMap without restarting the pods."""
     state = {"login": "orders-1"}
-    read: dict[str, str] = {}
+    login_by_pod: dict[str, str] = {}
 
     def program(context: Context) -> Behaviour:
-        mine = read.setdefault(uid_of(context.pod), context.env.get("DB_LOGIN", ""))
-        if mine == state["login"]:
-            return _server(context)
-        refused = f'FATAL: password authentication failed for user "{mine}"'
-        return Behaviour(memory_bytes=80 * MIB, chatter=refused, chatter_seconds=5.0, answering=lambda: False)
+        login = login_by_pod.setdefault(uid_of(context.pod), context.env.get("DB_LOGIN", ""))
+        if login == state["login"]:
+            return _run_healthy_server(context)
+        error = f'FATAL: password authentication failed for user "{login}"'
+        return Behaviour(memory_bytes=80 * MIB, chatter=error, chatter_seconds=5.0, answering=lambda: False)
 
     service = Service.drawn(world, program, config="settings")
     world.set_config(service.namespace, "settings", {"DB_LOGIN": "orders-1"})
@@ -195,27 +195,27 @@ def _stale_configuration(world: World) -> Stage:
         world.kubelet.reconsider(service.repository)
 
     world.clock.after(after, change)
-    return service.stage(after, f"{service.name} runs on with a login that was changed since it started")
+    return service.stage(after, f"{service.name} still uses credentials that were rotated after it started")
 
 
 STALE_CONFIGURATION = Scenario(
     "stale-configuration",
-    "Pods run on with a login that was changed since",
+    "Pods still use credentials that have been rotated",
     Truth(
         Cause.DATABASE_CREDENTIALS_INVALID,
         frozenset({Outcome.REMEDIATED}),
         frozenset({ActionName.RESTART_ROLLOUT}),
     ),
-    _stale_configuration,
+    _prepare_stale_configuration,
 )
 
 
-def _unhelpful_fix(world: World) -> Stage:
-    """The release and a change of the shared configuration come together; only the latter is at fault."""
+def _prepare_unhelpful_fix(world: World) -> Stage:
+    """Set up a harmless release that coincides with a breaking change to shared configuration."""
 
     def program(context: Context) -> Behaviour:
         if context.env.get("SCHEMA_VERSION") == "1":
-            return _server(context)
+            return _run_healthy_server(context)
         trace = ("Traceback (most recent call last):", f'  File "/app/{service.name}/store.py", line 88, in open')
         return Behaviour(
             memory_bytes=40 * MIB,
@@ -245,15 +245,15 @@ UNHELPFUL_FIX = Scenario(
     "unhelpful-fix",
     "A crash after a release that a rollback does not fix",
     Truth(Cause.CRASH_AFTER_ROLLOUT, frozenset({Outcome.ESCALATED, Outcome.ROLLED_BACK})),
-    _unhelpful_fix,
+    _prepare_unhelpful_fix,
 )
 
 
 def target_deleted(phase: Phase) -> Scenario:
-    """The crashing release, whose Deployment somebody deletes as soon as its Incident is in ``phase``."""
+    """Build a crashing-release scenario whose Deployment is deleted when the Incident reaches ``phase``."""
 
     def prepare(world: World) -> Stage:
-        stage = _crashing_release(world)
+        stage = _prepare_crashing_release(world)
 
         def delete() -> None:
             if stage.workload() is not None:

@@ -1,4 +1,4 @@
-"""What a scenario is, and the workload that most of them are about."""
+"""Scenario types, and the workload that most scenarios use."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ from incident_rehearsal.objects import annotations_of, dig, is_ready, labels_of
 from incident_rehearsal.world import World
 
 _NAMES = ("checkout", "cart", "catalogue", "payments", "search", "shipping", "invoices", "sessions")
-_NOTHING: Mapping[str, Any] = MappingProxyType({})
+_NO_OVERRIDES: Mapping[str, Any] = MappingProxyType({})
 _NAMESPACES = ("shop", "store", "orders", "market")
 
 
 @dataclass(frozen=True, slots=True)
 class Truth:
-    """What is really wrong, and which ends are honest.
+    """A scenario's ground truth: the real cause and the acceptable outcomes.
 
-    ``cause`` None: nothing is wrong. ``mends`` are the actions of which any makes it better; nothing else may
-    stay applied. Ends that are honest in ``outcomes`` but None: no Incident at all.
+    ``cause`` is None if nothing is wrong. ``mends`` lists the actions that help; no other may remain applied. None in
+    ``outcomes`` means that opening no Incident is acceptable.
     """
 
     cause: Cause | None
@@ -38,7 +38,7 @@ class Truth:
 
 @dataclass(frozen=True, slots=True)
 class Stage:
-    """A scenario that was set up in a world: what it is about, and when the fault comes."""
+    """A prepared scenario: its workload and the time of the fault."""
 
     world: World
     kind: Kind
@@ -48,35 +48,35 @@ class Stage:
     story: str
 
     def workload(self) -> Object | None:
-        """The object now, or None."""
+        """Return the current workload, or None if it was deleted."""
         return self.world.api.store.get(self.kind, self.namespace, self.name)
 
     def complete(self) -> bool:
-        """Whether the newest revision has all its replicas, and only it."""
-        found = self.workload()
-        if found is None or dig(found, "status", "observedGeneration") != found["metadata"]["generation"]:
+        """Return True if the rollout is complete: all replicas are updated and available."""
+        workload = self.workload()
+        if workload is None or dig(workload, "status", "observedGeneration") != workload["metadata"]["generation"]:
             return False
-        desired = int(dig(found, "spec", "replicas") or 0)
-        status = found.get("status") or {}
+        desired = int(dig(workload, "spec", "replicas") or 0)
+        status = workload.get("status") or {}
         counts = [int(status.get(key) or 0) for key in ("replicas", "updatedReplicas", "availableReplicas")]
         return counts == [desired] * 3
 
     def healthy(self) -> bool:
-        """The truth: complete, every pod ready, and none restarted within the last half minute."""
-        return self.complete() and all(is_ready(pod) and self._calm(pod) for pod in self.pods())
+        """Return True if the rollout is complete and every pod is ready and has run for at least 30 seconds."""
+        return self.complete() and all(is_ready(pod) and self._is_stable(pod) for pod in self.pods())
 
     def pods(self) -> list[Object]:
-        """The workload's pods, by label."""
-        found = self.workload()
-        selector = dig(found, "spec", "selector")
+        """Return the pods that the workload selects."""
+        workload = self.workload()
+        selector = dig(workload, "spec", "selector")
         return [p for p in self.world.api.store.scan(POD, self.namespace) if matches_selector(labels_of(p), selector)]
 
     def template(self) -> Any:
-        """The pod template with the replica count: what a remediation may have changed."""
-        found = self.workload()
-        return None if found is None else (found["spec"].get("replicas"), found["spec"]["template"])
+        """Return the replica count and pod template, which are the fields that a fix may change."""
+        workload = self.workload()
+        return None if workload is None else (workload["spec"].get("replicas"), workload["spec"]["template"])
 
-    def _calm(self, pod: Object) -> bool:
+    def _is_stable(self, pod: Object) -> bool:
         now = self.world.clock.now()
         started = [dig(c, "state", "running", "startedAt") for c in dig(pod, "status", "containerStatuses") or []]
         return all(text and now - datetime.fromisoformat(text) >= timedelta(seconds=30) for text in started)
@@ -84,7 +84,7 @@ class Stage:
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """One kind of incident. ``prepare`` sets it up; from then on only the clock has to run."""
+    """A simulated incident. ``prepare`` creates its workload and schedules the fault."""
 
     name: str
     title: str
@@ -94,7 +94,7 @@ class Scenario:
 
 @dataclass(slots=True)
 class Service:
-    """A Deployment with a Service in front, as most teams have them. Sizes in MiB, CPU in cores."""
+    """A typical Deployment with a Service. Memory is in MiB."""
 
     world: World
     namespace: str
@@ -106,7 +106,7 @@ class Service:
     cpu: str = "500m"
     env: Mapping[str, str] = field(default_factory=dict)
     config: str = ""
-    """A ConfigMap that is read as the environment at the start."""
+    """A ConfigMap to load with ``envFrom``."""
     strategy: str = "RollingUpdate"
     port: int | None = 80
     """The Service's port. None for a worker without a Service."""
@@ -115,7 +115,7 @@ class Service:
 
     @classmethod
     def drawn(cls, world: World, program: Program, *, memory_mib: int = 0, **more: Any) -> Service:
-        """Names, versions and sizes from the seed, in a namespace that is opted in."""
+        """Return a Service with a seeded random name, version and size, and create its managed namespace and nodes."""
         rng = world.rng
         namespace, name = rng.choice(_NAMESPACES), rng.choice(_NAMES)
         major, minor = rng.randint(1, 4), rng.randint(0, 20)
@@ -137,9 +137,9 @@ class Service:
         return self.memory_mib * MIB
 
     def deploy(self) -> None:
-        """Create it all, at the first tag."""
+        """Publish the image and create the Deployment and Service, using the first tag."""
         self.world.registry.publish(Image(self.repository, frozenset(self.tags), self.program))
-        self.world.apply(DEPLOYMENT, self.namespace, self._deployment())
+        self.world.apply(DEPLOYMENT, self.namespace, self._build_deployment())
         if self.port is None:
             return
         ports = [{"name": "http", "port": self.port, "targetPort": "http"}]
@@ -152,26 +152,26 @@ class Service:
         tag: str | None = None,
         env: Mapping[str, str] | None = None,
         change: str = "",
-        pod: Mapping[str, Any] = _NOTHING,
-        container: Mapping[str, Any] = _NOTHING,
+        pod: Mapping[str, Any] = _NO_OVERRIDES,
+        container: Mapping[str, Any] = _NO_OVERRIDES,
     ) -> None:
-        """A release: a new image tag, other environment variables, or other fields of the pod and its container."""
+        """Roll out a new image tag, environment, or other pod and container fields."""
 
-        def released(old: Object) -> Object:
-            template = self._template(tag or self.tags[0], self.env if env is None else env)
+        def apply_release(old: Object) -> Object:
+            template = self._build_template(tag or self.tags[0], self.env if env is None else env)
             template["spec"] |= pod
             template["spec"]["containers"][0] |= container
             meta = {**old["metadata"], "annotations": {**annotations_of(old), "kubernetes.io/change-cause": change}}
             return {**old, "metadata": meta, "spec": {**old["spec"], "template": template}}
 
-        self.world.api.change(DEPLOYMENT, self.namespace, self.name, released, manager="helm")
+        self.world.api.change(DEPLOYMENT, self.namespace, self.name, apply_release, manager="helm")
 
     def stage(self, fault_after: float | None, story: str) -> Stage:
-        """The stage of a scenario about it."""
+        """Build the Stage for a scenario about this workload."""
         at = None if fault_after is None else self.world.clock.now() + timedelta(seconds=fault_after)
         return Stage(self.world, DEPLOYMENT, self.namespace, self.name, at, story)
 
-    def _deployment(self) -> Object:
+    def _build_deployment(self) -> Object:
         strategy: dict[str, Any] = {"type": self.strategy}
         if self.strategy == "RollingUpdate":
             strategy["rollingUpdate"] = {"maxSurge": 1, "maxUnavailable": 0}
@@ -181,11 +181,11 @@ class Service:
                 "replicas": self.replicas,
                 "selector": {"matchLabels": {"app": self.name}},
                 "strategy": strategy,
-                "template": self._template(self.tags[0], self.env),
+                "template": self._build_template(self.tags[0], self.env),
             },
         }
 
-    def _template(self, tag: str, env: Mapping[str, str]) -> dict[str, Any]:
+    def _build_template(self, tag: str, env: Mapping[str, str]) -> dict[str, Any]:
         container: dict[str, Any] = {
             "name": self.name,
             "image": f"{self.repository}:{tag}",
