@@ -33,7 +33,7 @@ _ERROR_SUMMARY = "More than 10% of the requests to {{ $labels.namespace }}/{{ $l
 _RULES = (
     *(rule for rule in DEFAULT_RULES if rule.alert in _WORKLOAD_ALERTS),
     Rule("HighErrorRate", _ERROR_RATIO.format('container!="search"'), 120.0, "critical", _ERROR_SUMMARY),
-    Rule("SearchErrorRate", _ERROR_RATIO.format('container="search"'), 300.0, "critical", _ERROR_SUMMARY),
+    Rule("SearchErrorRate", _ERROR_RATIO.format('container="search"'), 420.0, "critical", _ERROR_SUMMARY),
 )
 _SEARCH_RUNBOOK = {
     "description": "The search team allows blocking its crawler when the search service is overloaded.",
