@@ -5,14 +5,14 @@ export { expect };
 
 /** A test that is logged in, and fails on uncaught errors and Content Security Policy violations. */
 export const test = base.extend({
-  page: async ({ page, baseURL = "" }, use) => {
+  page: async ({ page, baseURL }, use) => {
     const errors: string[] = [];
     page.on("pageerror", (error) => errors.push(error.message));
     page.on("console", (message) => {
       if (message.text().includes("Content Security Policy")) errors.push(message.text());
     });
     const token = process.env.CONSOLE_TOKEN;
-    if (token)
+    if (token && baseURL)
       await expect(
         await page.request.post("/api/v1/session", { data: { token }, headers: { Origin: new URL(baseURL).origin } }),
       ).toBeOK();
