@@ -155,6 +155,9 @@ e2e-all: $(STAMP) ## run all scenarios
 e2e-chart: $(STAMP) ## run the core scenarios against the image and Helm chart
 	@$(BIN)/python -m e2e --chart
 
+e2e-console: node browser ## test the console in Chromium against the chart on the local cluster
+	@$(WITH_NODE) $(BIN)/python -m e2e.console
+
 e2e-lifecycle: $(STAMP) ## test install, upgrade, key rotation, uninstall and the documented commands
 	@$(BIN)/python -m e2e.lifecycle
 
@@ -174,5 +177,5 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
 .PHONY: console console-pages console-lint test-browser test-login node browser
 .PHONY: docs test-api generate dashboards picture
-.PHONY: image manifests e2e-chart e2e-lifecycle
+.PHONY: image manifests e2e-chart e2e-console e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes

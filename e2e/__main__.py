@@ -18,7 +18,7 @@ from e2e.harness.manifests import OUT
 from e2e.harness.waiting import Failure
 
 
-async def _run(work: Awaitable[int]) -> int:
+async def run_cancellable(work: Awaitable[int]) -> int:
     """Await the work. SIGTERM and Ctrl-C cancel it with an orderly clean-up."""
     me = asyncio.current_task()
     assert me is not None
@@ -55,7 +55,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--list", action="store_true", help="list the scenarios")
     try:
         if arguments[:1] == ["outages"]:
-            return asyncio.run(_run(outages.asked(arguments[1:])))
+            return asyncio.run(run_cancellable(outages.asked(arguments[1:])))
         options = parser.parse_args(arguments)
         names = [*options.scenario, *(report.failed(OUT) if options.failed else ())]
         if options.failed and not names:
@@ -68,7 +68,7 @@ def main(arguments: list[str]) -> int:
         if options.bundles is not None and options.bundles.exists():
             raise Failure(f"{options.bundles} already exists; --bundles needs a new folder")
         playing = runner.run(scenarios, by_chart=options.chart, whole=not names, bundles=options.bundles)
-        return asyncio.run(_run(playing))
+        return asyncio.run(run_cancellable(playing))
     except Failure as failure:
         print(f"e2e: {failure}", file=sys.stderr)
         return 1

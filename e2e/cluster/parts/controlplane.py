@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 from pathlib import Path
 
@@ -109,6 +110,7 @@ def _apiserver(programs: Path, identities: Identities) -> list[str]:
         "--requestheader-extra-headers-prefix=X-Remote-Extra-",
         "--requestheader-group-headers=X-Remote-Group",
         "--requestheader-username-headers=X-Remote-User",
+        *([f"--feature-gates={gates}"] if (gates := os.environ.get("E2E_FEATURE_GATES")) else []),
     ]
 
 
