@@ -90,6 +90,7 @@ generate: $(STAMP) dashboards ## regenerate CRDs, reference docs, dashboards, es
 	@$(BIN)/python -m incident_agents.diagnosis.contents
 	@$(BIN)/python -m generators.runbooks
 	@$(BIN)/python -m generators.openapi
+	@$(BIN)/python -m generators.recordings
 	@$(BIN)/python -m generators.reference
 	@$(BIN)/python -m tests.unit.diagnosis.captured_cases
 	@$(BIN)/python -m generators.picture
