@@ -33,6 +33,7 @@ nav:
       - secrets.md
   - How-to guides:
       - operations.md
+      - console.md
       - deciding.md
       - notifications.md
       - destinations.md
