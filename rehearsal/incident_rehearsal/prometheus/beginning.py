@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from dataclasses import replace
 
 from incident_rehearsal.prometheus.syntax import Aggregate, Binary, Call, Node, Selector, Subquery
 from incident_rehearsal.prometheus.tsdb import Tsdb
@@ -25,3 +26,13 @@ def beginning(node: Node, tsdb: Tsdb) -> float:
             return left
         return min(left, right) if node.operator == "or" else max(left, right)
     return -math.inf
+
+
+def drop_empty_alternatives(node: Node, tsdb: Tsdb) -> Node:
+    """Remove the operands of a top-level ``or`` that have no data. Queries list one for each metrics library."""
+    if not isinstance(node, Binary) or node.operator != "or":
+        return node
+    left, right = (drop_empty_alternatives(operand, tsdb) for operand in (node.left, node.right))
+    if beginning(right, tsdb) == math.inf:
+        return left
+    return right if beginning(left, tsdb) == math.inf else replace(node, left=left, right=right)

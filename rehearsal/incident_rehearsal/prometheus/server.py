@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from datetime import datetime
 
 from incident_commander import errors
@@ -11,7 +12,7 @@ from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.faults import Call, Faults
 from incident_rehearsal.kubelet.kubelet import Kubelet
 from incident_rehearsal.prometheus.alertmanager import Alertmanager
-from incident_rehearsal.prometheus.beginning import beginning
+from incident_rehearsal.prometheus.beginning import beginning, drop_empty_alternatives
 from incident_rehearsal.prometheus.evaluator import Evaluator, Vector
 from incident_rehearsal.prometheus.exporters import KubeStateMetrics, applications, cadvisor
 from incident_rehearsal.prometheus.labels import Labels
@@ -86,6 +87,18 @@ class Prometheus:
         """Evaluate an instant query. Raises ``PromQLError``."""
         return self._evaluator.vector(self._parse_cached(promql), at.timestamp())
 
+    def evaluate_range(self, promql: str, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
+        """Evaluate a range query. Raises ``PromQLError``."""
+        self.evaluate(promql, start)  # Reports errors in the parts that are skipped below.
+        tree, empty_until = drop_empty_alternatives(self._parse_cached(promql), self.tsdb), self.beginning(promql)
+        series: dict[Labels, list[tuple[float, float]]] = {}
+        moment, last = start.timestamp(), end.timestamp()
+        while moment <= last:
+            for sample in self._evaluator.vector(tree, moment) if moment >= empty_until else ():
+                series.setdefault(sample.labels.pairs, []).append((moment, sample.value))
+            moment += step_seconds
+        return [Series(dict(key), points) for key, points in series.items()]
+
     def beginning(self, promql: str) -> float:
         """Return a time before which the expression has no results. Raises ``PromQLError``."""
         return beginning(self._parse_cached(promql), self.tsdb)
@@ -109,23 +122,15 @@ class RehearsedMetrics:
     async def query(self, query: Query, at: datetime) -> list[Series]:
         """See ``ports.Metrics``."""
         await self._simulate_request(query)
-        return [Series(dict(s.labels), [(at.timestamp(), s.value)]) for s in self._evaluate(query, at)]
+        with _translate_errors(query):
+            samples = self._prometheus.evaluate(query.promql, at)
+        return [Series(dict(sample.labels), [(at.timestamp(), sample.value)]) for sample in samples]
 
     async def query_range(self, query: Query, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
         """See ``ports.Metrics``."""
         await self._simulate_request(query)
-        series: dict[Labels, list[tuple[float, float]]] = {}
-        moment, last = start.timestamp(), end.timestamp()
-        empty_until: float | None = None
-        while moment <= last:
-            if empty_until is None or moment >= empty_until:
-                at = datetime.fromtimestamp(moment, start.tzinfo)
-                for sample in self._evaluate(query, at):
-                    series.setdefault(sample.labels.pairs, []).append((moment, sample.value))
-            if empty_until is None:  # After the first step, which reports an invalid query.
-                empty_until = self._prometheus.beginning(query.promql)
-            moment += step_seconds
-        return [Series(dict(key), points) for key, points in series.items()]
+        with _translate_errors(query):
+            return self._prometheus.evaluate_range(query.promql, start, end, step_seconds)
 
     async def _simulate_request(self, query: Query) -> None:
         latency = self._faults.metrics_latency_seconds
@@ -136,8 +141,10 @@ class RehearsedMetrics:
         if response_error is not None:
             raise response_error
 
-    def _evaluate(self, query: Query, at: datetime) -> Vector:
-        try:
-            return self._prometheus.evaluate(query.promql, at)
-        except PromQLError as error:
-            raise errors.MetricsUnavailable(f"query {query.name}: bad_data: {error}") from error
+
+@contextmanager
+def _translate_errors(query: Query) -> Iterator[None]:
+    try:
+        yield
+    except PromQLError as error:
+        raise errors.MetricsUnavailable(f"query {query.name}: bad_data: {error}") from error
