@@ -63,8 +63,6 @@ class Behaviour:
     """Polled every few seconds. Returning an Exit terminates the container."""
     metrics: Mapping[str, Callable[[float], float]] = field(default_factory=dict)
     """Exported metrics by name, as functions of the container's age."""
-    memory_growth_after: float = 0.0
-    """Age at which ``memory_growth`` starts."""
     requests_per_second: Mapping[str, float] = field(default_factory=dict)
     """Load that the container generates, by the name of a Service in its namespace."""
     upstreams: tuple[str, ...] = ()

@@ -7,7 +7,7 @@ from typing import Any
 
 from incident_commander.api import kinds
 from incident_rehearsal.behaviour import Behaviour, Context
-from incident_rehearsal.objects import uid_of
+from incident_rehearsal.objects import name_of, uid_of
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.world import World
 
@@ -39,12 +39,17 @@ class Application:
         self._world.kubelet.reconsider(self._service.repository)
 
     def change_until_restart(self, **changes: Any) -> None:
-        """Change the behaviour of the running processes only. Any memory growth starts now."""
+        """Change the behaviour of the running processes only."""
         for pod, container in self._world.kubelet.running():
             if container.spec["image"].startswith(f"{self._service.repository}:"):
-                behaviour = replace(container.behaviour, memory_growth_after=container.age, **changes)
+                behaviour = replace(container.behaviour, **changes)
                 self._by_process[uid_of(pod), container.restarts] = behaviour
                 container.reconsider()
+
+    def replace_pods(self) -> None:
+        """Delete the pods, as node maintenance would."""
+        for pod in self._world.api.list(kinds.POD, self._service.namespace, f"app={self._service.name}", None):
+            self._world.api.delete(kinds.POD, self._service.namespace, name_of(pod))
 
     def release(self, **changes: Any) -> None:
         """Roll out a new version with a different behaviour."""

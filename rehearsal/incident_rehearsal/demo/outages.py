@@ -52,7 +52,13 @@ def _deploy_ddos(env: Environment, namespace: str) -> InjectFault:
 def _deploy_memory_leak(env: Environment, namespace: str) -> InjectFault:
     sessions = Application(env.world, namespace, "sessions", Behaviour())
     _deploy_client(env, namespace, "sessions", 20)
-    return lambda: sessions.change_until_restart(memory_growth=0.16 * MIB)
+
+    def start_leak() -> None:
+        # A leak is recognised by growth over a container's lifetime, so it starts in new pods.
+        sessions.replace_pods()
+        env.world.clock.after(10, lambda: sessions.change_until_restart(memory_growth=0.16 * MIB))
+
+    return start_leak
 
 
 def _deploy_api_overload(env: Environment, namespace: str) -> InjectFault:
@@ -132,7 +138,7 @@ OUTAGES: Mapping[str, Outage] = {
         Outage(
             "memory-leak",
             "Memory leak",
-            "The session service stops evicting its cache, and its memory grows towards the limit.",
+            "Cache eviction hangs in new pods of the session service, and their memory grows towards the limit.",
             "accounts",
             120,
             _deploy_memory_leak,

@@ -23,7 +23,7 @@ class Usage:
 def memory_at(behaviour: Behaviour, age: float) -> float:
     """Return the working set in bytes at a given age: an initial ramp, then growth up to the ceiling."""
     ramp = min(1.0, age / _RAMP_SECONDS)
-    grown = behaviour.memory_bytes + behaviour.memory_growth * max(0.0, age - _get_growth_start(behaviour))
+    grown = behaviour.memory_bytes + behaviour.memory_growth * max(0.0, age - _RAMP_SECONDS)
     return min(grown, max(behaviour.memory_ceiling, behaviour.memory_bytes)) * ramp
 
 
@@ -33,8 +33,4 @@ def time_of_exhaustion(behaviour: Behaviour, limit: float) -> float | None:
         return _RAMP_SECONDS * limit / behaviour.memory_bytes
     if behaviour.memory_growth <= 0 or behaviour.memory_ceiling < limit:
         return None
-    return _get_growth_start(behaviour) + (limit - behaviour.memory_bytes) / behaviour.memory_growth
-
-
-def _get_growth_start(behaviour: Behaviour) -> float:
-    return max(_RAMP_SECONDS, behaviour.memory_growth_after)
+    return _RAMP_SECONDS + (limit - behaviour.memory_bytes) / behaviour.memory_growth
