@@ -49,6 +49,7 @@ nav:
       - several-clusters.md
       - helm-and-server-side-apply.md
       - console-install.md
+      - console-demo.md
       - console-access.md
       - install-special-cases.md
       - install-without-helm.md
