@@ -78,6 +78,7 @@ test-all test-rest: $(STAMP)
 
 lint: $(STAMP) ## run ruff, mypy --strict, the import contracts and the docs build
 	@echo "==> ruff" && $(BIN)/ruff check . && $(BIN)/ruff format --check .
+	@echo "==> terminology" && $(BIN)/python -m tests.terminology
 	@echo "==> mypy" && $(BIN)/mypy
 	@echo "==> import contracts" && $(BIN)/lint-imports
 	@echo "==> docs" && $(BIN)/mkdocs build
