@@ -18,16 +18,6 @@ from incident_commander.planning.template import ROLLBACK_ADVICE, can_recommend_
 _ROLL_BACK_ONE = "Roll back one revision: kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
 _FIX_SELECTOR = "Make the Service selector match the pod labels: the selector is ${facts.selector}; ${facts.near}."
 _COMMAND_SEPARATOR = ": kubectl "
-_TARGET_FACTS = {
-    Cause.CONFIG_MISSING: {"configMap": "ConfigMap/", "secret": "Secret/"},
-    Cause.CONFIGURATION_CHANGED: {"changedConfigMap": "ConfigMap/"},
-    Cause.DATABASE_CREDENTIALS_INVALID: {"dependency": ""},
-    Cause.NETWORK_POLICY_BLOCKS: {"networkPolicy": "NetworkPolicy/"},
-    Cause.REMOVED_BY_CONTROLLER: {"remover": ""},
-    Cause.SERVICE_PROTOCOL_MISMATCH: {"service": "Service/"},
-    Cause.TRAFFIC_SURGE: {"client": ""},
-}
-"""The facts that name the target of a cause's default next steps, each with the prefix that makes it ``Kind/name``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,8 +55,8 @@ def _build_remedy(finding: Finding, template: str, text: str) -> Remedy:
     for fact in ("remedy", "lasting"):
         if f"facts.{fact}" in references(template):
             return Remedy.of(finding.facts[fact])
-    prefixes = _TARGET_FACTS.get(finding.cause, {}) if template in finding.cause.record.next_steps else {}
-    targets = (prefix + finding.facts[fact] for fact, prefix in prefixes.items() if finding.facts.get(fact))
+    prefixes = finding.cause.record.target_facts if template in finding.cause.record.next_steps else ()
+    targets = (prefix + finding.facts[fact] for fact, prefix in prefixes if finding.facts.get(fact))
     return Remedy(text, target=next(targets, ""))
 
 

@@ -59,6 +59,8 @@ class Record:
     """A previously sufficient resource is exhausted, so the consumer's latest change is a suspect."""
     next_steps: tuple[str, ...] = ()
     """Next-step templates. The first whose facts are all known is shown, falling back to the advice."""
+    target_facts: tuple[tuple[str, str], ...] = ()
+    """The facts that name the object ``next_steps`` change, each with the prefix that makes it ``Kind/name``."""
     advice: Advice
     avoid: str = ""
     """Template for a tempting action that is harmful or useless. Omitted if a referenced fact is unknown."""
@@ -409,6 +411,7 @@ class Cause(enum.StrEnum):
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout",
         at_start=True,
         before_calls=True,
+        target_facts=(("configMap", "ConfigMap/"), ("secret", "Secret/")),
         next_steps=(
             "Add ${facts.key} to ConfigMap ${facts.configMap}, or correct the name that ${object.name} references.",
             "Create ConfigMap ${facts.configMap}, or correct the reference.",
@@ -489,6 +492,7 @@ class Cause(enum.StrEnum):
         object="top controller",
         facts="changedBy changedKeys remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} BadCommand MemoryLimitTooLow",
+        target_facts=(("changedConfigMap", "ConfigMap/"),),
         next_steps=("Review what ${facts.changedBy} changed in ConfigMap ${facts.changedConfigMap}, and revert it.",),
         advice=Advice(
             "changed-configuration",
@@ -742,6 +746,7 @@ class Cause(enum.StrEnum):
         values={"remover": "the controller named in Events or logs, such as a janitor, descheduler or node autoscaler"},
         explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} ServiceSelectsNothing GatewayMisrouted DisruptionBlocked",
         without_alert="its pods are replaced and ready, or there is nothing left to measure",
+        target_facts=(("remover", ""),),
         next_steps=(
             "Change the matching rule of ${facts.remover}, or exclude ${object.name} from it; then redeploy "
             "anything that was deleted.",
@@ -806,6 +811,7 @@ class Cause(enum.StrEnum):
         facts="service port protocol remedy",
         explains=f"{_CALLER_SYMPTOMS} ServiceWrongPort",
         without_alert="the Service has endpoints; only its callers' errors show it",
+        target_facts=(("service", "Service/"),),
         next_steps=(
             "Correct the protocol of port ${facts.port} of Service ${facts.service}: it is ${facts.protocol}.",
         ),
@@ -876,6 +882,7 @@ class Cause(enum.StrEnum):
         object="the NetworkPolicy, or the PeerAuthentication",
         facts="networkPolicy direction dependency dependent remedy",
         explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} CrashAfterRollout DNSResolutionFailure ControlPlaneDown",
+        target_facts=(("networkPolicy", "NetworkPolicy/"),),
         next_steps=("If the traffic is intended, allow ${facts.dependent} in NetworkPolicy ${facts.networkPolicy}.",),
         advice=_FORBIDDEN,
         avoid="deleting the policy: all other traffic would be allowed too",
@@ -942,6 +949,7 @@ class Cause(enum.StrEnum):
         object="the caller's top controller or Pod",
         facts="dependency user remedy",
         explains=_DATABASE_SYMPTOMS,
+        target_facts=(("dependency", ""),),
         next_steps=(
             "Correct the password of ${facts.user}, in ${facts.dependency} or in the configuration that "
             "${object.name} reads.",
@@ -1092,6 +1100,7 @@ class Cause(enum.StrEnum):
         explains=f"{_PROBE_SYMPTOMS} DependencySlow CPUSaturated CPUThrottled HPAAtMaximum NetworkLatency "
         f"MessageQueueBacklog",
         at_callers=True,
+        target_facts=(("client", ""),),
         next_steps=("Slow ${facts.client} down, or scale ${object.kind} ${object.name}.",),
         advice=_SATURATION,
         avoid="a restart under load: the other replicas would receive its traffic",
