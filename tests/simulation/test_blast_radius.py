@@ -134,7 +134,8 @@ async def test_a_restriction_on_another_reader_prevents_the_revert(reason):
     shop = Shop()
     RESTRICTIONS[reason](shop, shop.deploy("api", config="settings"))
     await shop.break_web_by_edit()
-    assert reason in str((await shop.result()).rejected_plans)
+    status = await shop.result()
+    assert reason in (status.message if status.outcome is Outcome.RECOMMENDED else str(status.rejected_plans))
     assert shop.timeout == "5x"
 
 

@@ -74,7 +74,7 @@ async def test_two_releases_taken_back_do_not_mend_the_settings_that_both_read()
         status = incident.status
         assert [attempt.outcome for attempt in status.execution.attempts] == [StepOutcome.APPLIED], status.message
         assert (status.phase, status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED), status.message
-        assert "may fail: ConfigMap/settings was changed" in status.message
+        assert "may fail: ConfigMap/settings changed" in status.message
 
 
 async def test_a_healthy_workload_that_a_person_asks_about_needs_nobody() -> None:

@@ -83,7 +83,7 @@ def vote(
     if unknown := [t for t in tries if t.tried is DryRunOutcome.UNKNOWN]:
         return Ballot(Decision.ABSTAIN, VoteReason.DRY_RUN_UNKNOWN, _format_dry_runs(unknown))
     undo = "all steps can be undone" if all(s.undo.possible for s in plan.steps) else "not every step can be undone"
-    message = f"the API server accepts all {len(plan.steps)} steps; {undo}; {measurability.message}"
+    message = f"the dry run passed; {undo}; {measurability.message}"
     return Ballot(Decision.APPROVE, VoteReason.DRY_RUN_PASSED, message)
 
 

@@ -36,6 +36,6 @@ def test_every_analyser_may_find_what_its_code_names_and_nothing_else() -> None:
     for name, analyser in analysers.ALL.items():
         _, question, rest = re.split(r"\nQUESTION = ((?s:.*?)\n\))\n", inspect.getsource(analyser))
         named = named_in(f"{inspect.getsource(analyser).partition('QUESTION = ')[0]}{rest}")
-        named |= {e.cause for e in node_signatures.load_node_errors()} if "node_words" in question else set()
+        named |= {e.cause for e in node_signatures.load_node_errors()} if "node_signatures" in question else set()
         named |= {e.cause for e in known_errors.ALL if e.cause is not None} if "known_errors" in question else set()
         assert analyser.QUESTION.causes == named, name

@@ -143,7 +143,7 @@ def test_an_autoscaler_without_metrics_says_so() -> None:
 
     condition = made.more[-1]["status"]["conditions"][0]
     condition["message"] = "failed to get cpu utilization: missing request for cpu in container mesh of Pod orders-x"
-    assert "where the container is injected" in made.diagnose().hypotheses[0].facts["remedy"]
+    assert "for the injected container" in made.diagnose().hypotheses[0].facts["remedy"]
 
     condition["message"] = "unable to fetch metrics from external metrics API: no matching metrics found for s0-queue"
     served = {"group": "external.metrics.k8s.io", "service": {"namespace": "vendor", "name": "agent"}}
