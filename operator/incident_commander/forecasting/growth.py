@@ -43,7 +43,7 @@ def estimate_growth(
     """
     curve, ages = (history.usage, rows) if peaks else (resets.accumulated, resets.count_steps_since(rows))
     jitter = np.abs(curve - 2 * delay(curve, 1) + delay(curve, 2)) / 2
-    windows = []
+    windows: list[Floats] = []
     block = MIN_SAMPLES // _BLOCKS
     while not windows or block * _BLOCKS <= ages.max(initial=0) + 1:
         windows.append(_fit_window(history, curve, jitter, rows, ages, block, peaks))

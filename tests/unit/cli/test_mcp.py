@@ -14,9 +14,9 @@ from mcp import Client, StdioServerParameters
 
 from incident_commander.api import kinds
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.cli.mcp_session import open_server
 from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.work.gather import Addresses
-from incident_commander.cli.work.mcp import open_server
 from incident_commander.cli.work.session import CommandContext, Session
 from incident_commander.errors import Forbidden
 from incident_commander.gateway import mcp

@@ -77,8 +77,9 @@ def rank_log_lines(
         entry
         for log in case.logs(pod, container)
         for entry in case.once(
-            ("told", id(log)), lambda log=log: list(_score_lines(log, _get_baseline(case, pod, log)))
-        )  # type: ignore[misc]
+            ("scored lines", id(log)),
+            lambda log=log: list(_score_lines(log, _get_baseline(case, pod, log))),  # type: ignore[misc]
+        )
     ]
     # Among ties, prefer the previous container's log.
     scored.sort(key=lambda entry: (-entry.weight, not entry.log.previous, -entry.at))

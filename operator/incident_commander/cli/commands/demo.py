@@ -17,7 +17,7 @@ from rich.rule import Rule
 from rich.text import Text
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli.commands.report import Format
+from incident_commander.cli.options import Format
 from incident_commander.cli.render.demo import sections
 from incident_commander.cli.work.failure import ExitCode
 from incident_commander.cli.work.report import ReportWriter

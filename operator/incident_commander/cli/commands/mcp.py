@@ -30,8 +30,8 @@ def mcp(
     Runs a Model Context Protocol server on standard input and output, with your kubeconfig's permissions. It cannot
     approve, undo or change anything. Needs the `mcp` extra; see docs/mcp.md.
     """
+    from incident_commander.cli.mcp_session import serve_stdio
     from incident_commander.cli.work.gather import Addresses, validate_url
-    from incident_commander.cli.work.mcp import serve_stdio
 
     validate_url(ctx, "console_url", console_url)
     addresses = Addresses.given(ctx, prometheus_url, alertmanager_url)

@@ -13,7 +13,7 @@ from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
-_Result = TypeVar("_Any")
+_Result = TypeVar("_Result")
 
 
 @dataclass(frozen=True, slots=True)

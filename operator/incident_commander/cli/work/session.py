@@ -30,7 +30,7 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Cluster, Object, PatchType
 
 _POD_NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
-_Resource = TypeVar("_Read", Incident, Agent, NotificationPolicy)
+_Resource = TypeVar("_Resource", Incident, Agent, NotificationPolicy)
 
 
 @dataclass(frozen=True, slots=True)

@@ -90,7 +90,7 @@ def _check_load_balancer(case: Case, service: Object) -> Finding | None:
         return _build_finding(
             case, service, f"cannot get the requested load balancer: {error[0]}", _ERROR_CONFIDENCE, [error[1]], advice
         )
-    remedy = Remedy(
+    remedy: str = Remedy(
         explanation="The cluster has no load balancer controller.",
         action=(
             "Install one (MetalLB on bare metal, otherwise the cloud provider's controller), or set type NodePort "
@@ -297,7 +297,7 @@ def _check_ingress(case: Case, ingress: Object) -> Finding | None:
         else _NO_IMPACT_CONFIDENCE
     )
     evidence += [ignored] if ignored else []
-    remedy = Remedy(
+    remedy: str = Remedy(
         f"Set spec.ingressClassName of Ingress {fields.name(ingress)} to an existing class ({available}).",
         target=f"Ingress/{fields.name(ingress)}",
     )

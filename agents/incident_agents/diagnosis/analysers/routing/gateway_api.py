@@ -180,7 +180,7 @@ def _find_missing_grant(case: Case, route: Object) -> Finding | None:
                     f"ReferenceGrant {fields.name(closest)} there permits {sources or 'no namespace'}, not "
                     f"{route_namespace}"
                 )
-                remedy = Remedy(
+                remedy: str = Remedy(
                     f"Add namespace {route_namespace} to spec.from of ReferenceGrant {fields.name(closest)} in "
                     f"{namespace}.",
                     target=f"ReferenceGrant/{fields.name(closest)}",

@@ -69,7 +69,7 @@ def _build_finding(
     probe_note = f"; the pod's probe uses {probe_paths[0]}" if probe_paths else ""
     expected = probe_paths[0] if probe_paths else "a path that returns 200"
     if check.field:
-        remedy = Remedy(
+        remedy: str = Remedy(
             f"Set the path of the health check to {expected}: {check.field} in {kind} {name}.", target=f"{kind}/{name}"
         )
     else:

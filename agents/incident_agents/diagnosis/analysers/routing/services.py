@@ -226,7 +226,7 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
         finding = _report_wrong_port(
             case, service, fields.items(service, "spec", "ports")[0], 0, _RENUMBERED_CONFIDENCE, problem, declared
         )
-        remedy = Remedy(
+        remedy: str = Remedy(
             f"Restore port {old_port} on Service {fields.name(service)}, or move its callers to port {exposed[0]}.",
             target=f"Service/{fields.name(service)}",
         )

@@ -218,7 +218,7 @@ def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str,
     reference = image_reference.parse_image(image)
     node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
     secrets = " or ".join(image_reference.pull_secrets(pod))
-    login = Remedy(
+    login: str = Remedy(
         f"Add a Secret for {reference.host} to the imagePullSecrets of {workload.short}.",
         target=workload.short,
     )
