@@ -12,7 +12,8 @@ export default defineConfig({
   forbidOnly: true,
   reporter: "list",
   timeout: 120_000,
-  expect: { timeout: 30_000 },
+  // Shorter than the polling interval, so that polling cannot hide a broken stream.
+  expect: { timeout: 20_000 },
   projects: [
     { name: "specs", testMatch: "*.spec.ts" },
     { name: "screenshot", testMatch: "screenshot.ts" },

@@ -15,7 +15,9 @@ export function isUnauthenticated(error: Error | null): error is ApiError {
 }
 
 function recheckSession(error: Error) {
-  if (isUnauthenticated(error)) void queryClient.invalidateQueries({ queryKey: ["me"] }, { cancelRefetch: false });
+  // Before the first login there is no session, and refetching would reset the login form.
+  if (isUnauthenticated(error) && queryClient.getQueryData(["me"]))
+    void queryClient.invalidateQueries({ queryKey: ["me"] }, { cancelRefetch: false });
 }
 
 export const queryClient: QueryClient = new QueryClient({
