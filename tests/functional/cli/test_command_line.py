@@ -10,6 +10,7 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
+import httpx
 import pytest
 
 from incident_commander.api.agent import Agent
@@ -26,6 +27,7 @@ from incident_commander.consensus.keys import SigningKey
 from incident_commander.consensus.membership import members_of, quorum, tolerated_faults
 from tests.functional.installed import GROUP_PATH, INCIDENTS, MERGE_PATCH, Installed, wait
 from tests.unit.consensus.council import plan
+from tests.unit.gateway.rest.harness import VIEWS
 
 pytestmark = pytest.mark.apiserver
 
@@ -237,3 +239,32 @@ def test_without_the_right_the_exit_code_and_the_message_say_so(
         timeout=60,
     )
     assert missing.returncode == 2
+
+
+def test_the_console_works_with_permissions_in_one_namespace(
+    installed_cluster: Installed, installed_namespace: str, waiting: str
+) -> None:
+    user = Person(installed_cluster, installed_namespace, "incident-approver")
+    command = [COMMAND.with_name("incident-commander"), "console", "--port", "0", "--kubeconfig", user.kubeconfig]
+    environment = os.environ | {"INCIDENT_COMMANDER_CONSOLE_NAMESPACES": installed_namespace}
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            url, secret = process.stdout.readline().split()[-1].split("/#secret=")
+            with httpx.Client(base_url=f"{url}/api/v1", headers={"Origin": url}, timeout=60) as client:
+                assert client.get("/me").status_code == 401
+                cookies = client.post("/session", json={"token": secret}).raise_for_status().cookies
+                client.headers["Cookie"] = "; ".join(f"{name}={value}" for name, value in cookies.items())
+                wait("the console is not ready", lambda: client.get(f"{url}/readyz").is_success)
+                (summary,) = client.get("/incidents").json()["items"]
+                path = f"/incidents/{installed_namespace}/{waiting}"
+                for route in (*(path + view for view in VIEWS), f"{path}/report", "/status"):
+                    client.get(route).raise_for_status()
+                for route in (f"/incidents/default/{waiting}", "/agents", "/statistics"):
+                    assert client.get(route).status_code == 403
+                body = {"uid": summary["uid"], "planDigest": client.get(path).json()["plan"]["digest"]}
+                client.post(f"{path}/approve", json=body).raise_for_status()
+        finally:
+            process.terminate()
+    assert process.returncode == 0
+    stored = installed_cluster.plane.request("GET", f"{INCIDENTS.format(installed_namespace)}/{waiting}")
+    assert stored["spec"]["approval"]["approver"] == user.name
