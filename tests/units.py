@@ -31,6 +31,7 @@ _TOGETHER = {
     "tests/functional/contract/": "bare API server",
     "tests/functional/docs/": "the pages' commands",
     "tests/functional/operator/test_audit_record.py": "operator at work",
+    "tests/functional/operator/test_console.py": "operator at work",
     "tests/functional/operator/test_deciding.py": "operator at work",
     "tests/functional/operator/test_messages.py": "operator at work",
     "tests/functional/operator/test_operator_refuses.py": "operator at work",

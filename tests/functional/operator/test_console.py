@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 
 import httpx
@@ -29,10 +29,16 @@ OTHER = "other-team"
 
 
 @pytest.fixture(scope="module")
-def other_incident(house: House) -> str:
+def other_incident(house: House) -> Iterator[str]:
     house.namespace(OTHER)
     house.plane.request("POST", kinds.INCIDENT.path(OTHER), kinds.INCIDENT.body(metadata={"name": "payroll"}, spec={}))
-    return kinds.INCIDENT.path(OTHER, "payroll")
+    yield kinds.INCIDENT.path(OTHER, "payroll")
+
+    def is_idle() -> bool:
+        incidents = house.plane.request("GET", kinds.INCIDENT.path())["items"]
+        return all(incident.get("status", {}).get("phase") != "Verifying" for incident in incidents)
+
+    house.wait("the approved fixes finish before other tests use the operator", is_idle)
 
 
 @asynccontextmanager
