@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import signal
 import socket
@@ -25,6 +26,7 @@ async def open_cluster_console(
     settings: Settings, host: str, announce: Callable[[str], None], recordings: Recordings
 ) -> AsyncIterator[FastAPI]:
     """Connect to the cluster and yield the app. ``announce`` receives the path of each link for the user to open."""
+    gc.freeze()  # Otherwise each full collection scans all imported modules, which stalls every stream.
     async with AsyncExitStack() as stack:
         metrics = None
         if settings.prometheus_url:

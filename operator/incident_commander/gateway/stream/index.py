@@ -6,7 +6,6 @@ import asyncio
 import secrets
 from collections import deque
 from collections.abc import Collection, Sequence
-from contextlib import suppress
 from typing import NamedTuple
 
 import structlog
@@ -60,6 +59,7 @@ class IncidentIndex:
         self._logged_changes = 0
         self._has_pending = asyncio.Event()
         self._published = asyncio.Event()
+        self._wake_timer: asyncio.TimerHandle | None = None
 
     @property
     def namespaces(self) -> Collection[str]:
@@ -111,15 +111,14 @@ class IncidentIndex:
         while self._logged_changes > MAX_LOGGED_CHANGES:
             self._logged_changes -= len(self._batches.popleft()[1])
         self.cursor = secrets.token_hex(8)
-        self._published.set()
-        self._published.clear()
+        self._wake_clients()
 
     async def wait_for_batch(self, cursor: str, seconds: float) -> None:
-        """Wait up to ``seconds`` for a batch after the cursor."""
+        """Wait for a batch after the cursor. All clients share one timeout, so they must pass the same ``seconds``."""
         if cursor == self.cursor:
-            with suppress(TimeoutError):
-                async with asyncio.timeout(seconds):
-                    await self._published.wait()
+            if self._wake_timer is None:
+                self._wake_timer = asyncio.get_running_loop().call_later(seconds, self._wake_clients)
+            await self._published.wait()
 
     def get_changes(self, cursor: str) -> list[Change] | None:
         """Return the changes after the cursor, oldest first, or None if the cursor is unknown or too old."""
@@ -164,6 +163,13 @@ class IncidentIndex:
         if not self.is_ready:
             detail, advice = "the console's list of Incidents is not up to date", "retry, or check the console's log"
             raise ApiError(503, "NotReady", detail, advice, headers={"Retry-After": "2"})
+
+    def _wake_clients(self) -> None:
+        if self._wake_timer is not None:
+            self._wake_timer.cancel()
+            self._wake_timer = None
+        self._published.set()
+        self._published.clear()
 
     def _stage(self, key: Key, row: Row | None) -> None:
         self._pending[key] = row

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
+import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Awaitable, Iterator
 from contextlib import contextmanager
 
 from incident_commander.gateway.rest.problems import ApiError
@@ -15,6 +17,29 @@ MAX_ROWS_PER_MESSAGE = 250
 MAX_CLIENT_MESSAGE_BYTES = 1024
 MAX_PINGS_PER_MINUTE = 300
 SEND_TIMEOUT_SECONDS = 10.0
+
+
+class SendWatchdog:
+    """Detects a client that stops reading. A timer for each send would dominate the cost of a broadcast."""
+
+    def __init__(self) -> None:
+        self._deadlines: list[float] = []
+
+    async def track(self, sending: Awaitable[None]) -> None:
+        """Await a send."""
+        self._deadlines.append(deadline := time.monotonic() + SEND_TIMEOUT_SECONDS)
+        try:
+            await sending
+        finally:
+            self._deadlines.remove(deadline)
+
+    async def run(self) -> None:
+        """Raise ``ApiError`` once a send has been blocked for ``SEND_TIMEOUT_SECONDS``."""
+        while True:
+            seconds = self._deadlines[0] - time.monotonic() if self._deadlines else SEND_TIMEOUT_SECONDS
+            if seconds <= 0:
+                raise ApiError(503, "SlowClient", "the client stopped reading", "reconnect")
+            await asyncio.sleep(seconds)
 
 
 class ClientSlots:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Coroutine
+from collections.abc import Coroutine
 from contextlib import suppress
 from functools import partial
 from typing import Annotated, Any, cast
@@ -69,12 +69,13 @@ async def _serve_websocket(socket: WebSocket, backend: Backend) -> None:
     except ValidationError as error:
         problem = error.errors()[0]
         raise ApiError(422, "InvalidRequest", f"{problem['loc'][0]}: {problem['msg']}") from None
-    subscription = Subscription(index, authenticate, query, lambda _, text: _send_in_time(socket.send_text(text)))
+    watchdog = limits.SendWatchdog()
+    subscription = Subscription(index, authenticate, query, lambda _, text: watchdog.track(socket.send_text(text)))
     with index.slots.hold(caller.name):
-        await _run_until_first_exit(_respond_to_pings(socket, backend), subscription.run())
+        await _run_until_first_exit(_respond_to_pings(socket, backend, watchdog), subscription.run(), watchdog.run())
 
 
-async def _respond_to_pings(socket: WebSocket, backend: Backend) -> None:
+async def _respond_to_pings(socket: WebSocket, backend: Backend, watchdog: limits.SendWatchdog) -> None:
     limiter = RateLimiter(limits.MAX_PINGS_PER_MINUTE)
     while (message := await socket.receive())["type"] != "websocket.disconnect":
         try:
@@ -83,7 +84,7 @@ async def _respond_to_pings(socket: WebSocket, backend: Backend) -> None:
             raise ApiError(422, "InvalidRequest", 'send only pings, such as {"type":"ping","id":1}') from None
         if limiter.acquire(""):
             raise ApiError(429, "RateLimited", f"more than {limiter.per_minute} pings per minute")
-        await _send_in_time(socket.send_text(_format_pong(backend, ping.id)))
+        await watchdog.track(socket.send_text(_format_pong(backend, ping.id)))
 
 
 class _EventStream(Response):
@@ -94,8 +95,10 @@ class _EventStream(Response):
         self._backend, self._caller, self._query = backend, caller, query
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        watchdog = limits.SendWatchdog()
+
         async def write(text: str, more: bool = True) -> None:
-            await _send_in_time(send({"type": "http.response.body", "body": text.encode(), "more_body": more}))
+            await watchdog.track(send({"type": "http.response.body", "body": text.encode(), "more_body": more}))
 
         async def send_heartbeats() -> None:
             while True:
@@ -117,11 +120,14 @@ class _EventStream(Response):
             headers = [(b"content-type", b"text/event-stream"), (b"x-accel-buffering", b"no")]
             await send({"type": "http.response.start", "status": 200, "headers": headers})
             try:
-                await _run_until_first_exit(wait_for_disconnect(), subscription.run(), send_heartbeats())
+                await _run_until_first_exit(
+                    wait_for_disconnect(), subscription.run(), send_heartbeats(), watchdog.run()
+                )
             except ApiError as error:
                 problem = bytes(build_problem_response(error).body).decode()
-                with suppress(ApiError):
-                    await write(f"event: error\ndata: {problem}\n\n", more=False)
+                with suppress(TimeoutError):
+                    async with asyncio.timeout(limits.SEND_TIMEOUT_SECONDS):
+                        await write(f"event: error\ndata: {problem}\n\n", more=False)
 
 
 def _get_ready_index(backend: Backend) -> IncidentIndex:
@@ -132,14 +138,6 @@ def _get_ready_index(backend: Backend) -> IncidentIndex:
 
 def _format_pong(backend: Backend, ping_id: int) -> str:
     return StreamPong(id=ping_id, now=backend.now(), stale=not backend.index.is_ready).model_dump_json()
-
-
-async def _send_in_time(sending: Awaitable[None]) -> None:
-    try:
-        async with asyncio.timeout(limits.SEND_TIMEOUT_SECONDS):
-            await sending
-    except TimeoutError:
-        raise ApiError(503, "SlowClient", "the client stopped reading", "reconnect") from None
 
 
 async def _run_until_first_exit(*coroutines: Coroutine[Any, Any, None]) -> None:

@@ -15,8 +15,8 @@ from incident_commander.gateway.stream.index import Change, IncidentIndex, Row
 from incident_commander.gateway.stream.limits import MAX_ROWS_PER_MESSAGE
 from incident_commander.views.summary import IncidentSummary
 
-RECHECK_SECONDS = 5.0
-"""How often the login and all permissions are checked, even without events."""
+RECHECK_SECONDS = 4.0
+"""How often the login and all permissions are checked, even without events. A check may be a quarter late."""
 
 Send = Callable[[str, str], Awaitable[None]]
 """Sends a message, given its cursor and JSON."""
@@ -60,7 +60,7 @@ class Subscription:
                 for cursor, part in self._split(len(events)):
                     await self._send(cursor, _format_batch(cursor, events[part]))
             is_first = False
-            await index.wait_for_batch(self._position, recheck_at - time.monotonic())
+            await index.wait_for_batch(self._position, RECHECK_SECONDS / 4)
 
     async def _authorize(self, caller: Caller, namespaces: set[str]) -> bool:
         """Update the caller's access to the namespaces, and return True if a denied one became visible."""
