@@ -21,7 +21,7 @@ export function KeyFigures({
         />
       )}
       <Stat label="Failed fixes" value={totals.failedFixes} hint="rolled back or undone" />
-      {preventedNote && <Stat label="Prevented" value={NO_VALUE} hint={preventedNote} />}
+      {!totals.prevented && <Stat label="Prevented" value={preventedNote ? NO_VALUE : 0} hint={preventedNote} />}
     </div>
   );
 }

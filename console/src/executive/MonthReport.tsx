@@ -1,6 +1,7 @@
 import type { Schemas } from "../api/client";
 import { Card } from "../design/Card";
 import { Empty } from "../design/Empty";
+import { Notice } from "../design/Notice";
 import { Costs } from "./Costs";
 import { Headline } from "./Headline";
 import { KeyFigures } from "./KeyFigures";
@@ -12,6 +13,9 @@ export function MonthReport({ statistics }: { statistics: Schemas["StatisticsVie
   const { totals, trend, report } = statistics;
   return (
     <>
+      {statistics.isIncomplete && (
+        <Notice tone="warn">These numbers omit some Incidents. See “Missing data” below.</Notice>
+      )}
       {totals.incidents ? (
         <>
           <Headline totals={totals} verdict={report.verdict} />

@@ -86,6 +86,8 @@ class StatisticsView(View):
     """Months with records, oldest first."""
     learning: LearningView
     report: DocumentView
+    is_incomplete: bool
+    """Whether the numbers omit Incidents. The report lists the missing data."""
 
 
 def build_statistics(data: MonthData) -> StatisticsView:
@@ -107,6 +109,7 @@ def build_statistics(data: MonthData) -> StatisticsView:
             agents=[_build_accuracy(results) for results in score_agents(data.records)],
         ),
         report=build_document_view(data.report),
+        is_incomplete=data.is_incomplete,
     )
 
 

@@ -45,6 +45,8 @@ class MonthData:
     month: str
     records: Sequence[Record]
     report: Document
+    is_incomplete: bool
+    """Whether records are unreadable, or ended Incidents have no record yet."""
 
 
 async def read_month(cluster: Cluster, scope: Month, now: datetime) -> MonthData:
@@ -58,7 +60,7 @@ async def read_month(cluster: Cluster, scope: Month, now: datetime) -> MonthData
     missing = [earlier for earlier in incomplete if earlier <= month]
     empty_headline = explain_empty_report(month, namespace, team, records, now)
     report = month_report(selected, month, str(scope), missing, now, empty_headline, unrecorded)
-    return MonthData(month, selected, redact(report))
+    return MonthData(month, selected, redact(report), is_incomplete=bool(missing or unrecorded))
 
 
 async def _list_unrecorded(cluster: Cluster, namespace: str | None, month: str) -> list[str]:

@@ -120,3 +120,11 @@ def test_notifications_link_to_the_incident_page() -> None:
 def test_the_console_url_must_be_an_origin(url: str) -> None:
     with pytest.raises(ConfigurationError, match="CONSOLE_URL"):
         Settings.from_environment({"INCIDENT_COMMANDER_CONSOLE_URL": url})
+
+
+async def test_statistics_are_incomplete_while_an_ended_incident_has_no_record() -> None:
+    cluster = Stage().cluster
+    client = connect(Identity(cluster))
+    assert not (await fetch(client, "/api/v1/statistics"))["isIncomplete"]
+    cluster.put(kinds.INCIDENT, incident().to_json() | {"status": {"finishedAt": format_time(NOW)}})
+    assert (await fetch(client, "/api/v1/statistics"))["isIncomplete"]
