@@ -34,6 +34,7 @@ nav:
   - How-to guides:
       - operations.md
       - console.md
+      - console-reports.md
       - deciding.md
       - notifications.md
       - destinations.md

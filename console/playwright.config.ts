@@ -17,6 +17,7 @@ export default defineConfig({
   projects: [
     { name: "specs", testMatch: "*.spec.ts" },
     { name: "screenshot", testMatch: "screenshot.ts" },
+    { name: "bench", testMatch: "*.bench.ts" },
   ],
   use: {
     baseURL,
