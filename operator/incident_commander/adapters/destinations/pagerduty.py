@@ -28,7 +28,7 @@ def _load_config(options: Options) -> tuple[URL, str]:
     return address(options.get("url", "https://events.pagerduty.com")), secret(options, "routingKeyFile")
 
 
-def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
+def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
     url, routing_key = _load_config(options)
     notification = content(notice)
     payload = {
@@ -68,4 +68,4 @@ def _build_details(notification: Content) -> dict[str, str]:
     return {name: text for name, text in details.items() if text}
 
 
-DRIVER: Driver[Poster] = Driver("pagerduty", _SETTINGS, lambda options: Poster(options, _build_requests), _load_config)
+DRIVER: Driver[Poster] = Driver("pagerduty", _SETTINGS, lambda options: Poster(options, _requests), _load_config)
