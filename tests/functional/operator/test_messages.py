@@ -23,6 +23,7 @@ class Chat(ThreadingHTTPServer):
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
         self.open = False
+        self.namespace = ""
         self.refused: list[str] = []
         self.got: list[tuple[str, dict[str, Any]]] = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -34,11 +35,12 @@ class _Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         key = self.headers["Idempotency-Key"]
-        if self.server.open:
+        is_other_test = body["namespace"] != self.server.namespace  # the operator is shared
+        if self.server.open and not is_other_test:
             self.server.got.append((key, body))
-        else:
+        elif not is_other_test:
             self.server.refused.append(key)
-        self.send_response(200 if self.server.open else 503)
+        self.send_response(200 if self.server.open or is_other_test else 503)
         self.end_headers()
 
     def log_message(self, *_: object) -> None:
@@ -61,6 +63,7 @@ def chat(house: House) -> Iterator[Chat]:
 
 def test_a_message_survives_both(house: House, prometheus: StubPrometheus, chat: Chat) -> None:
     case = Case(house, prometheus, mode="Observe")
+    chat.namespace = case.namespace
     case.fire()
     ended = case.await_phase(*ENDED)
     house.wait("a first try", lambda: chat.refused)

@@ -36,7 +36,7 @@ def test_a_target_that_somebody_opted_out_is_escalated_with_that_reason(
     case = Case(house, prometheus)
     path = kinds.DEPLOYMENT.path(case.namespace, "web")
     house.plane.request("PATCH", path, {"metadata": {"labels": {LABEL_MANAGED: "false"}}}, MERGE)
-    assert "OptedOut" in ended_unvoted(case)["message"]
+    assert "OptedOut" in {plan["reason"] for plan in ended_unvoted(case)["rejectedPlans"]}
 
 
 def test_in_a_freeze_window_the_plan_is_recommended_and_the_window_named(
@@ -56,7 +56,7 @@ def test_an_open_breaker_stops_plans_before_the_vote_and_agents_may_read_it(
     body = {"metadata": {"name": BREAKER_CONFIG_MAP}, "data": {"state": "Tripped", "reason": "for a test"}}
     house.plane.request("POST", kinds.CONFIG_MAP.path(OPERATOR_NAMESPACE), body)
     try:
-        assert "BreakerTripped" in ended_unvoted(Case(house, prometheus))["message"]
+        assert "BreakerTripped" in {plan["reason"] for plan in ended_unvoted(Case(house, prometheus))["rejectedPlans"]}
     finally:
         house.plane.request("DELETE", kinds.CONFIG_MAP.path(OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP))
 
