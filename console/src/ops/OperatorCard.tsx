@@ -12,6 +12,7 @@ export function OperatorCard() {
       <Async query={useStatus()}>
         {({ breaker, queues, processes, gaps }) => {
           const isTripped = breaker?.tripped || breaker?.trippedNamespaces.length;
+          const backlog = queues.filter(({ depth }) => depth > 0);
           return (
             <>
               {breaker && (
@@ -25,12 +26,13 @@ export function OperatorCard() {
                   </StatusItem>
                 </ul>
               )}
-              {queues.length > 0 && (
+              {queues.length > 0 && backlog.length === 0 && <p className="muted">All work queues are empty.</p>}
+              {backlog.length > 0 && (
                 <Table
                   numeric
                   label="Queues"
                   columns={["Queue", "Depth"]}
-                  rows={queues.map(({ name, depth }) => [name, formatNumber(depth)])}
+                  rows={backlog.map(({ name, depth }) => [name, formatNumber(depth)])}
                 />
               )}
               {processes.length > 0 && (
