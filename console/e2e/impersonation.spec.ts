@@ -58,7 +58,8 @@ test("a finished Incident plays back", async ({ page }) => {
   await expect(step).not.toHaveAttribute("aria-valuetext", /^1 of/);
   await page.getByRole("button", { name: "Last step" }).press("Enter");
   await expect(step).toHaveAttribute("aria-valuetext", /^(\d+) of \1$/);
-  await expect(page.getByText(ON_CALL).first()).toBeVisible();
+  await page.getByRole("button", { name: "Approved by" }).click();
+  await expect(page.getByLabel("Current step")).toContainText(ON_CALL);
   await expectAccessible(page);
 });
 
