@@ -155,3 +155,9 @@ def test_a_rollback_is_not_warned_of_where_a_release_may_have_begun_to_listen_on
     found = match_known_error(ALL, "listen EAFNOSUPPORT :::3000")
     assert found is not None
     assert "roll" not in found.advice["avoid"]
+
+
+@pytest.mark.parametrize(("message", "is_capacity"), [("launch failed: ICE", True), ("invalid service role", False)])
+def test_nodeclaim_capacity_advice_needs_ice_as_a_word(message: str, is_capacity: bool) -> None:
+    claim = {"apiVersion": "karpenter.sh/v1", "kind": "NodeClaim", "metadata": {"name": "default"}}
+    assert ("more instance types" in remedy(claim, message, final=False).get("remedy", "")) is is_capacity
