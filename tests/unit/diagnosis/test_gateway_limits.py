@@ -120,3 +120,4 @@ def test_a_sidecar_that_meets_connections_just_closed_is_no_fault_of_the_network
     assert (top.cause, str(top.object)) == (Cause.RESOURCE_LIMIT_REACHED, "Deployment/shop/orders")
     assert "the proxy keeps them for 3600" in top.summary
     assert "keepAliveTimeout" in top.facts["remedy"]
+    assert "3605 s (3605000)" in top.facts["remedy"]

@@ -25,6 +25,7 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.logs.matcher import Phrases
 
 _MIN_FAILURES = 3
+_KEEP_ALIVE_MARGIN_SECONDS = 5
 _CONFIDENCE, _ASSUMED_CONFIDENCE = 88, 72
 """Confidence when the server logs its timeout, and when its default is assumed."""
 
@@ -46,7 +47,8 @@ _SERVERS = (
         5,
         re.compile(r"(?:^|[/ ])node(?:js)?(?:[: ]|$)|NODE_(?:ENV|OPTIONS|VERSION)|\bnpm\b|\bnext start\b"),
         Remedy(
-            "Set server.keepAliveTimeout of {workload} to 65 s (65000), above the {frontend}'s {front} s idle "
+            "Set server.keepAliveTimeout of {workload} to {seconds} s ({seconds}000), "
+            "above the {frontend}'s {front} s idle "
             "timeout, and set headersTimeout higher still.",
             target="{workload}",
         ),
@@ -57,7 +59,7 @@ _SERVERS = (
         2,
         re.compile(r"gunicorn"),
         Remedy(
-            "Start Gunicorn in {workload} with --keep-alive 65, above the {frontend}'s {front} s idle timeout.",
+            "Start Gunicorn in {workload} with --keep-alive {seconds}, above the {frontend}'s {front} s idle timeout.",
             target="{workload}",
         ),
     ),
@@ -67,7 +69,8 @@ _SERVERS = (
         5,
         re.compile(r"uvicorn|fastapi"),
         Remedy(
-            "Start Uvicorn in {workload} with --timeout-keep-alive 65, above the {frontend}'s {front} s idle timeout.",
+            "Start Uvicorn in {workload} with --timeout-keep-alive {seconds}, "
+            "above the {frontend}'s {front} s idle timeout.",
             target="{workload}",
         ),
     ),
@@ -77,7 +80,8 @@ _SERVERS = (
         20,
         re.compile(r"\bpuma\b|\brails\b|RAILS_ENV"),
         Remedy(
-            "Set persistent_timeout 65 in config/puma.rb of {workload}, above the {frontend}'s {front} s idle timeout.",
+            "Set persistent_timeout {seconds} in config/puma.rb of {workload}, "
+            "above the {frontend}'s {front} s idle timeout.",
             target="{workload}",
         ),
     ),
@@ -88,7 +92,7 @@ _TIMEOUT_PATTERN = re.compile(_TIMEOUT_PHRASES.patterns[0], re.IGNORECASE)
 _INGRESS_IDLE_SECONDS = {"alb": 60, "gce": 600, "gce-internal": 600, "nginx": 60, "azure-application-gateway": 20}
 """Default idle timeout for backend connections, by ingress class."""
 _ENVOY_IDLE_SECONDS = 3600
-"""Seehttps://www.envoyproxy.io/docs/envoy/latest/faq/configuration/timeouts"""
+"""See https://www.envoyproxy.io/docs/envoy/latest/faq/configuration/timeouts"""
 _ERROR_STATUS = {"load balancer": 502, "proxy": 503}
 _UPSTREAM_CLOSED = re.compile(r" 503 UC .*(?:in|out)bound\|\d+\|[^|\s]*\|(?P<host>[\w.-]+)")
 _IDLE_TIMEOUT = re.compile(r"idle_?timeout\S*\s+(?P<timeout>\d{1,5})\b")
@@ -159,7 +163,7 @@ def _compare_timeouts(
     remedy = (
         server.remedy
         if server is not None
-        else "Set the keep-alive timeout of {workload} to 65 s, above the {frontend}'s {front} s idle timeout."
+        else "Set the keep-alive timeout of {workload} to {seconds} s, above the {frontend}'s {front} s idle timeout."
     )
     yield build_workload_finding(
         Cause.RESOURCE_LIMIT_REACHED,
@@ -173,7 +177,12 @@ def _compare_timeouts(
         evidence=(*([logged[1]] if logged is not None else []), *failures[-3:]),
         facts={
             "resource": "idleTime",
-            "remedy": remedy.format(workload=backend.short, front=idle_timeout, frontend=frontend),
+            "remedy": remedy.format(
+                workload=backend.short,
+                front=idle_timeout,
+                frontend=frontend,
+                seconds=idle_timeout + _KEEP_ALIVE_MARGIN_SECONDS,
+            ),
             "avoid": "adding replicas or restarting: new pods have the same timeout",
         },
     )
