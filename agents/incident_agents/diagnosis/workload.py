@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from functools import cached_property
@@ -324,6 +324,11 @@ def changes(old: dict[str, Any], new: dict[str, Any], old_pod: dict[str, Any], n
     if any(old.get(k) != new.get(k) for k in (old.keys() | new.keys()) - known_keys):
         parts.append("other")
     return parts
+
+
+def describe_parts(parts: Iterable[str], other: str = "container settings") -> str:
+    """Join the part names from ``changes`` for a message, with ``other`` as the label for unclassified fields."""
+    return ", ".join(dict.fromkeys(other if part == "other" else part for part in parts))
 
 
 def _get_volumes(template: dict[str, Any]) -> Any:

@@ -367,3 +367,10 @@ def test_a_setting_that_spring_cannot_bind_is_no_port_that_is_taken():
     words = log(objects[3], "BindException: Failed to bind properties under 'cache.ttl' to int", previous=True)
     found = diagnose(evidence(web, *objects, logs=[words]), incident(), NOW)
     assert Cause.PORT_CONFLICT not in {one.cause for one in found.hypotheses}
+
+
+def test_an_unclassified_change_is_described_in_the_summary() -> None:
+    web, objects = rolled_out(crash_looping(code=1), workingDir="/srv")
+    top = diagnose(evidence(web, *objects), incident(), NOW).hypotheses[0]
+    assert "the newest revision changed container settings" in top.summary
+    assert top.facts["changed"] == "other"

@@ -16,7 +16,7 @@ from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import calls, transitive_callees
 from incident_agents.diagnosis.topology.stores import find_service_backend
-from incident_agents.diagnosis.workload import Workload
+from incident_agents.diagnosis.workload import Workload, describe_parts
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
@@ -140,7 +140,7 @@ def _describe_template_diff(workload: Workload) -> str:
     ]
     variables = [variable for name in names for variable in workload.changed_variables(name)]
     parts = [part for name in names for part in workload.changed(name) if part != "env"]
-    return ", ".join(dict.fromkeys((*parts, *variables[:3]))) or "containers unchanged"
+    return describe_parts((*parts, *variables[:3])) or "containers unchanged"
 
 
 def _find_related_errors(case: Case, suspect: ChangedCallee) -> Iterator[Failure]:

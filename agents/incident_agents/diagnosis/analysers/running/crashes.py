@@ -31,7 +31,7 @@ from incident_agents.diagnosis.topology.cluster_dns import cluster_dns
 from incident_agents.diagnosis.topology.file_servers import network_share
 from incident_agents.diagnosis.topology.nodes import find_system_oom_events
 from incident_agents.diagnosis.topology.stores import find_service_backend, find_used_datastores
-from incident_agents.diagnosis.workload import Workload
+from incident_agents.diagnosis.workload import Workload, describe_parts
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import Citation, CitationKind
@@ -187,7 +187,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     changed = workload.changed(name)
     exit_status = f"exit code {worst.code}" if worst.code is not None else worst.reason or worst.container.waiting
     since_rollout = workload.recent_rollout and workload.only_newest(unhealthy) and not was_restarted_for_edit(workload)
-    rollout_note = f"; the newest revision changed {', '.join(changed)}" if changed and since_rollout else ""
+    rollout_note = f"; the newest revision changed {describe_parts(changed)}" if changed and since_rollout else ""
 
     reason = exit_reason(case, worst.pod, name, _MAX_QUOTE_LENGTH)
     error = reason.error if reason is not None else None

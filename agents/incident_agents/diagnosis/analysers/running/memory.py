@@ -25,7 +25,7 @@ from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.working_sets import Cite, working_set
 from incident_agents.diagnosis.topology.injectors import annotation
 from incident_agents.diagnosis.topology.nodes import was_killed_by_node_oom
-from incident_agents.diagnosis.workload import Workload
+from incident_agents.diagnosis.workload import Workload, describe_parts
 from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import format_memory, parse_quantity
 from incident_commander.evidence import citing, fields, pods
@@ -274,7 +274,7 @@ def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding
         facts["growthPerHour"] = format_memory(_round_up_to_mib(Decimal(verdict.trend.per_hour)))
     limit = _describe_limit(usage.limit)
     parts = usage.workload.changed(name) if usage.workload.recent_rollout else []
-    tail = f"; the newest revision changed its {', '.join(parts)}" if parts else ""
+    tail = f"; the newest revision changed its {describe_parts(parts)}" if parts else ""
     if injected:
         tail = f"; it is not in the template of {usage.workload.ref}: its limit is set where it is injected"
         tail = tail if usage.workload.lacks(name) else ""

@@ -30,7 +30,7 @@ from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import NOT_THERE
 from incident_agents.diagnosis.topology.calls import calls, transitive_callees
 from incident_agents.diagnosis.topology.stores import find_service_backend, kind_of
-from incident_agents.diagnosis.workload import Workload
+from incident_agents.diagnosis.workload import Workload, describe_parts
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -263,10 +263,11 @@ def _build_finding(case: Case, workload: Workload, regression: _Regression, fail
     names = _container_names(workload)
     changed = {name: parts for name in names if (parts := workload.changed(name))}
     container = next(iter(changed), names[0] if names else "")
-    changes = ", ".join(dict.fromkeys(part for parts in changed.values() for part in parts))
+    all_parts = [part for parts in changed.values() for part in parts]
+    changes = describe_parts(all_parts)
     current, previous = workload.template_of(container), workload.previous_container(container)
     if current.get("securityContext") != previous.get("securityContext"):
-        changes = changes.replace("other", "its securityContext")
+        changes = describe_parts(all_parts, other="its securityContext")
     if variables := [name for container_name in names for name in workload.changed_variables(container_name)]:
         changes += f" ({', '.join(variables[:3])})"
     tail = f"; {', '.join(sorted(failing_callees))}, which it calls, is also failing" if failing_callees else ""
