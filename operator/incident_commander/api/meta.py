@@ -17,6 +17,12 @@ def format_time(value: datetime) -> str:
     return value.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
+def format_deadline(deadline: datetime, now: datetime) -> str:
+    """Format a deadline in UTC to the minute, with its date unless it is today."""
+    deadline = deadline.astimezone(UTC)
+    return deadline.strftime("%H:%M UTC" if deadline.date() == now.astimezone(UTC).date() else "%Y-%m-%d %H:%M UTC")
+
+
 def _normalize_time(value: Any) -> Any:
     if isinstance(value, datetime):
         if value.tzinfo is None:

@@ -13,6 +13,7 @@ from types import MappingProxyType
 from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
+from incident_commander.api.meta import format_deadline
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.outcomes import OUTCOMES
@@ -222,7 +223,7 @@ def _describe_next_step(
         return f"Claimed by {claim.by}; automatic remediation is paused."
     if act_by is not None:
         caution = f" Caution: {plan.approval_reason}." if plan is not None and plan.approval_reason else ""
-        return f"{reminder}Approve or reject by {act_by:%H:%M} UTC, or the plan expires.{caution}"
+        return f"{reminder}Approve or reject by {format_deadline(act_by, now)}, or the plan expires.{caution}"
     if entry.phase is Phase.ROLLING_BACK:
         return "The fix could not be undone in time. Check the target and revert the change manually."
     if entry.phase is Phase.ESCALATED:

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from yarl import URL
 
 from incident_commander.api.causes import Cause
+from incident_commander.api.meta import format_deadline
 from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.ports import Notice
 
@@ -179,8 +180,7 @@ def _select_tone(stage: Stage, severity: str) -> Tone:
 def _describe_deadline(notice: Notice) -> str:
     if notice.act_by is None:
         return ""
-    day = "" if notice.act_by.date() == notice.at.date() else "%Y-%m-%d "
-    return f"Approve or reject by {notice.act_by.strftime(f'{day}%H:%M')} UTC, or the plan expires."
+    return f"Approve or reject by {format_deadline(notice.act_by, notice.at)}, or the plan expires."
 
 
 def _trim_facts(facts: Mapping[str, list[str]], max_lines: int) -> tuple[tuple[str, str], ...]:

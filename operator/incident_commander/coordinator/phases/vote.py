@@ -18,6 +18,7 @@ from incident_commander.api.incident import (
     RecordedVote,
     RoundDecision,
 )
+from incident_commander.api.meta import format_deadline
 from incident_commander.api.names import vote_annotation
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import ConsensusPolicy, Mode
@@ -196,7 +197,8 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
         )
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_REQUIRED, plan.approval_reason or plan.summary)
         draft.tell(
-            Reason.APPROVAL_REQUIRED, f"approve or reject by {deadline:%H:%M:%S} UTC ({message}): {plan.summary}"
+            Reason.APPROVAL_REQUIRED,
+            f"approve or reject by {format_deadline(deadline, view.now)} ({message}): {plan.summary}",
         )
         return draft.done(min(float(seconds), view.settings.look_seconds))
     if view.mode is Mode.AUTO:
