@@ -29,6 +29,7 @@ from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.commands import format_commands
 from incident_commander.history.words.differences import changes
+from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_changes, describe_step, describe_votes
 from incident_commander.history.words.text import duration
 from incident_commander.notifier.links import links_of
@@ -101,7 +102,9 @@ def notice_of(
         evidence=tuple(_select_evidence(incident, f"{message} {plan_text}")) if needs_evidence else (),
         changes=tuple(_list_other_changes(plan, plan_text)) if plan is not None and open_plan else (),
         changed=changed,
-        votes=describe_votes(status.consensus) if shows_votes and status.consensus.members else "",
+        votes=describe_votes(status.consensus, list_members(incident))
+        if shows_votes and status.consensus.members
+        else "",
         impact=_describe_impact(status.impact) or (_describe_readiness(incident) if needs_evidence else "")
         if is_current
         else "",

@@ -9,6 +9,7 @@ from incident_commander.api.incident import CheckResult, Incident, Phase, RoundD
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Decision
 from incident_commander.history.reports.verdicts import verdict
+from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes
 from incident_commander.history.words.text import split_camel_case
 from incident_commander.views.base import View
@@ -77,7 +78,7 @@ def _iter_consent(incident: Incident) -> Iterator[_Option]:
             yield _Option("vote", f"Round {past.round}: {past.decision}", detail, chosen=False)
     if consensus.members:
         label = f"Round {consensus.round}: {consensus.decision}"
-        yield _Option("vote", label, describe_votes(consensus), _get_tone(consensus.decision))
+        yield _Option("vote", label, describe_votes(consensus, list_members(incident)), _get_tone(consensus.decision))
     if approval is not None and approval.plan_digest == consensus.plan_digest:
         label = f"{'Approved' if approval.decision == Decision.APPROVE else 'Rejected'} by {approval.approver}"
         yield _Option("approval", label, approval.reason, _get_tone(approval.decision))

@@ -14,9 +14,9 @@ from incident_commander.api.statement import Decision
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.timeline import last_serial
+from incident_commander.history.words.members import get_quarantined_agent, list_members
 from incident_commander.history.words.story import FIRED, RESOLVED, merge_timeline
 from incident_commander.views.base import View
-from incident_commander.views.votes import get_quarantined_agent, list_members
 
 Activity = Literal["idle", "reported", "approved", "rejected", "abstained", "quarantined"]
 _VOTE_ACTIVITIES: dict[Decision, Activity] = {

@@ -10,11 +10,11 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Citation, Decision
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.history.audience import redact_for_audience
+from incident_commander.history.words.members import list_members
 from incident_commander.llm.models import Result
 from incident_commander.views.base import View
 from incident_commander.views.decision_tree import DecisionNode, build_decision_tree
 from incident_commander.views.sources import SourcedSentence, list_sources
-from incident_commander.views.votes import list_members
 
 
 class AgentReasoning(View):

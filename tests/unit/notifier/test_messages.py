@@ -168,3 +168,22 @@ def test_an_escalation_gives_the_cause_first_and_no_details(reason: Reason, mess
     for event in ("Escalated", "Reminder"):
         notice = told(Incident.model_validate(stored), event)
         assert (notice.message, notice.votes) == (expected, "")
+
+
+def test_a_deadline_on_another_day_includes_its_date() -> None:
+    waiting = asked().incident
+    deadline = NOW + timedelta(days=1)
+    approval = waiting.status.approval.model_copy(update={"expires_at": deadline})
+    status = waiting.status.model_copy(update={"deadline": deadline, "approval": approval})
+    notice = told(waiting.model_copy(update={"status": status}), "ApprovalRequired")
+    assert f"by {deadline:%Y-%m-%d %H:%M} UTC" in notice.wanted
+
+
+def test_an_agent_quarantined_during_the_round_is_reported_as_quarantined() -> None:
+    waiting = asked().incident
+    consensus, timeline = waiting.status.consensus, waiting.status.timeline
+    entry = timeline[0].model_copy(update={"reason": Reason.AGENT_QUARANTINED, "message": "prediction: false evidence"})
+    consensus = consensus.model_copy(update={"votes": [vote for vote in consensus.votes if vote.agent != "prediction"]})
+    status = waiting.status.model_copy(update={"consensus": consensus, "timeline": [entry, *timeline]})
+    notice = told(waiting.model_copy(update={"status": status}), "ApprovalRequired")
+    assert notice.votes == "5 of 6 approve, 4 needed; prediction is quarantined"

@@ -20,6 +20,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, Decision
 from incident_commander.cli.render.text import clock, styled
 from incident_commander.consensus.certificate import explain_invalid_certificate
+from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes, plan_rows, undo_rows
 from incident_rehearsal.cluster import AuditEntry
 from incident_rehearsal.recording import Recording
@@ -79,7 +80,10 @@ def sections(recording: Recording) -> Iterator[Section]:
                 "Plan", fix, Group(*(styled(f"{label}: {text}" if label else text) for label, text in others))
             )
         yield Section(
-            "Votes", describe_votes(incident.status.consensus), _render_votes(incident.status.consensus), Mood.GOOD
+            "Votes",
+            describe_votes(incident.status.consensus, list_members(incident)),
+            _render_votes(incident.status.consensus),
+            Mood.GOOD,
         )
         if plan is not None and certificate is not None:
             yield _render_certificate(recording, incident, plan, certificate)

@@ -24,6 +24,7 @@ from incident_commander.cli.render.plan import plan_diff
 from incident_commander.cli.render.text import moment, safe, styled
 from incident_commander.cli.render.timeline import timeline_view
 from incident_commander.history.words.citations import describe_source
+from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes
 from incident_commander.history.words.story import merge_timeline, opened_at
 
@@ -124,7 +125,9 @@ def _render_votes(consensus: Consensus) -> Iterator[RenderableType]:
     """Render the current round's result and votes, the certificate and earlier rounds."""
     if consensus.round:
         plan = f"plan {consensus.plan_digest[:19]}…"
-        yield styled(f"Round {consensus.round}, {plan}: {consensus.decision}; {describe_votes(consensus)}")
+        yield styled(
+            f"Round {consensus.round}, {plan}: {consensus.decision}; {describe_votes(consensus, list_members(incident))}"
+        )
         cast = {vote.agent: vote for vote in consensus.votes}
         rows: list[Sequence[_Cell]] = []
         for member in consensus.members:

@@ -26,6 +26,7 @@ from incident_commander.decisions.rules import (
 )
 from incident_commander.decisions.submit import submit_decision
 from incident_commander.errors import Forbidden
+from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes, plan_rows
 
 FIELD_MANAGER = "kubectl-incident"
@@ -56,7 +57,7 @@ async def decide(
         plan = get_pending_plan(incident, digest, desk.now())
         if verdict is Verdict.APPROVE:
             await check_targets(desk.cluster, plan)
-        votes = ("Votes", describe_votes(incident.status.consensus))
+        votes = ("Votes", describe_votes(incident.status.consensus, list_members(incident)))
         desk.out.print(table_of([*cause_rows(incident.status.hypotheses), *plan_rows(plan), votes]))
         if verdict is Verdict.APPROVE:
             await _verify_certificate(desk, incident, plan)

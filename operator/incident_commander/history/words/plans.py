@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 import yaml
 
 from incident_commander.actions import withheld
-from incident_commander.api.incident import Attempt, Consensus, StepRecord
+from incident_commander.api.incident import Attempt, Consensus, Member, StepRecord
 from incident_commander.api.plan import ActionName, FieldValue, Op, Plan, Step, Verb, VerificationPlan
 from incident_commander.api.statement import Decision
 from incident_commander.evidence.redaction.settings import mask_field
@@ -153,14 +153,18 @@ def _format_value(text: str | None) -> str:
     return shown if len(shown) <= _MAX_VALUE_LENGTH else f"{shown[:_MAX_VALUE_LENGTH]}…"
 
 
-def describe_votes(consensus: Consensus) -> str:
-    """Summarise the votes, for example ``5 of 6 approve, 4 needed; verification rejects: NotMeasurable``."""
+def describe_votes(consensus: Consensus, members: Sequence[Member] = ()) -> str:
+    """Summarise the votes, for example ``5 of 6 approve, 4 needed; verification rejects: NotMeasurable``.
+
+    Pass ``list_members(incident)`` as ``members`` to include quarantines that began during the round.
+    """
     votes = {vote.agent: vote for vote in consensus.votes}
     approvals = sum(vote.decision is Decision.APPROVE for vote in consensus.votes)
     parts = [f"{approvals} of {len(consensus.members)} approve, {consensus.quorum} needed"]
+    quarantined = {member.agent for member in members if member.quarantined} - votes.keys()
     for member in consensus.members:
         vote = votes.get(member.agent)
-        if member.quarantined:
+        if member.quarantined or member.agent in quarantined:
             parts.append(f"{member.agent} is quarantined")
         elif vote is None:
             parts.append(f"{member.agent} has not voted")
