@@ -16,6 +16,7 @@ from incident_commander.api.incident import (
     Execution,
     Incident,
     IncidentStatus,
+    Member,
     StepOutcome,
     Verification,
 )
@@ -52,7 +53,7 @@ def details(incident: Incident) -> Iterator[RenderableType]:
     if status.plan is not None:
         sections["Plan"] = [plan_diff(status.plan)]
     if status.consensus.round or status.consensus.history:
-        sections["Votes"] = _render_votes(status.consensus)
+        sections["Votes"] = _render_votes(status.consensus, list_members(incident))
     if status.execution.attempts or any(not g.allowed for g in status.execution.guards):
         sections["Execution"] = _render_execution(status.execution)
     if status.verification is not None:
@@ -121,13 +122,11 @@ def _render_explanation(explanation: Explanation) -> Iterator[RenderableType]:
     yield styled(f"by {explanation.model} ({explanation.prompt}), {spent}{dropped}", "dim")
 
 
-def _render_votes(consensus: Consensus) -> Iterator[RenderableType]:
+def _render_votes(consensus: Consensus, members: Sequence[Member] = ()) -> Iterator[RenderableType]:
     """Render the current round's result and votes, the certificate and earlier rounds."""
     if consensus.round:
         plan = f"plan {consensus.plan_digest[:19]}…"
-        yield styled(
-            f"Round {consensus.round}, {plan}: {consensus.decision}; {describe_votes(consensus, list_members(incident))}"
-        )
+        yield styled(f"Round {consensus.round}, {plan}: {consensus.decision}; {describe_votes(consensus, members)}")
         cast = {vote.agent: vote for vote in consensus.votes}
         rows: list[Sequence[_Cell]] = []
         for member in consensus.members:
