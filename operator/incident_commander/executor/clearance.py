@@ -92,7 +92,7 @@ class Clearance:
         return plan, attempt, cleared
 
     async def of_step(self, incident: Incident, plan: Plan, step: Step) -> Cleared:
-        """Clear one step of a running attempt. Raises the same errors as ``of_plan``."""
+        """Re-check the guards and dry-run one step of a running attempt. Raises the same errors as ``of_plan``."""
 
         async def read() -> Reading:
             return await self._read_step(cache_reads(self._cluster), incident, plan, step)

@@ -88,7 +88,7 @@ def describe_external_revert(attempt: Attempt) -> str:
 
 
 def _with_literal_pre_image(step: Step, target: Object) -> Object:
-    """Return the step as earlier releases recorded it, so that their attempts still match."""
+    """Serialise the step with withheld pre-image values filled in, to match attempts stored by older operators."""
     with suppress(Refusal):
         if step.verb is Verb.PATCH and has_withheld_values(step):
             step = step.model_copy(update={"pre_image": [field_value(target, field.path) for field in step.pre_image]})

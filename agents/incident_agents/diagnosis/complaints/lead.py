@@ -108,6 +108,7 @@ def _is_routine_database_error(case: Case, complaint: Complaint) -> bool:
 
 
 def _select_best(case: Case, complaints: Iterable[Complaint], min_score: float) -> Lead | None:
+    """Return the highest-scoring error message with its advice, or None if no score exceeds ``min_score``."""
     scored = [(weigh(signs(case, message)), message) for message in complaints]
     weight, best = max(scored, key=lambda pair: pair[0], default=(min_score, None))
     return Lead(best, weight, suggest_remedy(case, best)) if best is not None and weight > min_score else None

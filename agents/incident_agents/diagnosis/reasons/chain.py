@@ -99,7 +99,7 @@ def _get_remedy_from_effects(finding: Finding, effects: Sequence[Finding]) -> st
 
 
 def _find_mention(finding: Finding, effects: Sequence[Finding]) -> Finding | None:
-    """Return a finding whose error mentions this finding's object, if this finding is only a generic failure."""
+    """Return the first effect whose error names the object of a crash-loop or unresponsive-application finding."""
     if finding.cause not in (Cause.APP_NOT_ANSWERING, Cause.CRASH_LOOP):
         return None
     return next((effect for effect in effects if str(finding.object) in effect.blames), None)

@@ -101,6 +101,7 @@ def _latency_increases(metrics: list[Movement]) -> dict[str, float]:
 
 
 def _lowest_quantiles(metrics: list[Movement]) -> dict[str, Movement]:
+    """Return the lowest latency series of each subject, preferring series without an alert."""
     lowest: dict[str, Movement] = {}
     for m in (m for m in metrics if m.measure is Measure.LATENCY and m.before is not None and m.peak > 0):
         if m.subject not in lowest or (m.alerted, m.after) < (lowest[m.subject].alerted, lowest[m.subject].after):
