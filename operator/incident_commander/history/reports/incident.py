@@ -64,6 +64,7 @@ from incident_commander.history.reports.verdicts import (
 )
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.commands import commands
+from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import build_step_diff, describe_step, describe_votes
 from incident_commander.history.words.seen_before import seen_before
 from incident_commander.history.words.story import FIRED, RESOLVED, began_at, merge_timeline
@@ -413,7 +414,7 @@ def _build_diffs(steps: Sequence[Step | StepRecord]) -> Iterator[Diff]:
 def _build_votes(incident: Incident) -> Iterator[Block]:
     consensus, approval = incident.status.consensus, incident.status.approval
     if consensus.round:
-        yield Prose(f"Round {consensus.round}: {describe_votes(consensus)}.")
+        yield Prose(f"Round {consensus.round}: {describe_votes(consensus, list_members(incident))}.")
         yield Table(("Agent", "Vote", "Reason"), [*_build_vote_rows(consensus)])
     if consensus.history:
         yield Items([_describe_round(past_round) for past_round in consensus.history])
