@@ -61,7 +61,8 @@ spec:
             - -c
             - |
               echo "worker $${RELEASE} starting"
-              if [ "$$(wget -q -O - http://licences/worker)" != valid ]; then
+              until licence=$$(wget -q -O - http://licences/worker 2> /dev/null); do sleep 1; done
+              if [ "$$licence" != valid ]; then
                 echo "fatal: self-check failed with code 17" >&2
                 exit 17
               fi
