@@ -47,7 +47,7 @@ def webhook_of(document: object) -> dict[str, Any]:
 def _unwrap_sns(document: Mapping[str, Any]) -> object:
     """Unwrap an SNS message. Its URLs are untrusted and never fetched."""
     if "SubscribeURL" in document:
-        raise InvalidPayload("SubscribeURL", f"is not fetched, and the subscription not confirmed. {_SNS_ADVICE}")
+        raise InvalidPayload("SubscribeURL", f"is ignored: the gateway never confirms SNS subscriptions. {_SNS_ADVICE}")
     try:
         return json.loads(str(document.get("Message", "")))
     except (ValueError, RecursionError):

@@ -110,7 +110,7 @@ class TestBodies:
         async with client(bench.app()) as http:
             response = await http.post("/api/v1/alerts", content=json.dumps(confirmation), headers=headers)
         assert response.status_code == 400
-        assert "not fetched" in response.json()["error"]
+        assert "never confirms" in response.json()["error"]
 
     async def test_another_media_type_or_encoding_is_415(self, bench: Bench) -> None:
         async with client(bench.app()) as http:

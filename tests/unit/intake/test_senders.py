@@ -87,6 +87,6 @@ class TestAmazonSns:
         assert refused.value.path == "Message"
 
     def test_that_wants_a_subscription_confirmed_is_refused_and_its_url_never_fetched(self) -> None:
-        with pytest.raises(InvalidPayload, match="not fetched") as refused:
+        with pytest.raises(InvalidPayload, match="never confirms") as refused:
             alerts({"Type": "SubscriptionConfirmation", "SubscribeURL": "http://127.0.0.1:1/", "Token": "t"})
         assert refused.value.path == "SubscribeURL"
