@@ -53,7 +53,7 @@ def active(history: Sequence[Series], now: datetime) -> list[Series]:
 
 
 def presence(history: Sequence[Series], now: datetime) -> Presence:
-    """Classify an alert from its history. It is ABSENT only if this Prometheus evaluated it earlier.
+    """Return whether an alert is active, resolved (ABSENT) or unknown to this Prometheus (UNHEARD).
 
     An alert from another source, such as Grafana or another Prometheus, has no series here.
     """

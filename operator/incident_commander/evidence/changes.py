@@ -68,7 +68,7 @@ class Change:
 
 
 def timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
-    """Return the entries in the ``window`` before capture, oldest first, keeping the first of any duplicates."""
+    """Return the changes and symptoms in the ``window`` before capture, oldest first, without duplicates."""
     since = evidence.captured_at - window
     entries = [c for c in _collect_entries(evidence) if since <= c.at <= evidence.captured_at + timedelta(minutes=5)]
     entries.sort(key=lambda change: (change.at, change.symptom, change.ref))
@@ -82,6 +82,7 @@ def timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
 
 
 def _collect_entries(evidence: Evidence) -> Iterator[Change]:
+    """Yield unsorted timeline entries for rollouts, edits, node conditions, crashes, Events and alerts."""
     for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET):
         for workload in evidence.of(kind):
             yield from _list_rollouts(workload, revisions(workload, evidence.objects))
@@ -143,6 +144,7 @@ def _describe_journal_edit(edit: ObjectChange) -> str:
 
 
 def _list_edits(obj: Object) -> Iterator[Change]:
+    """Yield timeline entries for an object's creation and for the later writes in its ``managedFields``."""
     if fields.name(obj) in _SYSTEM_CONFIG_MAPS:
         return
     created = fields.created(obj)
@@ -189,6 +191,7 @@ def _list_node_transitions(node: Object) -> Iterator[Change]:
 
 
 def _list_terminations(pod: Object) -> Iterator[Change]:
+    """Yield a timeline entry for each container whose latest termination was a failure."""
     for container in pods.containers(pod):
         termination = container.termination()
         at = fields.moment(termination[1], "finishedAt") if termination is not None else None
@@ -203,6 +206,7 @@ def _list_terminations(pod: Object) -> Iterator[Change]:
 
 
 def _convert_event(event: Object) -> Iterator[Change]:
+    """Yield a timeline entry for a Kubernetes Event if it is a warning or reports a change."""
     first = fields.moment(event, "firstTimestamp") or fields.parse_moment(event_time(event))
     reason = fields.text(event, "reason")
     warning = fields.text(event, "type") == "Warning"

@@ -54,7 +54,10 @@ def _serialize(value: Any) -> str:
 
 
 def _mask_at(obj: Object, path: str) -> Any:
-    """Mask a field together with its parent where that decides: a variable's name, or the preceding argument."""
+    """Return the value at a field path with secrets masked.
+
+    The variable's name or the preceding command argument helps to decide whether the value is a secret.
+    """
     if argument := re.fullmatch(r"(.*\.(?:args|command))\[(\d+)\]", path):
         return fields.value(_mask_at(obj, argument[1]), int(argument[2]))
     steps, value = split_path(path), value_at(obj, path)

@@ -41,6 +41,7 @@ def list_edit_times(config_map: Object, reader: Object, versions: Sequence[Versi
 
 
 def _apply_journal(managed: Mapping[str, datetime], versions: Sequence[Version]) -> dict[str, datetime]:
+    """Return when users last changed each ConfigMap key, correcting ``managedFields`` times from the journal."""
     times = {key: min(at, versions[-1].at) for key, at in managed.items()}
     for old, new in pairwise(reversed(versions)):
         if old.content is None or new.content is None or new.redacted:
@@ -70,7 +71,7 @@ def _read_data(config_map: Object) -> dict[str, str]:
 def relies_on_edit(
     reader: Dependant, config_map: Object, keys: Collection[str], at: datetime, now: datetime | None = None
 ) -> bool:
-    """Return True if the reader works, and may be using the values that these keys were given at that time.
+    """Return True if a healthy workload may be using the values written to these ConfigMap keys at ``at``.
 
     Whether an application reloads a mounted file is not visible, so it is assumed to, unless the edit broke it too.
     """

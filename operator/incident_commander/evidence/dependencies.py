@@ -89,4 +89,5 @@ def calls(objects: Objects, topology: Topology) -> Iterator[Link]:
 
 
 def _find_backends(service: Object, topology: Topology) -> tuple[str, ...]:
+    """Return references to the workloads whose pods the Service selects."""
     return tuple(dict.fromkeys(reference(topology.top(pod)) for pod in topology.pods_of(service)))

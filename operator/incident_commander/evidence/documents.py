@@ -49,6 +49,7 @@ def _resolve_references(node: Any, literals: Mapping[str, str], depth: int) -> A
 
 
 def _parse(text: str) -> Any:
+    """Detect whether a configuration file is TOML, INI, properties or YAML/JSON, and parse it."""
     lines = [line for line in (raw.strip() for raw in text.splitlines()) if line and not line.startswith(_COMMENTS)]
     if not lines or lines[0][0] not in "{[" or _SECTION.fullmatch(lines[0]):
         pairs = [_PAIR.fullmatch(line) for line in lines]

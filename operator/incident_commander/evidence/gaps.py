@@ -20,11 +20,11 @@ class Gaps:
         self._by_reason: dict[str, list[str]] = {}
 
     def add(self, why: str, what: str = "") -> None:
-        """Record that ``what`` is missing for the reason ``why``. Omit ``what`` if the reason names it."""
+        """Record that the evidence source ``what`` is missing, and ``why``. Omit ``what`` if ``why`` names it."""
         self._by_reason.setdefault(clean_line(why)[:400], []).append(clean_line(what)[:200])
 
     def listed(self, most: int) -> list[str]:
-        """Return up to ``most`` messages, followed by the number omitted."""
+        """Return up to ``most`` messages about missing evidence, followed by the number omitted."""
         messages = [_format_gap(sources, reason) for reason, sources in self._by_reason.items()]
         shown = messages[:most]
         if len(messages) > len(shown):
@@ -44,6 +44,6 @@ def format_names(named: Sequence[str], most: int) -> str:
 
 
 def shorten_gap(gap: str) -> str:
-    """Shorten the list of names in a gap message."""
+    """Shorten the list of names in a message about missing evidence."""
     sources, colon, reason = gap.partition(": ")
     return f"{format_names(sources.split(', '), _MAX_SHORT_NAMES)}{colon}{reason}" if colon else gap

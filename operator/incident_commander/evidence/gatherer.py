@@ -231,6 +231,7 @@ class _Gathering:
         return await self._calls.ask(str(listing), lambda: self._request_list(listing))
 
     async def _request_list(self, listing: Listing) -> list[Object]:
+        """List objects from the API server, noting the kind if it was unavailable or absent from the recording."""
         try:
             return await self._cluster.list(
                 listing.kind, listing.namespace, labels=listing.labels, fields=listing.fields
@@ -271,6 +272,7 @@ class _Gathering:
                 self._store_objects(kind, objects, frozenset())
 
     def _store_objects(self, kind: Kind, objects: list[Object], services: frozenset[str]) -> None:
+        """Add trimmed objects to the evidence, most relevant first, until the count or size limit is reached."""
         retained: list[Object] = []
         readable = [o for o in objects if is_well_formed(o)]
         if len(readable) < len(objects):
@@ -356,6 +358,7 @@ class _Gathering:
         return [by_name[name] for name in names if name in by_name]
 
     async def _run_query(self, key: str, query: Query, *, ranged: bool) -> None:
+        """Run a Prometheus range or instant query and store its series under ``key``, up to the series limit."""
         metrics = self._metrics
         if metrics is None:
             return

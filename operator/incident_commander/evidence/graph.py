@@ -265,6 +265,7 @@ _CALL_LABELS = (("source_workload", "destination_service_name"), ("client", "ser
 
 
 def _find_metric_calls(evidence: Evidence, services: dict[tuple[str, str], str]) -> Iterator[Edge]:
+    """Yield a Deployment-to-Service call edge for each series whose labels name a caller and a callee."""
     by_name = {name: ref for (_, name), ref in services.items()}
     for name, series in evidence.series.items():
         for member in series:
@@ -291,6 +292,7 @@ def _resolve_setting(name: str, value: str, namespace: str, services: dict[tuple
 
 
 def _resolve_addresses(text: str, namespace: str, services: dict[tuple[str, str], str]) -> Iterator[str]:
+    """Yield the Services that the network addresses in a text refer to."""
     low = text.lower()
     if ":" not in low or not any(name in low for _, name in services):  # fast path
         return

@@ -51,6 +51,7 @@ def filter_logs_to_namespace(logs: Sequence[Log], objects: Objects, namespace: s
     upstreams = {f"{namespace}-{fields.name(service)}" for service in services}
 
     def is_ours(line: str) -> bool:
+        """Return True if the log line names an upstream or IP address in the namespace."""
         peers = (v4 or v6 for v4, v6 in _PEER.findall(line))
         return not upstreams.isdisjoint(_UPSTREAM.findall(line)) or not addresses.isdisjoint(peers)
 

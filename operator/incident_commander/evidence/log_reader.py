@@ -31,6 +31,7 @@ async def live_logs(
     """Fetch the tail of each log concurrently."""
 
     async def fetch(source: LogRef) -> str | None:
+        """Fetch the tail of a container's log; return None if the container never started."""
         where, caps = (source.namespace, source.pod, source.container), (limits.log_lines, limits.log_bytes)
         try:
             return await cluster.logs(*where, previous=source.previous, tail_lines=caps[0], limit_bytes=caps[1])
@@ -40,6 +41,7 @@ async def live_logs(
             raise LogsUnavailable(normalise_log_error(str(error))) from error
 
     async def read(source: LogRef) -> Log | None:
+        """Fetch and parse one log within the request budget; return None if it is unavailable."""
         text = await calls.ask(format_log_name(source), lambda: fetch(source))
         if text is None or _is_kubelet_error(text, format_log_name(source), gaps):
             return None
@@ -87,6 +89,7 @@ class _Budget:
     kept: int
 
     def share(self, amount: int) -> int:
+        """Return one log's equal portion of ``amount``."""
         return amount // max(1, self.logs)
 
 
@@ -108,6 +111,7 @@ def recorded_logs(recording: Recording, *, calls: RequestBudget, limits: Limits,
 
 
 def _read_size(recording: Recording, source: LogRef, gaps: Gaps) -> int | None:
+    """Return a recorded log's size in bytes. If it is unreadable, record an evidence gap and return None."""
     try:
         with recording.log(source) as file:
             return file.seek(0, os.SEEK_END)
@@ -119,6 +123,7 @@ def _read_size(recording: Recording, source: LogRef, gaps: Gaps) -> int | None:
 def _read_recorded_log(
     recording: Recording, source: LogRef, size: int, budget: _Budget, calls: RequestBudget, limits: Limits, gaps: Gaps
 ) -> Log:
+    """Read an excerpt of a recorded log, using its portion of the remaining byte and time budgets."""
     max_read = min(limits.log_file_bytes, budget.share(budget.read))
     max_retained = max(_MIN_RETAINED_BYTES, budget.share(budget.kept))
     size_limit = ExcerptLimits(
@@ -138,6 +143,7 @@ def _read_recorded_log(
 
 
 def _report_gaps(source: LogRef, size: int, result: Excerpt, gaps: Gaps) -> None:
+    """Record an evidence gap for each part of a log that was skipped, truncated or not analysed."""
     name = format_log_name(source)
     if result.skipped_bytes:
         read = size - result.skipped_bytes

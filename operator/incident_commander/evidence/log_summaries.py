@@ -41,6 +41,7 @@ def summarised_logs(notes: Mapping[str, str], everything: Sequence[Object], read
 
 
 def _parse_patterns(text: str) -> Iterator[tuple[int, str]]:
+    """Yield the count and a sample line of each frequent pattern in a JSON log summary."""
     if '"patterns"' not in text:
         return
     try:

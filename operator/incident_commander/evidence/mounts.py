@@ -56,6 +56,7 @@ def iter_volume_references(volume: Mapping[str, Any]) -> Iterator[Use]:
 
 
 def _find_references(holder: Mapping[str, Any], path: str, ending: str = "", variable: str = "") -> Iterator[Use]:
+    """Yield the ConfigMap and Secret references in one env source or volume source."""
     for field, kind in _FIELDS:
         reference = fields.mapping(holder, field + ending)
         key = "secretName" if "secretName" in reference else "name"

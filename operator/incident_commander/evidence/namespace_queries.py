@@ -168,11 +168,13 @@ def database_sessions(namespace: str) -> Query:
 
 
 def _matchers(by: str, namespace: str) -> str:
+    """Return PromQL matchers for a namespace, on the first label in ``by``; inbound traffic only for meshes."""
     more = {_BY_MESH: ',reporter=~"destination|waypoint"', _BY_LINKERD: ',direction="inbound"'}
     return equals(by.split(",", 1)[0], namespace) + more.get(by, "")
 
 
 def _union(name: str, parts: Iterable[str], namespace: str, unit: str) -> Query:
+    """Build one query that joins the PromQL expressions with ``or``."""
     params = {"namespace": namespace, "window": str(RATE_WINDOW_SECONDS)}
     return Query(name, " or ".join(f"({part})" for part in parts), params, unit)
 

@@ -142,6 +142,7 @@ def exposes_port(pod: Object, port: object) -> bool:
 
 
 def _ports(container: dict[str, Any]) -> Iterator[Object]:
+    """Yield a container's declared ports and its probe handlers, which also name ports."""
     yield from fields.items(container, "ports")
     for probe in ("readinessProbe", "livenessProbe", "startupProbe"):
         for handler in ("httpGet", "tcpSocket", "grpc"):
@@ -193,6 +194,7 @@ def restarted_since(pod: Object, since: datetime) -> int:
 
 
 def _detect_problem(c: Container) -> tuple[str, str, int | None] | None:
+    """Return the reason, message and exit code of a failing or unready container, or None."""
     termination = c.termination()
     code = fields.integer(termination[1], "exitCode") if termination is not None else None
     if c.waiting not in _STARTING:

@@ -133,6 +133,7 @@ class _Parser:
         """Whether the expression calls ``info()``, which implicitly reads ``target_info``."""
 
     def read(self) -> Sequence[_SelectorSite]:
+        """Parse the whole PromQL expression and return its selectors with their positions."""
         expects_operand = True
         while (token := self._take()).kind != "end":
             expects_operand = self._parse_operand(token) if expects_operand else self._parse_operator(token)
@@ -153,6 +154,7 @@ class _Parser:
         return False
 
     def _parse_name(self, token: _Token) -> bool:
+        """Parse an identifier as a function, keyword, number or metric. Return True if an operand is still expected."""
         following = self._peek()
         if following.word == "(":  # a function, aggregation or matching modifier
             if token.word in _JOINING:
@@ -223,6 +225,7 @@ class _Parser:
             raise self._syntax_error(token) from None
 
     def _take(self) -> _Token:
+        """Consume and return the next token."""
         token = self._tokens[self._next]
         self._next = min(self._next + 1, len(self._tokens) - 1)
         return token
@@ -231,6 +234,7 @@ class _Parser:
         return self._tokens[min(self._next + further, len(self._tokens) - 1)]
 
     def _skip(self, closing: str) -> None:
+        """Consume tokens up to and including ``closing``."""
         while (token := self._take()).word != closing:
             if token.kind == "end":
                 raise self._syntax_error(token)

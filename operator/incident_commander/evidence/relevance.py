@@ -98,6 +98,7 @@ def _describe_routing_fault(evidence: Evidence, topology: Topology, ref: TargetR
 
 
 def _find(topology: Topology, ref: TargetRef) -> Object | None:
+    """Return the Kubernetes object that ``ref`` names, or None if it was not collected."""
     kind = kinds.kind_of(ref.api_version, ref.kind)
     return topology.find(kind, ref.namespace, ref.name) if kind is not None else None
 

@@ -69,6 +69,7 @@ def normalise_template(template: dict[str, Any], *, content: bool = False) -> di
     """
 
     def is_significant(key: str) -> bool:
+        """Return True if this annotation is included when pod templates are compared."""
         return key not in RESTART_ANNOTATIONS and (content or not CHECKSUM_ANNOTATION.search(key))
 
     meta = {key: value for key, value in fields.mapping(template, "metadata").items() if value is not None}
@@ -220,6 +221,7 @@ def _has_renumbered_revision(workload: Object, known: Sequence[Revision]) -> boo
 
 
 def _date_first_pod(revision: Revision, objects: Objects) -> datetime | None:
+    """Return the creation time of the revision's oldest pod, or None if it has no pods."""
     members = pods_of_revision(revision, objects.get(kinds.POD.resource, ()))
     created = (fields.created(pod) for pod in members if fields.namespace(pod) == fields.namespace(revision.source))
     return min(filter(None, created), default=None)

@@ -52,6 +52,7 @@ async def _query_up_jobs(metrics: Metrics, at: datetime) -> set[str]:
 
 
 async def _query_sources(metrics: Metrics, query: Query, at: datetime) -> set[Source]:
+    """Run an instant query and return the labels that identify each scrape target in the result."""
     result = await metrics.query(query, at)
     return {tuple(series.labels.get(label, "") for label in _LABELS) for series in result if series.points}
 
@@ -83,6 +84,7 @@ def _build_input_queries(alert: Alert, target: TargetRef | None) -> Iterator[tup
 
 
 def _matchers(selector: Selector) -> Iterator[str]:
+    """Yield a selector's label matchers in PromQL syntax."""
     for matcher in selector.matchers:
         label = matcher.label if re.fullmatch(r"\w+", matcher.label, re.ASCII) else f'"{queries.escape(matcher.label)}"'
         yield f'{label}{matcher.operator}"{queries.escape(matcher.value)}"'

@@ -114,12 +114,14 @@ def matches_fields(obj: Object, wanted: list[tuple[str, str, bool]]) -> bool:
 
 
 def _unknown_field(kind: Kind, key: str) -> str:
+    """Return the API server's error message for an unsupported field selector."""
     if kind.resource in _FIELDS:
         return f"field label not supported: {key}"
     return f'"{key}" is not a known field selector: only "metadata.name", "metadata.namespace"'
 
 
 def _text(value: Any) -> str:
+    """Convert a field value to the string that a field selector compares."""
     if value is None:
         return ""
     return str(value).lower() if isinstance(value, bool) else str(value)

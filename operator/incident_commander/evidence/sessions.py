@@ -44,7 +44,7 @@ class Holder:
 
 
 def holders(evidence: Evidence, namespace: str) -> Iterator[Holder]:
-    """Return, per exporter, the client that holds over half of all sessions in a single state."""
+    """Return, per database exporter, the client that holds over half of all connections in a single state."""
     by_pod: dict[str, list[tuple[str, Series]]] = {}
     since = (evidence.captured_at - _MAX_SAMPLE_AGE).timestamp()
     for name in (DATABASE_SESSIONS, SESSION_LIMIT, *SESSIONS):
@@ -59,7 +59,10 @@ def holders(evidence: Evidence, namespace: str) -> Iterator[Holder]:
 
 
 def _find_holder(exporter: str, group: list[tuple[str, Series]]) -> Holder | None:
-    """Find the dominant client. The application name is preferred, since database users can be shared."""
+    """Return the client that holds over half of a database's connections, or None.
+
+    The client is identified by application name where possible, since database users can be shared.
+    """
     last = max(series.points[-1][0] for _, series in group)
     current = [(name, series) for name, series in group if series.points[-1][0] == last and "state" in series.labels]
     if not current:

@@ -179,6 +179,7 @@ async def _read_secret_edits(
 
 
 async def _read_versions(changes: ChangeHistory, kind: Kind, obj: Object) -> Sequence[Version] | None:
+    """Return an object's versions from the change journal, or None if access is forbidden."""
     try:
         return await changes.versions(kind, fields.namespace(obj) or None, fields.name(obj))
     except Forbidden:
@@ -195,6 +196,7 @@ def _build_metadata_only(target: TargetRef, known: Kind | None) -> Situation:
 
 
 async def _run_requests(cluster: Cluster, requests: Collection[_ListRequest]) -> list[list[Object]]:
+    """Run list requests concurrently, or sequentially for a cluster adapter that responds immediately."""
     if not isinstance(cluster, Immediate):
         return await asyncio.gather(*requests)
     try:
@@ -236,6 +238,7 @@ async def _read_owners(cluster: Cluster, obj: Object) -> list[tuple[Kind, Object
 
 
 def _parent_reference(obj: Object) -> Owner | None:
+    """Return a reference to the object's controller or, for an HPA, to its scale target."""
     scaled = fields.mapping(obj, "spec", "scaleTargetRef")
     if fields.text(obj, "kind") == "HorizontalPodAutoscaler" and scaled:
         return Owner(fields.text(scaled, "apiVersion"), fields.text(scaled, "kind"), fields.text(scaled, "name"), "")

@@ -48,6 +48,7 @@ def only_copy(obj: Object, *, alone: bool) -> str:
 
 
 def _empty_dir_paths(obj: Object) -> Iterator[str]:
+    """Yield the mount paths of emptyDir volumes, except temporary and cache directories."""
     spec = fields.mapping(_pod(obj), "spec")
     empty_dirs = {fields.text(volume, "name") for volume in fields.items(spec, "volumes") if "emptyDir" in volume}
     mounts = (
@@ -58,4 +59,5 @@ def _empty_dir_paths(obj: Object) -> Iterator[str]:
 
 
 def _pod(obj: Object) -> Object:
+    """Return a workload's pod template, or the object itself if it has none."""
     return fields.mapping(obj, "spec", "template") or obj

@@ -102,16 +102,19 @@ class _Encoder:
         self._ascii = "\\u" in line
 
     def text(self, value: Any) -> str:
+        """Serialise a value as JSON with the configured separators and escaping."""
         return json.dumps(value, separators=self._separators, ensure_ascii=self._ascii)
 
 
 def _shrink_value(value: Any, excess: int, min_length: int) -> Any:
+    """Shorten a string by ``excess`` characters, down to ``min_length``. A list or dict becomes an ellipsis."""
     if not isinstance(value, str):
         return value if isinstance(value, (int, float)) or value is None else _ELLIPSIS
     return truncate_middle(value, max(min_length, len(value) - excess - _ESCAPED_ELLIPSIS_LENGTH))
 
 
 def _split_json(line: str) -> tuple[str, dict[str, Any] | None]:
+    """Split a log line into its text prefix and its JSON object, which is None if there is none."""
     prefix = _PREFIX.match(line)
     if prefix is None or len(line) > MAX_RECORD_LENGTH:
         return "", None
@@ -146,6 +149,7 @@ def _unquote(value: str) -> str:
 
 
 def _walk_texts(record: dict[str, Any], depth: int) -> Iterator[str]:
+    """Yield the strings in a log record's error and message fields, including nested ones."""
     for key in (*_ERRORS, *_ERRORS_TEXT, *_MESSAGES):
         value = record.get(key)
         for item in value[:3] if isinstance(value, list) else (value,):
@@ -189,6 +193,7 @@ def _root_cause(text: str) -> str:
 
 
 def _extract_error(value: Any, depth: int) -> Iterator[str]:
+    """Yield the messages in a log record's error field, which may be a string, a list or an object."""
     if isinstance(value, dict):
         yield from _extract_messages(value, depth + 1)
     elif isinstance(value, list):
@@ -212,6 +217,7 @@ def _locate_other_fields(record: dict[str, Any], kinds: type | tuple[type, ...])
 
 
 def _is_long(value: Any) -> bool:
+    """Return True if a JSON value is worth shortening: a list, a dict or a long string."""
     return isinstance(value, (dict, list)) or (isinstance(value, str) and len(value) > _MIN_VALUE_LENGTH)
 
 
@@ -227,6 +233,7 @@ def _locate_traces(record: dict[str, Any], depth: int) -> list[Place]:
 
 
 def _locate_messages(record: dict[str, Any], depth: int) -> list[Place]:
+    """Return the (parent dict, key) of each long message field in a log record."""
     slots: list[Place] = []
     for key, value in record.items():
         if not _is_message_key(key):

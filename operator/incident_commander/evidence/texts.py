@@ -37,7 +37,7 @@ class Search:
 
     @cached_property
     def whole(self) -> float:
-        """The maximum possible score."""
+        """The highest BM25 score that a document can reach for this query."""
         return fsum(self.counts.values()) * (1 + _K1)
 
     def share(self, there: Counter[str]) -> float:

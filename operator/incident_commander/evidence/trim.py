@@ -101,6 +101,7 @@ def edits(kind: Kind, obj: Object) -> list[dict[str, Any]]:
 
 
 def _summarise_owned_fields(entry: Object) -> dict[str, Any]:
+    """Reduce a ``managedFields`` entry to the annotation keys and top-level spec keys that it owns."""
     owned = fields.mapping(entry, "fieldsV1")
     annotations, spec = fields.mapping(owned, "f:metadata", "f:annotations"), fields.mapping(owned, "f:spec")
     if not annotations and not spec:
@@ -120,6 +121,7 @@ def relevant_first(kind: Kind, objects: Sequence[Object], target: TargetRef | No
     stem = target.name if target is not None else ""
 
     def rank(obj: Object) -> tuple[bool, bool, str]:
+        """Return a sort key that puts the target's objects first, then unready pods or the newest Events."""
         if kind == EVENT:
             involved = fields.text(obj, "involvedObject", "name")
             return not (stem and involved.startswith(stem)), False, _reverse_sort_key(event_time(obj))
@@ -147,6 +149,7 @@ def size_of(obj: Object) -> int:
 
 
 def _summarise_value(key: str, value: Any, services: Collection[str]) -> str:
+    """Reduce a ConfigMap value to its digest and the addresses and routes in it. A bare address is unchanged."""
     text = value if isinstance(value, str) else ""
     endpoint = address(str(key), text, services)
     if endpoint and endpoint == text:

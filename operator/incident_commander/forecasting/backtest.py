@@ -137,6 +137,7 @@ def _find_exhaustions(history: History) -> tuple[Indexes, Indexes]:
 
 
 def _judge_warning(history: History, at: float, actual: float, horizon_seconds: float) -> Outcome:
+    """Classify a warning issued at ``at`` as a hit, late, false or pending, given the ``actual`` exhaustion time."""
     expires_at = at + _VALID_HORIZONS * horizon_seconds
     if actual > expires_at:
         return Outcome.FALSE if expires_at <= history.times[-1] else Outcome.PENDING

@@ -34,7 +34,10 @@ _EPSILON = 1e-9
 
 
 def estimate_cycle(history: History, rows: Indexes, horizon_seconds: float) -> Estimates:
-    """Return the time left at each row where comparable days reach the limit, looking at most one day ahead."""
+    """Estimate the time to exhaustion at each sample index in ``rows`` from the usage on similar earlier days.
+
+    The estimate looks at most one day ahead, and is infinite unless those days reach the limit.
+    """
     expected, spread = np.full(len(rows), np.inf), np.ones(len(rows))
     day = _DAY_SECONDS / history.step
     ahead = int(min(horizon_seconds, _DAY_SECONDS) / history.step)
@@ -87,7 +90,10 @@ def _measure_persistence(level: Floats, peaks: Floats, day: int, ahead: int) -> 
 def _replay_days(
     sustained: Floats, origins: Indexes, shifts: Floats, weights: Floats, ahead: int
 ) -> tuple[Floats, Floats]:
-    """Return the weighted geometric mean of the steps to the limit, and the standard deviation of their logarithm."""
+    """Estimate the time steps until usage reaches the limit by replaying earlier days, offset by ``shifts``.
+
+    Returns the weighted geometric mean across days, and the standard deviation of the logarithms.
+    """
     paths = np.lib.stride_tricks.sliding_window_view(sustained[1:], ahead)
     steps = np.stack(
         [(paths[origin] + shift[:, None] >= 1).argmax(axis=1) for origin, shift in zip(origins, shifts, strict=True)]

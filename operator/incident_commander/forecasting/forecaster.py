@@ -108,6 +108,7 @@ def forecast_rows(history: History, rows: Indexes, horizon_seconds: float) -> Fo
 
 
 def _select(condition: Mask, preferred: Estimates, fallback: Estimates) -> Estimates:
+    """Merge two sets of estimates, taking ``preferred`` where ``condition`` is true and ``fallback`` elsewhere."""
     return Estimates(
         np.where(condition, preferred.expected, fallback.expected),
         np.where(condition, preferred.earliest, fallback.earliest),

@@ -37,7 +37,7 @@ _MAX_CONFIDENT_ERROR = 0.1
 def estimate_growth(
     history: History, resets: Resets, rows: Indexes, horizon_seconds: float, *, peaks: bool = False
 ) -> tuple[Estimates, Floats]:
-    """Return the time left at each row and the growth per second since the last reset.
+    """Return the time to exhaustion, and the growth per second since the last reset, at each index in ``rows``.
 
     With ``peaks``, follow each block's maximum, across resets. That reveals a leak under a sawtooth or a cycle.
     """
@@ -67,7 +67,11 @@ def estimate_growth(
 def _fit_window(
     history: History, curve: Floats, jitter: Floats, rows: Indexes, ages: Indexes, block: int, peaks: bool
 ) -> Floats:
-    """Return the steps left, the rate per second, its relative variation and the window's length (0 if unsteady)."""
+    """Fit a growth trend to the window of usage that ends at each sample index in ``rows``.
+
+    Returns the steps to exhaustion, the rate per second, its relative variation and the window's length (0 if growth is
+    unsteady).
+    """
     length = block * _BLOCKS
     levels = rolling_max(curve, block) if peaks else rolling_mean(curve, block)
     blocks = levels[np.maximum(rows - block * np.arange(_BLOCKS)[::-1, None], 0)]

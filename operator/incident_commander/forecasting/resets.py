@@ -39,7 +39,7 @@ class Resets:
     accumulated: Floats
 
     def count_steps_since(self, rows: Indexes) -> Indexes:
-        """Return the steps from the last reset, or from the start, to each row."""
+        """Return the time steps from the last usage reset, or from the start, to each sample index in ``rows``."""
         starts: Indexes = np.append(0, self.indexes)[np.searchsorted(self.indexes, rows, side="right")]
         return rows - starts
 
@@ -62,7 +62,7 @@ def find_resets(history: History) -> Resets:
 
 
 def predict_reset(history: History, resets: Resets, rows: Indexes, growth: Estimates) -> tuple[Mask, Mask]:
-    """Return where a reset before exhaustion is possible, and where repeated resets make it expected.
+    """Return two masks over ``rows``: usage may drop before it reaches the limit, and it is expected to.
 
     Evenly spaced resets follow a schedule. Others are assumed to recur at the same level, until usage passes it.
     """

@@ -129,6 +129,7 @@ def _seconds_in_phase(incident: Incident, now: datetime) -> float | None:
 
 
 def _classify_approval(after: IncidentStatus) -> str:
+    """Return how an approval request ended: Approved, Rejected, Expired or otherwise Overtaken."""
     if after.phase is Phase.EXECUTING:
         return "Approved"
     return after.outcome.value if after.outcome in (Outcome.REJECTED, Outcome.EXPIRED) else "Overtaken"

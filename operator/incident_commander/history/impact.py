@@ -236,5 +236,6 @@ def _estimate_unmeasured_minutes(began: datetime, until: datetime, *, alerted: b
 def _estimate(
     value: float, bounds: tuple[float, float], unit: str, formula: str, source: str, *, places: int = 1
 ) -> Estimate:
+    """Build an Estimate with its value and bounds clamped and formatted to ``places`` decimals."""
     shown, low, high = (f"{min(max(0.0, number), _MAX_ESTIMATE):.{places}f}" for number in (value, *bounds))
     return Estimate(value=shown, low=low, high=high, unit=unit, formula=formula, source=source)

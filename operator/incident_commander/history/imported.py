@@ -28,7 +28,7 @@ class Imported:
         self._namespace = namespace
 
     async def read(self) -> list[Pattern]:
-        """Return all patterns that can be parsed."""
+        """Return the summaries of all imported post-mortems that can be parsed."""
         patterns = []
         for name in NAMES:
             try:
@@ -43,14 +43,15 @@ class Imported:
         return patterns
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """Add patterns, replacing any with the same UID."""
+        """Store summaries of imported post-mortems, replacing any with the same UID."""
         await self._write({pattern.uid: pattern.stored() for pattern in patterns})
 
     async def forget(self, uids: Collection[str]) -> None:
-        """Delete patterns by UID, ignoring missing ones."""
+        """Delete imported post-mortems by UID, ignoring missing ones."""
         await self._write(dict.fromkeys(uids))
 
     async def _write(self, entries: Mapping[str, str | None]) -> None:
+        """Write entries to the ConfigMap shards, chosen by a hash of the UID. A None value deletes its entry."""
         shards: defaultdict[str, dict[str, str | None]] = defaultdict(dict)
         for uid, text in entries.items():
             shards[NAMES[zlib.crc32(uid.encode()) % len(NAMES)]][uid] = text
@@ -59,6 +60,7 @@ class Imported:
                 await self._patch(name, batch)
 
     async def _patch(self, name: str, entries: Mapping[str, str | None]) -> None:
+        """Merge entries into one ConfigMap, creating it if needed. Raises ``StoreError`` if it is full."""
         where = (CONFIG_MAP, self._namespace, name)
         try:
             await self._cluster.patch(*where, {"data": entries}, patch_type=PatchType.MERGE)

@@ -32,7 +32,7 @@ _REDACTOR = Redactor()
 
 
 def pattern_of(incident: Incident, *, followed: bool | None = None) -> Pattern | None:
-    """Build the pattern of an open or finished Incident; return None if its start time is unknown.
+    """Build the summary (Pattern) used to find similar Incidents; return None if the start time is unknown.
 
     ``followed`` is whether users applied the recommended fix manually.
     """
@@ -87,6 +87,7 @@ def _iter_related_objects(incident: Incident) -> Iterator[str]:
 
 
 def _iter_trials(incident: Incident, followed: bool | None) -> Iterator[Trial]:
+    """Yield each fix tried for the Incident with its result, including a recommendation that users ``followed``."""
     status = incident.status
     if followed and status.plan is not None:
         steps = [step for step in status.plan.steps if step.verb is not Verb.NONE]
@@ -97,11 +98,13 @@ def _iter_trials(incident: Incident, followed: bool | None) -> Iterator[Trial]:
 
 
 def _build_trial(step: Step | StepRecord, helped: bool | None, runbook: str) -> Trial:
+    """Build the redacted record of a remediation step: its action, what it changed and whether it helped."""
     change = describe_changes(changes(step.operations, step.pre_image)) if step.operations else ""
     return Trial(action=step.action, change=_REDACTOR.text(change)[:_MAX_TEXT_LENGTH], helped=helped, runbook=runbook)
 
 
 def _iter_attempt_trials(incident: Incident, attempt: Attempt) -> Iterator[Trial]:
+    """Yield a record of each executed step of a remediation attempt, with whether it helped."""
     done = [step for step in attempt.steps if step.outcome in _DONE and step.verb is not Verb.NONE]
     helped, undo_requested = _has_helped(incident, attempt), incident.undo_asked(attempt)
     undone_by_user = undo_requested and attempt.outcome is StepOutcome.UNDONE

@@ -103,6 +103,7 @@ async def search_similar_incidents(
 
 
 async def _list_recent_patterns(cluster: Cluster, namespace: str | None) -> list[Pattern]:
+    """Return searchable summaries of the namespace's finished Incidents that are not yet archived."""
     patterns = []
     async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
         for stored in page:

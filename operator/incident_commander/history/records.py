@@ -99,6 +99,7 @@ class Records:
         return True
 
     async def _patch(self, month: str, body: Object) -> None:
+        """Merge-patch the ConfigMap that holds the month's Incident records."""
         where = (CONFIG_MAP, self._namespace, _get_config_map_name(month), body)
         await self._cluster.patch(*where, patch_type=PatchType.MERGE, field_manager=FIELD_MANAGER_COORDINATOR)
 

@@ -30,9 +30,11 @@ async def service_signals(
     objective = profile.spec.objective if profile is not None else None
 
     async def ask(query: Query) -> Sequence[Series]:
+        """Run a range query over the Incident's time window."""
         return await metrics.query_range(query, start, until, step)
 
     async def of_target(query: Query) -> list[Series]:
+        """Run a range query and return only the series of requests that the target served."""
         return [series for series in await ask(query) if _is_served_by(series.labels, target)]
 
     if objective is not None and objective.error_ratio:

@@ -106,6 +106,7 @@ def _iter_results(record: Record) -> Iterator[tuple[str, str]]:
 
 
 def _rank_standings(counts: dict[str, Counter[str]]) -> list[Standing]:
+    """Convert result counts to one score per Runbook or agent, those with the most cases first."""
     standings = [Standing(name, seen[RIGHT], seen[WRONG], seen[UNDONE], seen[IGNORED]) for name, seen in counts.items()]
     return sorted(standings, key=lambda standing: (-standing.judged - standing.ignored, standing.name))
 

@@ -99,7 +99,7 @@ DEFAULT = Limits(
 def find_exceeded_cap(
     limits: Limits, spent: Account, wanted: Amount, at: datetime, *, critical: bool
 ) -> Reached | None:
-    """Return the first cap that the request would exceed, or None."""
+    """Return the first LLM spending cap that the request would exceed, or None."""
     percent = 100 if critical else 100 - limits.reserve
     reserve_note = "" if critical or not limits.reserve else f", of which {limits.reserve} % are for Critical Incidents"
     for period, cap in limits.caps.items():

@@ -43,7 +43,7 @@ several.
 
 
 def likeliest(incident: Incident, workloads: Iterable[TargetRef]) -> list[TargetRef]:
-    """Return the candidates to send to the model, ranked by terms shared with the alerts."""
+    """Return the workloads that the model may choose as the target, ranked by terms shared with the alerts."""
     alert_terms = _tokenise(" ".join(_format_alerts(incident)))
     overlap = {ref: len(alert_terms & _tokenise(ref.name)) for ref in workloads}
     return sorted(overlap, key=lambda ref: (-overlap[ref], str(ref)))[:MAX_CHOICES]
@@ -82,6 +82,7 @@ def _is_applicable(incident: Incident, _: InquiryContext) -> bool:
 
 
 def _build_evidence(incident: Incident, around: InquiryContext) -> str:
+    """Return the alerts and numbered candidate workloads as JSON for the prompt; empty without candidates."""
     choices: Sequence[TargetRef] = around.workloads
     if not choices:
         return ""
@@ -90,6 +91,7 @@ def _build_evidence(incident: Incident, around: InquiryContext) -> str:
 
 
 def _validate_response(answer: Pick, _: str, __: Incident, around: InquiryContext) -> ValidatedResponse:
+    """Accept the model's choice of workload only if it is a listed candidate. Number 0 means no choice."""
     if answer.workload == 0:
         return ValidatedResponse()
     if not 1 <= answer.workload <= len(around.workloads):

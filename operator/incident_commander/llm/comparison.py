@@ -30,6 +30,7 @@ def _build_evidence(_: Incident, around: InquiryContext) -> str:
 
 
 def _validate_response(answer: Likenesses, _: str, __: Incident, around: InquiryContext) -> ValidatedResponse:
+    """Convert the model's similarity scores to percentages, requiring one score per past Incident."""
     scores, past = answer.likenesses, around.patterns[1:]
     if len(scores) != len(past):
         return ValidatedResponse(dropped=[f"{len(scores)} likenesses for {len(past)} texts"])

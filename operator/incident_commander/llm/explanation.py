@@ -43,10 +43,12 @@ it, four at most. Claim nothing that no fact shows. If the facts explain nothing
 
 
 def _build_evidence(incident: Incident, _: InquiryContext) -> str:
+    """Return the Incident's evidence as JSON for the prompt."""
     return format_evidence(incident, evidence_of(incident))
 
 
 def _validate_response(answer: Sentences, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
+    """Accept only the sentences of the model's explanation that pass the checks against their cited evidence."""
     sieve = ClaimFilter(evidence_of(incident), MAX_CLAIMS, about=target_of(incident))
     claims = [claim for sentence in answer.claims for claim in sieve.keep(sentence)]
     return ValidatedResponse({"claims": claims, "dropped": len(sieve.dropped)}, len(claims), sieve.dropped)

@@ -119,7 +119,7 @@ class ClaimFilter:
         self.dropped: list[str] = []
 
     def keep(self, answer: Sentence, *, advises: bool = False) -> Iterator[Claim]:
-        """Yield the sentence as a Claim if it is valid. ``advises`` permits recommendations."""
+        """Yield a model-written sentence as a Claim if it passes validation. ``advises`` permits recommendations."""
         text, numbers = sanitise_text(answer.sentence), list(dict.fromkeys(answer.facts))
         if why := self._find_rejection_reason(text, numbers) or ("" if advises else orders.objection(text)):
             self.drop(why, text)
@@ -132,6 +132,7 @@ class ClaimFilter:
         self.dropped.append(f"{why}: {sanitise_text(text)}")
 
     def _find_rejection_reason(self, text: str, numbers: Sequence[int]) -> str:
+        """Return why a model-written sentence that cites these fact numbers is rejected, or an empty string."""
         if not text:
             return "says nothing"
         if not numbers:

@@ -31,6 +31,7 @@ class Health:
         """Sort models stably: healthy first, then those slower than ``seconds``, then those that failed recently."""
 
         def penalty(name: str) -> tuple[bool, bool]:
+            """Return a model's sort key: whether it failed recently, then whether it is too slow."""
             failed = self._failed.get(name)
             return failed is not None and now - failed < AVOIDED, self._seconds.get(name, 0.0) > seconds
 

@@ -68,10 +68,12 @@ def get_suggestion_confidence(supposed: Suggestion, rules: Sequence[Hypothesis])
 
 
 def _build_evidence(incident: Incident, _: InquiryContext) -> str:
+    """Return the Incident's evidence as JSON for the prompt."""
     return format_evidence(incident, evidence_of(incident))
 
 
 def _validate_response(answer: Supposition, model: str, incident: Incident, _: InquiryContext) -> ValidatedResponse:
+    """Accept the model's hypotheses that have an allowed cause and valid citations, one per cause."""
     sieve = ClaimFilter(evidence_of(incident), MAX_SUGGESTIONS, about=target_of(incident))
     accepted: dict[Cause, Suggestion] = {}
     for hypothesis in answer.hypotheses:
@@ -93,6 +95,7 @@ def _find_rejection_reason(cause: str, accepted: Mapping[Cause, Suggestion]) -> 
 
 
 def _build_suggestions(hypothesis: Supposed, sieve: ClaimFilter, model: str) -> Iterator[Suggestion]:
+    """Yield a model's hypothesis as a Suggestion with capped confidence, if its sentence passes validation."""
     confidence = min(max(hypothesis.confidence, 0), MAX_SUGGESTION_CONFIDENCE)
     for claim in sieve.keep(hypothesis):
         yield Suggestion(

@@ -26,7 +26,7 @@ class InquiryContext:
     """This Incident's Pattern, followed by similar past ones."""
 
     def told(self) -> list[str]:
-        """Return the context in the format stored with an answer."""
+        """Return the language and candidate workloads as strings, stored with a model's response for replay."""
         context = [self.language, *map(str, self.workloads)]
         return context if any(context) else []
 

@@ -82,6 +82,7 @@ class Ledger:
         now = self._clock.now()
 
         def reserve(accounts: Accounts) -> Accounts:
+            """Charge the amount to the accounts, or raise ``CapReached`` if it would exceed a spending cap."""
             for owner, limits in self._get_limits(namespace).items():
                 if reached := find_exceeded_cap(limits, accounts.get(owner, {}), amount, now, critical=critical):
                     raise CapReached(owner, reached)
@@ -106,10 +107,12 @@ class Ledger:
             await self._update(lambda accounts: self._add_usage(accounts, aside.namespace, change, aside.at))
 
     def _get_limits(self, namespace: str) -> Mapping[str, Limits]:
+        """Return the LLM spending limits that apply, by account: the cluster's, and the namespace's if set."""
         limits = self._limits.within(namespace) if namespace else None
         return {_CLUSTER: self._limits} | ({namespace: limits} if limits is not None else {})
 
     def _add_usage(self, accounts: Accounts, namespace: str, change: Amount, at: datetime) -> Accounts:
+        """Return the spending accounts with ``change`` charged to the cluster and, if it has limits, the namespace."""
         updated = dict(accounts)
         for owner, limits in self._get_limits(namespace).items():
             caps = {period: cap.dollars for period, cap in limits.caps.items() if cap.dollars.is_finite()}
@@ -120,6 +123,7 @@ class Ledger:
         return updated
 
     async def _update(self, change: Callable[[Accounts], Accounts]) -> None:
+        """Apply ``change`` to the accounts in the LLM spending ConfigMap, retrying on write conflicts."""
         for attempt in range(1, _MAX_ATTEMPTS + 1):
             stored = await self._get_or_create()
             data = _serialise_accounts(change(_parse_accounts(stored)), self._clock.now())
@@ -141,6 +145,7 @@ class Ledger:
                 return
 
     async def _get_or_create(self) -> Object:
+        """Return the LLM spending ConfigMap, creating it if needed."""
         try:
             return await self._cluster.get(CONFIG_MAP, self._namespace, NAME)
         except NotFound:

@@ -131,6 +131,7 @@ class Models:
     async def _try_model(
         self, model: LanguageModel, screening: Screening, *, critical: bool, namespace: str
     ) -> _Attempt:
+        """Reserve budget, check the request against the guardrail and send it to one model."""
         reasoning = model.reasoning_tokens if isinstance(model, ReasoningModel) else 0
         max_tokens = screening.question.input_tokens, screening.question.max_tokens + reasoning
         estimate = Amount(model.price.of(*max_tokens), sum(max_tokens))

@@ -35,6 +35,7 @@ def replay_explanation(incident: Incident) -> Explanation | None:
 
 
 def _replay_answer(incident: Incident, answer: Answer, stored: Explanation | None) -> Explanation | None:
+    """Validate one recorded model response again and return the resulting Explanation."""
     inquiry = _INQUIRIES.get(answer.prompt.partition("/")[0])
     if inquiry is None:
         return incident.status.explanation

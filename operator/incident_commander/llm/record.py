@@ -38,7 +38,7 @@ class Exchange:
 
 
 def is_inquiry_pending(incident: Incident, inquiry: Inquiry[Any]) -> bool:
-    """Return True if the inquiry has no response since the Incident last finished."""
+    """Return True if no model has responded to this LLM task since the Incident last finished."""
     explanation = _get_current_explanation(incident)
     if explanation is None:
         return True
@@ -51,7 +51,7 @@ def is_inquiry_pending(incident: Incident, inquiry: Inquiry[Any]) -> bool:
 def record_exchange(
     incident: Incident, exchange: Exchange, taken: ValidatedResponse, around: InquiryContext
 ) -> Explanation:
-    """Return the Incident's Explanation with this exchange added."""
+    """Return the Incident's Explanation with a model's response, its validated content and its cost added."""
     reply, earlier = exchange.reply, _get_current_explanation(incident)
     answer = Answer(
         prompt=exchange.inquiry.task.prompt,

@@ -54,10 +54,12 @@ fact shows.
 
 
 def _build_evidence(incident: Incident, _: InquiryContext) -> str:
+    """Return the Incident's timeline and evidence as JSON for the prompt."""
     return format_evidence(incident, course_of(incident))
 
 
 def _validate_response(answer: Draft, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
+    """Accept the sentences of the model's post-mortem draft that pass validation, ordered by section."""
     sieve = ClaimFilter(course_of(incident), MAX_SENTENCES, cited=2, about=target_of(incident))
     passages = [passage for sentence in answer.sentences for passage in _build_passages(sentence, sieve)]
     passages.sort(key=lambda passage: list(Part).index(passage.part))
@@ -65,6 +67,7 @@ def _validate_response(answer: Draft, _: str, incident: Incident, __: InquiryCon
 
 
 def _build_passages(sentence: Drafted, sieve: ClaimFilter) -> Iterator[Passage]:
+    """Yield a drafted sentence if it passes validation. Only the prevention section may give advice."""
     for claim in sieve.keep(sentence, advises=sentence.part is Part.PREVENTION):
         yield Passage(text=claim.text, evidence=claim.evidence, part=sentence.part)
 

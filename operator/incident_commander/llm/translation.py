@@ -67,6 +67,7 @@ def insert_placeholders(incident: Incident) -> Gapped:
     gaps: list[str] = []
 
     def mask(piece: re.Match[str]) -> str:
+        """Replace a name, command or number with a numbered placeholder. Ordinary words are unchanged."""
         core = piece[0].strip(_PUNCTUATION)
         if not core or (_PLAIN_WORD.fullmatch(core) and core not in names and core[1:] == core[1:].lower()):
             return piece[0]
@@ -81,16 +82,19 @@ def insert_placeholders(incident: Incident) -> Gapped:
 
 
 def _names(incident: Incident) -> set[str]:
+    """Return the kinds, names and namespaces of the Incident's objects, which must not be translated."""
     objects = [incident.spec.target_ref, *(hypothesis.object for hypothesis in incident.status.hypotheses)]
     return {name for ref in objects if ref is not None for name in (ref.kind, ref.name, ref.namespace) if name}
 
 
 def _is_applicable(incident: Incident, around: InquiryContext) -> bool:
+    """Return True if a language other than English is configured and users will review the Incident."""
     foreign = around.language.partition("-")[0] not in ("", "en")
     return foreign and is_reviewable(incident, around)
 
 
 def _build_evidence(incident: Incident, around: InquiryContext) -> str:
+    """Return the target language, sentences and placeholder values as JSON; empty with nothing to translate."""
     masked = insert_placeholders(incident)
     if not masked.sentences:
         return ""
@@ -110,6 +114,7 @@ def _validate_response(answer: Translated, _: str, incident: Incident, around: I
 
 
 def _find_errors(original: Gapped, translated: Sequence[str]) -> Iterator[str]:
+    """Yield the reasons to reject a translation, such as changed placeholders or added commands."""
     if len(translated) != len(original.sentences):
         yield f"has {len(translated)} sentences instead of {len(original.sentences)}"
         return

@@ -137,7 +137,10 @@ class Delivery:
         return not state.thread and not has_page
 
     async def _leave_digest(self, rules: Rules, incident: Incident) -> Incident:
-        """Resolve a digest's page with its last Incident. Raises ``NotDelivered`` if that should be retried."""
+        """Detach a resolved Incident from its digest (batched notification); the last one resolves the page.
+
+        Raises ``NotDelivered`` if resolving the page should be retried.
+        """
         if (digest := digest_to_leave(incident, self._name)) is None:
             return incident
         async with self._digest_lock:
@@ -149,6 +152,7 @@ class Delivery:
             return await self._ledger.store(incident)
 
     async def _resolve_digest(self, digest: str) -> None:
+        """Resolve the page that a batched notification opened. Raises ``NotDelivered`` if a retry may succeed."""
         try:
             await self._destination.send(digest_recovery(digest, self._clock.now()), f"{digest}/resolved", "")
         except NotDelivered as error:
@@ -161,6 +165,7 @@ class Delivery:
             self._telemetry.notified("Sent")
 
     async def _build_message(self, incident: Incident, call: ScheduledNotification) -> _Message:
+        """Build the message for a scheduled notification, with its deduplication key."""
         key = f"{incident.metadata.uid}/{call.serial}{call.key_suffix}"
         history = self._history if call.event in ACTIONABLE_EVENTS else None
         changed = await last_changes(history, incident) if history is not None else ()
@@ -233,6 +238,7 @@ class Delivery:
         return True
 
     async def _handle_failure(self, message: _Message, error: NotDelivered, log_fields: dict[str, str]) -> bool:
+        """Back off and report a failed delivery. Return True if the message is permanently dropped."""
         now = self._clock.now()
         given_up = error.final or (now - message.since > MAX_MESSAGE_AGE and not message.resolves_page)
         if error.final:

@@ -20,7 +20,7 @@ class DigestPages:
         self._members: dict[str, set[Key]] = {}
 
     async def is_last_member(self, digest: str, incident: Incident) -> bool:
-        """Return True if no other Incident refers to the digest. Raises ``ClusterError``."""
+        """Return True if no other Incident refers to this digest (batched notification). Raises ``ClusterError``."""
         if digest not in self._members:
             await self._rebuild()
         members = self._members.get(digest, set())
@@ -31,6 +31,7 @@ class DigestPages:
         return True
 
     async def _rebuild(self) -> None:
+        """List all Incidents to rebuild the index of which ones belong to each batched notification."""
         members: dict[str, set[Key]] = {}
         async for page in pages(self._cluster, kinds.INCIDENT):
             for body in page:
@@ -39,10 +40,12 @@ class DigestPages:
         self._members = members
 
     async def _read_digest(self, key: Key) -> str:
+        """Fetch an Incident and return the ID of its batched notification; empty if it has none or was deleted."""
         try:
             return self._digest_of(await self._cluster.get(kinds.INCIDENT, *key))
         except NotFound:
             return ""
 
     def _digest_of(self, body: Object) -> str:
+        """Return the ID of the batched notification that reported a raw Incident to this destination, if any."""
         return fields.text(body, "status", "told", self._destination, "digest")

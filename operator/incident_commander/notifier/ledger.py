@@ -44,12 +44,12 @@ class Ledger:
         return await self.store(incident)
 
     def mark(self, incident: Incident) -> Mark:
-        """Return the cursor stored in the Incident."""
+        """Return this destination's delivery cursor: the last timeline serial handled and the delivery state."""
         status = incident.status
         return Mark(status.delivered.get(self._destination, 0), status.told.get(self._destination, DestinationStatus()))
 
     def remember(self, incident: Incident, mark: Mark) -> None:
-        """Buffer a cursor for the next ``store``."""
+        """Buffer an Incident's delivery cursor until the next ``store``. The serial never moves backwards."""
         serial = max(mark.serial, self.mark(incident).serial)
         self._unstored[incident.metadata.uid] = Mark(serial, mark.told)
 
@@ -89,6 +89,7 @@ class Ledger:
             )
 
     async def _patch(self, incident: Incident, status: Object, *, unchanged: bool = False) -> None:
+        """Merge-patch the Incident's status. With ``unchanged``, fail if the Incident changed since it was read."""
         meta = incident.metadata
         precondition = {"metadata": {"resourceVersion": meta.resource_version}} if unchanged else {}
         await self._cluster.patch(

@@ -209,6 +209,7 @@ def _describe_escalation(entry: TimelineEntry, cause: str, message: str) -> str:
 
 
 def _has_written(incident: Incident) -> bool:
+    """Return True if any remediation attempt wrote to the cluster."""
     return any(attempt.steps and wrote(attempt) for attempt in incident.status.execution.attempts)
 
 

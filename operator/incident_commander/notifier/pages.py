@@ -28,7 +28,10 @@ class DesiredPage:
 
 
 def desired_page(incident: Incident) -> DesiredPage | None:
-    """Derive the desired state. None leaves pages unchanged, because remediation is in progress."""
+    """Return whether the Incident's on-call page should be triggered, acknowledged or resolved.
+
+    None leaves pages unchanged, because remediation is in progress.
+    """
     entry, problem = last_phase_entry(incident), incident.status.problem or Problem()
     if entry is None:
         return None

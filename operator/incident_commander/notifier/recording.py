@@ -64,7 +64,7 @@ class Recorder:
         self._failure_reported = False
 
     def interest(self, body: Mapping[str, Any]) -> object:
-        """Return a token that changes with a raw Incident's pending events, or None if it has none."""
+        """Return a watch token that changes with a raw Incident's unsent audit events, or None if it has none."""
         key, mark = (fields.namespace(body), fields.name(body)), self._get_cursor(dict(body))
         if not has_pending_events(dict(body), mark):
             self._waiting.pop(key, None)
@@ -100,6 +100,7 @@ class Recorder:
         return requeue_seconds
 
     async def _send_pending(self, incident: Object) -> float | None:
+        """Send the Incident's due audit events to the sink. Return the requeue delay in seconds, or None if done."""
         uid, mark = fields.text(incident, "metadata", "uid"), self._get_cursor(incident)
         while (step := next_audit_step(incident, mark, self._source, self._clock.now())) is not None:
             if isinstance(step, timedelta):
@@ -120,6 +121,7 @@ class Recorder:
         return None
 
     async def _handle_failure(self, incident: Object, error: NotDelivered) -> float:
+        """Handle a failed audit delivery, logging once per outage, and return the retry delay in seconds."""
         now = self._clock.now()
         is_persistent = error.final or self._backoff.failed(str(error), error.retry_after, now)
         if is_persistent:

@@ -98,6 +98,7 @@ class Reporting:
         return None
 
     async def _store(self, incident: Incident) -> None:
+        """Record in the Incident's status that its report is no longer due at this destination."""
         meta = incident.metadata
         state = {self._name: {"reported": format_time(self._clock.now())}}
         await self._cluster.patch(
@@ -130,6 +131,7 @@ def report_interest(destination: str) -> Callable[[Mapping[str, Any]], object]:
     terminal_phases = [phase.value for phase in Phase if phase.terminal]
 
     def waiting(body: Mapping[str, Any]) -> object:
+        """Return True if the raw Incident's report has yet to be attached to its thread, otherwise None."""
         status = body.get("status") or {}
         state = (status.get("told") or {}).get(destination) or {}
         due = (

@@ -111,7 +111,7 @@ def list_pending_notifications(
 def record_delivery(
     incident: Incident, told: DestinationStatus, call: ScheduledNotification, now: datetime
 ) -> DestinationStatus:
-    """Return a destination's record after it has received the call."""
+    """Return a destination's status with the delivery time and page state after a notification was sent."""
     page = told.page or (PageState.NOT_PAGED if told.at is None else PageState.TRIGGERED)
     severity = told.severity
     if call.effect is PageState.TRIGGERED:
@@ -158,6 +158,7 @@ def interest(destination: str, rules: Callable[[], Rules | None]) -> Callable[[M
     """Return a watch filter that maps a raw Incident to a token for the destination's pending work, or to None."""
 
     def waiting(body: Mapping[str, Any]) -> object:
+        """Return a token that changes with a raw Incident's pending notifications, or None if it has none."""
         status = body.get("status") or {}
         after = (status.get("delivered") or {}).get(destination)
         if after is None:
@@ -209,6 +210,7 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
 def _route_policy(
     policy: NotificationPolicy, incident: Incident, destination: str, now: datetime
 ) -> Iterator[ScheduledNotification]:
+    """Yield the notifications that one policy schedules for a destination, deferred past quiet hours."""
     spec, severity = policy.spec, incident.spec.severity
     state = incident.status.told.get(destination, DestinationStatus())
     routes = [notify for notify in spec.notify if notify.destination == destination]
@@ -238,18 +240,20 @@ def _route_policy(
 
 
 def _await_impact(incident: Incident, event: str, at: datetime) -> datetime:
+    """Return when a notification is due, delaying the final one while the impact estimate is pending."""
     unaccounted = incident.status.phase.terminal and incident.status.impact is None
     return at + IMPACT_WAIT if unaccounted and event == Event.ENDED else at
 
 
 def _key_suffix(state: str, since: datetime) -> str:
+    """Return the suffix that makes a notification's deduplication key unique to a state change."""
     return f"/{state}/{since:%Y%m%dT%H%M%SZ}"
 
 
 def _suppress_pages(
     routed: Sequence[ScheduledNotification], desired: pages.DesiredPage | None
 ) -> Iterator[ScheduledNotification]:
-    """Drop pages during a silence, and replace pages that a recovery has overtaken with the recovery."""
+    """Drop pending pages during a silence, or turn them into recovery notices if the target has recovered."""
     for call in routed:
         if desired is None or call.effect is not PageState.TRIGGERED:
             yield call
@@ -419,6 +423,7 @@ def list_entry_events(entry: TimelineEntry) -> tuple[Event, ...]:
 
 
 def _classify_entry(phase: str | None, outcome: str | None, reason: str | None) -> tuple[Event, ...]:
+    """Return the notification events for a timeline entry's phase, outcome and reason, most specific first."""
     if reason == Reason.CLAIMED:
         return (Event.CLAIMED,)
     if phase == Phase.AWAITING_APPROVAL:

@@ -30,7 +30,7 @@ class RolloutProgress(enum.Enum):
 
 
 def course(health: WorkloadHealth, obj: Object, objects: Objects, since: datetime, now: datetime) -> RolloutProgress:
-    """Classify the progress of ``obj``, which was changed at ``since`` and has the given ``health``."""
+    """Return whether the rollout of a workload changed at ``since`` is advancing, waiting, failing or restarted."""
     if health.rollout_complete is None or health.failed:
         return RolloutProgress.FAILING
     if health.rollout_complete and not health.troubles:
@@ -51,5 +51,6 @@ def course(health: WorkloadHealth, obj: Object, objects: Objects, since: datetim
 
 
 def _has_failed(pod: Object) -> bool:
+    """Return True if a container of the pod has restarted or has a problem other than being unready."""
     restarted = any(container.restarts for container in pods.containers(pod))
     return restarted or any(problem.reason != "NotReady" for problem in pods.find_container_problems(pod))

@@ -54,6 +54,7 @@ def describe_blocked_rollout(obj: Object, objects: Objects, since: datetime, now
 
 
 def _is_new(pod: Object, since: datetime, now: datetime) -> bool:
+    """Return True for a non-terminating pod created since the change and older than the failure grace period."""
     created = fields.created(pod)
     return (
         created is not None

@@ -46,6 +46,7 @@ def _check_pods(
 
 
 def _current_pods(obj: Object, objects: Objects, rolled_out: bool) -> list[Object]:
+    """Return the workload's live pods, excluding those of older revisions once the rollout is complete."""
     known = revisions(obj, objects)
     alive = [pod for pod in pods_of(obj, objects) if not pods.terminating(pod) and not pods.finished(pod)]
     return [pod for pod in alive if not rolled_out or in_newest(pod, obj, known) is not False]

@@ -90,6 +90,7 @@ class Failures:
         return tuple(sorted(totals, key=lambda f: (-f.count, f.first.line or 0, f.failure.kind, f.failure.dependency)))
 
     def _retract(self, failure: Failure) -> None:
+        """Remove a failure that was counted for the current log record."""
         self._record_failures.remove(failure)
         self._counts[failure] -= 1
         if not self._counts[failure]:

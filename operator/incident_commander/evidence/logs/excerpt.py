@@ -104,6 +104,7 @@ class _ExcerptBuilder:
         self._last_line_budget = _Budget(room.lines // 10, part)
 
     def skip(self, skipped: Skipped) -> None:
+        """Account for unread lines of the log, after which line numbers are unknown."""
         if skipped.within_line:
             return
         self._skipped += skipped.bytes
@@ -113,6 +114,7 @@ class _ExcerptBuilder:
             self._records.skip(skipped)
 
     def add(self, line: bytes) -> None:
+        """Append the next log line to the tail buffer. Blank and binary lines are only counted."""
         self._read = number = self._read + 1
         records = self._records
         if records is not None and records.add(line):
@@ -154,7 +156,7 @@ class _ExcerptBuilder:
                 self._marked.discard(number)
 
     def _mark_line(self, records: Records, number: int, size: int) -> None:
-        """Mark the latest line for retention, as part of the first record of its template."""
+        """Keep the latest line in the excerpt if the budget allows, as the first example of its log template."""
         opened, level = records.opened, records.level
         if level < Level.WARN:
             if opened == number and self._info_budget.spend(size):

@@ -116,6 +116,7 @@ def _patterns() -> list[tuple[FailureKind, str, Phrase]]:
 
 @cache
 def _index() -> PhraseIndex:
+    """Return the index that preselects the failure patterns that a log line may match."""
     return PhraseIndex([phrase for _, _, phrase in _patterns()])
 
 

@@ -50,6 +50,7 @@ def _find_start(match: re.Match[str], limit: int) -> int:
 
 
 def _strip_prefixes(text: str) -> str:
+    """Remove the timestamp and logger prefixes from the start of a log line."""
     stamp = STAMP.match(text.encode("utf-8", "replace"))
     rest = text.encode("utf-8", "replace")[stamp.end() :].decode("utf-8", "replace") if stamp is not None else text
     for _ in range(_MAX_PREFIXES):

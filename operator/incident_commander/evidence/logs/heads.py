@@ -112,6 +112,7 @@ def level_in(line: str) -> Level:
 
 
 def _parse_plain(rest: bytes, *, stamped: bool) -> Head:
+    """Classify a plain-text log line, such as a new record or a stack frame, and extract its level and message."""
     # A substring check is ten times cheaper than the regex that it guards.
     if _CONTINUED.match(rest) or (b":  " in rest and _POSTGRES.match(rest)):
         return Head(Kind.CONTINUED, message=rest)

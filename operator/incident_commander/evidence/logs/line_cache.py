@@ -40,7 +40,7 @@ class Line:
         """The prefix of each significant single digit; faster to search for than ``varies``."""
 
     def digits(self, line: bytes) -> bytes:
-        """Extract the significant digits from a line with the same cache key."""
+        """Extract the digits that distinguish otherwise identical log lines, such as an HTTP status or an address."""
         result, at = b"", 0
         for text in self.behind:
             at = line.find(text, at) + len(text)
@@ -91,6 +91,7 @@ class LineCache:
         return parsed
 
     def _parse(self, line: bytes) -> Line:
+        """Parse an uncached log line into its level, message, template counter and reported failure."""
         line = line.rstrip(b"\r\n")
         head = head_of(line)
         varies = _STATUS if _STATUS.search(line) else None
@@ -118,6 +119,7 @@ class LineCache:
         return counted
 
     def _store(self, key: bytes | tuple[bytes, bytes], parsed: Line) -> None:
+        """Cache a parsed line, clearing the cache first if it is full."""
         size = len(key) if isinstance(key, bytes) else len(key[0]) + len(key[1])
         self._cache_bytes += size + 200
         if len(self._cache) >= self._limits.remembered or self._cache_bytes > self._limits.remembered_bytes:

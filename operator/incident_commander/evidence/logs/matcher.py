@@ -51,6 +51,7 @@ class Phrase:
 
     @cached_property
     def _lowered(self) -> re.Pattern[str] | None:
+        """The pattern compiled for lowercased text, or None if it cannot be converted."""
         pattern = lower_pattern(self.pattern)
         return re.compile(pattern) if pattern is not None else None
 
@@ -161,6 +162,7 @@ def _parse_sequence(tokens: list[str]) -> tuple[tuple[str, ...], str]:
 
 
 def _selectivity(texts: tuple[str, ...]) -> float:
+    """Score literals as a prefilter for a regex: fewer and longer literals score higher."""
     return min(map(len, texts)) - len(texts) / 2
 
 

@@ -46,12 +46,14 @@ class _LineSplitter:
         """Bytes that were left out since the last whole line."""
 
     def gap(self, size: int) -> Iterator[Skipped]:
+        """Account for ``size`` unread bytes and discard the partial line before them."""
         if self._dropping:
             yield Skipped(self._dropping, CUT, within_line=True)
         self._lost += len(self._rest) + size
         self._rest, self._dropping = b"", 0
 
     def take(self, chunk: bytes) -> Iterator[bytes | Skipped]:
+        """Yield the complete lines in a chunk, truncating long ones, and buffer the remainder."""
         if self._lost:
             cut_off, end, chunk = chunk.partition(b"\n")
             self._lost += len(cut_off)
@@ -78,6 +80,7 @@ class _LineSplitter:
         self._rest = rest
 
     def end(self) -> Iterator[bytes | Skipped]:
+        """Yield the buffered last line or pending ``Skipped`` marker at the end of the input."""
         if self._lost:
             yield Skipped(self._lost, BETWEEN)
         elif self._dropping:
@@ -111,6 +114,7 @@ def _plan_ranges(size: int, max_bytes: int, parts: int) -> list[tuple[int, int]]
 def _read_chunks(
     file: BinaryIO, size: int, pieces: list[tuple[int, int]], in_time: Callable[[], bool]
 ) -> Iterator[bytes | Skipped]:
+    """Yield the file's byte ranges in chunks, with ``Skipped`` between them. Jump to the tail if time runs out."""
     read_to = 0
     for start, end in pieces:
         at = max(start, read_to)

@@ -89,6 +89,7 @@ class Records:
         self._current, self.is_first = None, False
 
     def _begin(self, parsed: Line, line: bytes) -> None:
+        """Start a new log record at this line, and count its template and any failure it reports."""
         head, counted = parsed.head, parsed.counted
         level = head.level
         self._record = self.opened = self._number
@@ -146,6 +147,7 @@ class Records:
         return kind in (Kind.START, Kind.CALL) and (self._after_file or after_file or not message.strip(b"^~ "))
 
     def _continue(self, parsed: Line, kind: Kind, line: bytes) -> None:
+        """Handle a line that may belong to a multi-line record: attach it, buffer it or start a new record."""
         if kind in (Kind.BLANK, Kind.UNREADABLE):
             return
         follows_error = self._current is not None and self.level >= Level.WARN and self._number == self._record + 1
@@ -176,6 +178,7 @@ class Records:
         self._attach(parsed, kind, line)
 
     def _attach(self, parsed: Line, kind: Kind, line: bytes) -> None:
+        """Add a continuation line to the current record's stack trace, and note any cause or failure in it."""
         if kind == Kind.THROWN or parsed.head.message.startswith((b"Caused by: ", b"---> ")):
             self._set_cause(parsed.head.message)
         self._keep_trace([line])
@@ -184,6 +187,7 @@ class Records:
             self._failures.add(parsed.failure, self._record, self._raw_line(line))
 
     def _keep_trace(self, lines: list[bytes]) -> None:
+        """Append lines to the template's example stack trace, unless that comes from an earlier record or is full."""
         counted = self._current
         if counted is None:
             return
@@ -194,6 +198,7 @@ class Records:
             counted.trace += [clean_line(line.decode("utf-8", "replace")) for line in lines[:remaining]]
 
     def _set_cause(self, message: bytes) -> None:
+        """Store an exception message as the root cause of the template's example stack trace."""
         counted = self._current
         if counted is not None and counted.trace_of in (0, self._record):
             text = clean_line(message.decode("utf-8", "replace"))

@@ -35,6 +35,7 @@ class Sieve:
 
 
 def _hash_grams(grams: NDArray[np.uint32]) -> NDArray[np.uint32]:
+    """Hash four-byte substrings to slots of the lookup table."""
     return (grams * _MIXER) >> _SHIFT
 
 

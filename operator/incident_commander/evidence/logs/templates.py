@@ -65,6 +65,7 @@ class Miner:
         return shape
 
     def _leaf(self, tokens: Sequence[bytes], level: Level) -> list[Shape]:
+        """Return the bucket of log templates with this level, token count and first token, creating it if needed."""
         first = tokens[0] if tokens else b""
         key = (level, len(tokens), first)
         leaf = self._leaves.get(key)
@@ -108,6 +109,7 @@ _mask = _Masks().__getitem__
 
 
 def _mask_token(token: bytes) -> bytes:
+    """Replace the variable part of a log token with a wildcard, preserving ``key=`` or a trailing colon."""
     if token in _CLASSES:
         return token
     name, equals, _ = token.partition(b"=")
@@ -117,6 +119,7 @@ def _mask_token(token: bytes) -> bytes:
 
 
 def _most_similar(leaf: Sequence[Shape], tokens: Sequence[bytes]) -> tuple[Shape | None, float]:
+    """Return the log template that matches the most tokens, and the fraction of tokens that match."""
     best, best_score = None, -1
     for shape in leaf:
         same = sum(map(eq, shape.tokens, tokens))

@@ -84,7 +84,7 @@ class IndexedLog:
 
     @cached_property
     def remarks(self) -> tuple[LineGroup, ...]:
-        """The line groups, ordered by last occurrence."""
+        """The log's lines grouped by message, ignoring IDs and most digits, ordered by last occurrence."""
         by_shape: dict[tuple[bytes, ...], list[int]] = {}
         known: dict[bytes, bytes] = {}
         for index, line in enumerate(self.log.lines):
@@ -168,6 +168,7 @@ class IndexedLog:
         return self.log.lines[first] if first != place else ""
 
     def _is_before_cutoff(self, at: datetime, index: int) -> bool:
+        """Return True if the line at ``index``, logged at ``at``, is too old to be relevant."""
         if self._since is not None and at < self._since:
             return True
         if self._passed is None or at >= self._passed:
@@ -206,6 +207,7 @@ class IndexedLog:
 
     @cached_property
     def _span(self) -> timedelta:
+        """The time between the log's first and last timestamps; zero if unknown."""
         return self._end_time - self.begins if self.begins is not None and self._end_time is not None else timedelta(0)
 
 

@@ -38,6 +38,7 @@ def hide_echoes(value: T, evidence: Evidence) -> T:
     longest_first = sorted(secrets, key=lambda secret: (-len(secret), secret))
 
     def hide(text: str) -> str:
+        """Mask known secrets and credential-like tokens in a text."""
         for secret in longest_first:
             if secret in text and secret not in identifiers:
                 text = text.replace(secret, HIDDEN_VALUE)
@@ -47,11 +48,13 @@ def hide_echoes(value: T, evidence: Evidence) -> T:
 
 
 def _find_secrets(name: str, value: str) -> Iterator[str]:
+    """Yield an environment variable's value if it is a secret, and any credential-like tokens in it."""
     if len(value) >= MIN_ECHO_LENGTH and holds_secret(name, value):
         yield value
     yield from find_opaque_tokens(value)
 
 
 def _looks_generated(token: str) -> bool:
+    """Return True if a token resembles a generated credential: mixed case and digits, but not a class name."""
     mixed = all(any(map(test, token)) for test in (str.isupper, str.islower, str.isdigit))
     return mixed and bool(find_opaque_tokens(token)) and not _CLASS_NAME.fullmatch(token)

@@ -40,6 +40,7 @@ def map_text(value: T, rewrite: Callable[[str], str]) -> T:
 
 
 def _map(key: object, value: Any, rewrite: Callable[[str], str]) -> Any:
+    """Apply ``rewrite`` recursively to the strings in the value of field ``key``, except in signed content."""
     if isinstance(value, enum.Enum) or (isinstance(value, str) and _is_envelope(key, value)):
         return value
     if isinstance(value, str):
@@ -62,6 +63,7 @@ def _map(key: object, value: Any, rewrite: Callable[[str], str]) -> Any:
 
 
 def _is_envelope(key: object, text: str) -> bool:
+    """Return True if the value is one of the operator's signed envelopes, which must not be altered."""
     return GROUP in str(key) and '"payloadType"' in text
 
 
@@ -74,6 +76,7 @@ def hide_by_name(name: str, value: T) -> T | str:
 
 
 def _changed_fields(members: dict[str, Any], rewrite: Callable[[str], str]) -> dict[str, Any]:
+    """Apply ``rewrite`` to the strings in each field, and return only the fields that changed."""
     return {name: new for name, old in members.items() if (new := _map(name, old, rewrite)) is not old and new != old}
 
 
@@ -84,6 +87,7 @@ def _redact_text(text: str) -> str:
 
 
 def _scan(text: str) -> str:
+    """Redact credentials from a multi-line text, without caching."""
     return "\n".join(_REDACTOR.lines(text.split("\n")))
 
 

@@ -41,6 +41,7 @@ class Pattern:
 
 
 def _pattern(kind: str, regex: str, hints: str = "", flags: int = 0, outline: str = "") -> Pattern:
+    """Compile a pattern for one kind of secret. ``hints`` holds pipe-separated substrings for prefiltering."""
     substrings = tuple(hints.split("|")) if hints else ()
     return Pattern(kind, re.compile(regex, flags), substrings, re.compile(outline) if outline else None)
 

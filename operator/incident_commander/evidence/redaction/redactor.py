@@ -136,7 +136,7 @@ class _Redactions:
         self._markers: list[str] = []
 
     def keep(self, marker: str) -> str:
-        """Store a marker and return its sentinel."""
+        """Store a redaction marker and return the sentinel that replaces it while the other patterns run."""
         self._markers.append(marker)
         return f"\ue000{len(self._markers) - 1}\ue001"
 
@@ -156,6 +156,7 @@ class _Redactions:
         group = "secret" if "secret" in pattern.regex.groupindex else 0
 
         def substitute(match: re.Match[str]) -> str:
+            """Return the matched text with its secret replaced by a sentinel."""
             if "name" in pattern.regex.groupindex and not _is_sensitive_match(match):
                 return match[0]
             start, end = match.start(group) - match.start(), match.end(group) - match.start()

@@ -89,6 +89,7 @@ def mask_config(name: str, text: str) -> str:
 
 
 def _mask_line(name: str, line: str) -> str:
+    """Mask the value in one line of a configuration file, preserving its key."""
     if _STRUCTURE.fullmatch(line):
         return line
     match = _ASSIGNMENT.fullmatch(line)
@@ -135,6 +136,7 @@ def mask_field(path: Sequence[str], value: Any, replace: Callable[[str, str], An
 
 
 def _mask_string(path: Sequence[str], text: str) -> str:
+    """Mask a string by the rule for its field path: env value, ConfigMap data, argument, annotation or other."""
     grandparent, parent, key = ["", "", "", *path][-3:]
     if grandparent in ("env", "httpHeaders") and key == "value":
         return mask_value(parent, text)

@@ -32,6 +32,7 @@ def confine_to_namespaces(diagnosis: Diagnosis, namespaces: Collection[str | Non
 
 
 def _is_foreign(citation: Citation, namespaces: Collection[str | None]) -> bool:
+    """Return True if a citation quotes logs, Events or configuration from outside these and shared namespaces."""
     parts = citation.ref.split("/")
     if len(parts) < 3 or parts[1] in namespaces or parts[1] in SHARED_NAMESPACES:
         return False
@@ -42,6 +43,7 @@ def _is_foreign(citation: Citation, namespaces: Collection[str | None]) -> bool:
 
 
 def _hide_quotes(text: str, quotes: Sequence[str]) -> str:
+    """Replace the passages of ``text`` that repeat another namespace's content (``quotes``) with a marker."""
     for quote in quotes:
         for start, _, length in reversed(SequenceMatcher(None, text, quote, autojunk=False).get_matching_blocks()):
             if length >= MIN_QUOTE_LENGTH or (length == len(quote) and " " in quote):

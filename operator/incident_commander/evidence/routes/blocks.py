@@ -25,6 +25,7 @@ def resolve_upstreams(text: str) -> str:
 
 
 def _resolve_nginx(text: str) -> str:
+    """Return an nginx configuration with upstream names and variables replaced by their addresses."""
     servers = {
         block["name"]: server["address"]
         for block in _UPSTREAM.finditer(text)
@@ -33,6 +34,7 @@ def _resolve_nginx(text: str) -> str:
     values = [(match.start(), match["name"], match["value"]) for match in _SET.finditer(text)]
 
     def address(match: re.Match[str]) -> str:
+        """Return the matched proxy directive with its upstream or variable resolved to a URL."""
         name = match["name"]
         if name.startswith("$"):
             before = [value for at, variable, value in values if variable == name[1:] and at < match.start()]

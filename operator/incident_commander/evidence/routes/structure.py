@@ -60,6 +60,7 @@ def _walk_mappings(node: Any, depth: int = 0) -> Iterator[dict[str, Any]]:
 
 
 def _text(mapping: Any, *keys: str) -> str:
+    """Return the string at the nested keys, or an empty string."""
     for key in keys:
         mapping = mapping.get(key) if isinstance(mapping, dict) else None
     return mapping if isinstance(mapping, str) else ""
@@ -173,6 +174,7 @@ def _find_address(config: Any) -> str:
 
 
 def _host_and_port(node: dict[str, Any]) -> str:
+    """Build an HTTP URL from a mapping's ``host`` and ``port`` keys; empty if either is missing."""
     parts = {str(key).lower(): value for key, value in node.items()}
     complete = isinstance(parts.get("host"), str) and isinstance(parts.get("port"), int)
     return _parse_url(f"http://{parts['host']}:{parts['port']}") if complete else ""

@@ -163,6 +163,7 @@ def _find_jump_within(times: Array, values: Array, climb: int) -> Change | None:
 
 
 def _fit_step(times: Array, values: Array) -> _Fit | None:
+    """Fit a step change between two constant levels; return None unless it is statistically significant."""
     first, last = MIN_BEFORE, len(values) - MIN_AFTER
     deficits, z = significance.splits(values, first, last)
     n = len(values)
@@ -191,11 +192,12 @@ def _fit_step(times: Array, values: Array) -> _Fit | None:
 
 
 def _slack(z: float) -> float:
-    """Return the z-score margin within which other splits are plausible; smaller for a clearer best split."""
+    """Return how far below the best z-score a candidate change point is still plausible; less for a higher ``z``."""
     return min(0.5, 1.0 / z) if z > 0 else 0.0
 
 
 def _fit_ramp(times: Array, values: Array) -> _Fit | None:
+    """Fit a constant level followed by a linear trend; return None unless it is statistically significant."""
     first, last = MIN_BEFORE, len(values) - _MIN_RAMP
     if last < first or not _has_drifted(values):
         return None
@@ -262,6 +264,7 @@ def _hinge_residuals(times: Array, values: Array, index: int, level: float, slop
 
 
 def _to_sigmas(difference: float, residuals: Array) -> float:
+    """Return the size of a difference in standard deviations of the residuals."""
     scale = noise(residuals)
     if scale == 0.0:
         return math.inf if difference else 0.0

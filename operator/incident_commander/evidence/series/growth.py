@@ -42,6 +42,7 @@ def growths(points: Points) -> tuple[Growth, ...]:
 
 
 def _measure_growth(times: Array, values: Array) -> Growth:
+    """Measure how much and how steadily a series grew between its second and last quarters."""
     quarter = len(values) // 4
     early, late = slice(quarter, 2 * quarter), slice(-quarter, None)
     last = median(values[late])

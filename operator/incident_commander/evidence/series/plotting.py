@@ -99,6 +99,7 @@ def _steps(times: Array) -> int:
 
 
 def _columns(times: Array, start: float, end: float, width: int) -> NDArray[np.int64]:
+    """Map each timestamp to a column of a plot that is ``width`` characters wide."""
     span = end - start
     if span <= 0:
         return np.zeros(len(times), dtype=np.int64)

@@ -48,7 +48,7 @@ def splits(values: Array, first: int, last: int) -> tuple[Array, Array]:
 
 
 def split_p_value(deficit: float, z: float, before: int, after: int, share: float) -> float:
-    """Return the p-value of one split. ``share`` is the effective sample size ratio."""
+    """Return the Mann-Whitney p-value of a candidate change point. ``share`` is the effective sample size ratio."""
     normal = math.erfc(abs(z) * math.sqrt(share) / math.sqrt(2))
     index = math.ceil(deficit)
     if index > _MAX_EXACT_U:

@@ -55,16 +55,20 @@ class _Chain:
 
     @property
     def last(self) -> int:
+        """The highest event number in this Incident's hash chain."""
         return len(self.digests) // _SLOT_BYTES
 
     def grow(self, number: int) -> None:
+        """Extend both digest arrays to hold event ``number``."""
         for slots in (self.digests, self.named):
             slots.extend(bytes(max(0, number * _SLOT_BYTES - len(slots))))
 
     def at(self, slots: bytearray, number: int) -> bytes:
+        """Return the truncated digest stored for event ``number``, or an empty slot."""
         return bytes(slots[(number - 1) * _SLOT_BYTES : number * _SLOT_BYTES]) or _EMPTY_SLOT if number else _EMPTY_SLOT
 
     def put(self, slots: bytearray, number: int, value: bytes) -> None:
+        """Store a truncated digest for event ``number``. Numbers start at 1; 0 is ignored."""
         if number:
             slots[(number - 1) * _SLOT_BYTES : number * _SLOT_BYTES] = value
 
@@ -88,7 +92,7 @@ class Chains:
         return len(self._chains)
 
     def saw(self, kept: StoredEvent) -> Iterator[Finding]:
-        """Verify the next event, and yield any findings."""
+        """Verify the next audit event's identity, digest and position in the hash chain, and yield any problems."""
         self.events += 1
         event = read(kept.text)
         uid, number = identity(event)
@@ -144,6 +148,7 @@ class Chains:
         return Finding(chain.subject or uid, uid, number, message)
 
     def _link(self, uid: str, chain: _Chain, number: int, event: Mapping[str, Any]) -> Iterator[Finding]:
+        """Add an audit event to its Incident's hash chain, and yield any conflict, reordering or broken link."""
         digest, previous = (
             _truncate_digest(fields.text(event, "digest")),
             _truncate_digest(fields.text(event, "previousdigest")),
@@ -222,6 +227,7 @@ def _has_valid_digest(event: Mapping[str, Any]) -> bool:
 
 
 def _truncate_digest(digest: str) -> bytes:
+    """Convert a ``sha256:`` digest to the fixed-size prefix held in memory during verification."""
     try:
         return (
             bytes.fromhex(digest.removeprefix("sha256:"))[:_SLOT_BYTES].ljust(_SLOT_BYTES, b"?")

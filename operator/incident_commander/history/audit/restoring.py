@@ -50,7 +50,7 @@ class Archive:
         """Names of Incidents without a final snapshot, by UID."""
 
     def saw(self, kept: StoredEvent) -> None:
-        """Consume the next event of the log."""
+        """Process the next audit event, retaining the latest snapshot of each finished Incident."""
         event = read(kept.text)
         uid, _ = identity(event)
         if not uid:
@@ -72,10 +72,11 @@ class Archive:
             self._ended = {entry.uid: entry for entry in self._list_newest()}
 
     def ended(self, without: Collection[str]) -> Iterator[Ended]:
-        """Return the snapshots, newest first, excluding the UIDs in ``without``."""
+        """Return the snapshots of finished Incidents, newest first, excluding the UIDs in ``without``."""
         return (entry for entry in self._list_newest() if entry.uid not in without)
 
     def _list_newest(self) -> list[Ended]:
+        """Return the snapshots of the most recently finished Incidents, up to the restore limit."""
         return sorted(self._ended.values(), key=lambda entry: entry.at, reverse=True)[: self._max_incidents]
 
 

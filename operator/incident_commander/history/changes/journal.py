@@ -87,7 +87,7 @@ class Journal:
 
     @property
     def waiting(self) -> bool:
-        """Whether there is anything to store."""
+        """Whether any object versions are waiting to be stored."""
         return bool(self._waiting)
 
     def resume(self, stored: Mapping[Key, Known], until: datetime | None) -> None:
@@ -95,7 +95,7 @@ class Journal:
         self._stored, self._stored_until = dict(stored), until
 
     def saw(self, kind: Kind, obj: Object, now: datetime, *, listed: bool = False) -> None:
-        """Observe an object's current state. ``listed`` means it came from a LIST, so it may not be new."""
+        """Journal a watched object if it changed. ``listed`` means it came from a LIST, so it may not be new."""
         key = key_of_object(kind, obj)
         if _is_ignored(key):
             return
@@ -157,6 +157,7 @@ class Journal:
         self._put(key, Version(*key, uid=uid, at=now.replace(microsecond=0), by="", content=None, digest=""))
 
     def _record(self, key: Key, before: _ObjectState | None, current: _ObjectState, now: datetime) -> None:
+        """Queue an object's previous and current versions, unless it exceeded its hourly change limit."""
         self._hourly_counts[key] += 1
         if self._hourly_counts[key] > MAX_CHANGES_PER_HOUR:
             self.dropped += 1
@@ -171,6 +172,7 @@ class Journal:
             self._put(key, _build_version(key, present))
 
     def _put(self, key: Key, version: Version) -> None:
+        """Queue an object version for storage, or count it as dropped if the buffer is full."""
         if len(self._waiting) >= MAX_PENDING_VERSIONS:
             self.dropped += 1
             return
@@ -184,10 +186,12 @@ def key_of_object(kind: Kind, obj: Object) -> Key:
 
 
 def _is_ignored(key: Key) -> bool:
+    """Return True for system ConfigMaps and the operator's state ConfigMaps, which are not journaled."""
     return is_store(key.kind, key.name) or (key.kind == CONFIG_MAP and key.name in _SYSTEM_CONFIG_MAPS)
 
 
 def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: datetime) -> _ObjectState:
+    """Capture an object's content, hash and latest edit. Return ``before`` if the object is unchanged."""
     uid, edit = fields.text(obj, "metadata", "uid"), last_edit(obj, kind)
     if kind == SECRET:
         # Only the metadata of Secrets is watched, so only the writer and time are known.

@@ -37,7 +37,7 @@ class Memory:
         self._parts: dict[Role, tuple[datetime, list[Part]]] = {}
 
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
-        """See ``ChangeHistory``."""
+        """Return the versions of one object on which both change journals agree, newest first."""
         identity = (kind.resource, namespace, name)
         first, second = [
             _group_by_object(journal) for journal in await self._read_journals(lambda named: named == identity)
@@ -45,7 +45,7 @@ class Memory:
         return [version for key in first for version in _iter_common_versions(first[key], second.get(key, []))]
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
-        """See ``ChangeHistory``."""
+        """Return the object versions after ``moment``, newest first, plus each changed object's preceding version."""
         versions = await self._read_merged(lambda named: namespace is None or named[1] in (None, namespace))
         selected: list[Version] = []
         needs_baseline: set[Key] = set()
@@ -64,7 +64,7 @@ class Memory:
         return selected
 
     async def findings(self, moment: datetime) -> Sequence[str]:
-        """See ``ChangeHistory``."""
+        """Return a warning for each change journal that is missing, stale or does not reach back to ``moment``."""
         problems: dict[str, list[str]] = {}
         for writer in WRITERS:
             parts = await self._read(writer)
@@ -84,12 +84,14 @@ class Memory:
         return [f"{' and '.join(names)}: {problem}" for problem, names in problems.items()]
 
     async def _read(self, writer: Role) -> list[Part]:
+        """Return the parsed ConfigMaps of one writer's change journal, cached briefly."""
         now, cached = self._now(), self._parts.get(writer)
         if cached is None or now - cached[0] > _CACHE_TTL:
             cached = self._parts[writer] = (now, await read_parts(self._cluster, self._namespace, writer))
         return cached[1]
 
     async def _read_merged(self, wanted: Callable[[Named], bool]) -> list[Version]:
+        """Return the matching object versions from both change journals, newest first."""
         return merge_journals(*await self._read_journals(wanted))
 
     async def _read_journals(self, wanted: Callable[[Named], bool]) -> list[list[Version]]:
@@ -145,6 +147,7 @@ def _group_by_object(versions: Sequence[Version]) -> dict[Key, list[Version]]:
 
 
 def _get_signature(version: Version) -> _Signature:
+    """Return the fields that must be equal for two journals to agree on an object version."""
     return version.uid, version.digest, version.redacted
 
 

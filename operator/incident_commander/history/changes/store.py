@@ -80,7 +80,7 @@ class Store:
 
     @property
     def stored_bytes(self) -> int:
-        """The total size of all parts."""
+        """The total size of the journal data across its ConfigMaps."""
         return sum(self._sizes)
 
     async def load(self) -> None:
@@ -117,7 +117,7 @@ class Store:
         await self._write({}, now)
 
     async def _rotate(self, now: datetime) -> None:
-        """Overwrite the oldest part and make it the active one."""
+        """Reuse the journal's oldest ConfigMap for new writes, carrying over the versions that are still needed."""
         oldest = (self._active + 1) % PARTS
         try:
             old = Part.of(await self._cluster.get(CONFIG_MAP, self._namespace, self._names[oldest]))
@@ -138,7 +138,7 @@ class Store:
         self._sizes[oldest] = sum(map(len, fresh))
 
     def _select_carry_over(self, old: Part, now: datetime) -> tuple[list[Version], list[datetime]]:
-        """Return the versions to carry over, and the times of those discarded.
+        """Return the object versions to retain when a journal ConfigMap is reused, and the times of the others.
 
         An object's last two versions are carried over if they are recent and no later part has a newer one.
         """
@@ -161,9 +161,11 @@ class Store:
         return [version for pair in retained for version in pair], lost
 
     def _index_version(self, version: Version) -> None:
+        """Record a version as the latest stored one of its object."""
         self.known[key_of(version)] = _summarise_version(version)
 
     def _evict_version(self, version: Version) -> None:
+        """Remove an object from the index if this is its latest stored version."""
         if self.known.get(key_of(version)) == _summarise_version(version):
             del self.known[key_of(version)]
 
@@ -172,6 +174,7 @@ class Store:
         return f"{self._next - 1:010d}"
 
     async def _write(self, updates: Mapping[str, bytes | None], now: datetime) -> None:
+        """Patch the active journal ConfigMap, creating it if needed. A None value deletes its key."""
         annotations = {UNTIL: format_time(now), COMPLETE_SINCE: format_time(self.complete_since or now)}
         self.complete_since = self.complete_since or now
         name = self._names[self._active]

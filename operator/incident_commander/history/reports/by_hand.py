@@ -34,6 +34,7 @@ class ManualBaseline:
         """Return the total time by which these recovery times beat the baseline."""
 
         def sooner(than: timedelta | None) -> timedelta | None:
+            """Return the total time saved compared with a recovery time of ``than``, or None if that is unknown."""
             return sum((max(timedelta(0), than - time) for time in times), timedelta(0)) if than is not None else None
 
         return Avoided(sooner(self.half) or timedelta(0), sooner(self.low), sooner(self.high))
@@ -49,7 +50,7 @@ class Avoided:
 
     @property
     def between(self) -> str:
-        """The bounds as text, or an empty string."""
+        """The range of avoided downtime as text, or an empty string if unknown."""
         return f"{span(self.low)} to {span(self.high)}" if self.low is not None and self.high is not None else ""
 
 

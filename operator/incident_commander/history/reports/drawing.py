@@ -53,10 +53,12 @@ def drawing(plot: Plot, width: float, height: float) -> Iterator[Stroke | Label]
     top, bottom = 6 + _ROW * rows, height - _BOTTOM
 
     def x(at: float) -> float:
+        """Convert a Unix time to an x coordinate."""
         start, end = plot.start.timestamp(), plot.end.timestamp()
         return _LEFT + (at - start) / max(end - start, 1) * (width - _LEFT - _RIGHT)
 
     def y(value: float) -> float:
+        """Convert a sample value to a y coordinate."""
         return bottom - (value - low) / (high - low) * (bottom - top)
 
     for tick in ticks:

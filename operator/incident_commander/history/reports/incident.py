@@ -128,6 +128,7 @@ def incident_report(
 
 
 def _build_list(lines: Sequence[Line], *, to_do: bool = False) -> list[Block]:
+    """Return a bullet list or checklist block for the report; no block if there are no lines."""
     return [Items(lines, to_do)] if lines else []
 
 
@@ -149,6 +150,7 @@ def markers(incident: Incident, around: ReportContext) -> list[Marker]:
 
 
 def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tuple[str, str]]:
+    """Yield the (label, text) rows of the report's summary, such as detection, cause and fix."""
     status = incident.status
     alerts = dict.fromkeys(alert.name or alert.fingerprint for alert in incident.spec.alerts)
     if source := ", ".join(alerts) or incident.spec.description.split("\n", 1)[0]:
@@ -203,6 +205,7 @@ def _describe_next_step(incident: Incident) -> str:
 
 
 def _name_start(incident: Incident) -> str:
+    """Return the phrase for the event from which the report measures durations."""
     return "the first alert" if incident.spec.alerts else "the Incident's creation"
 
 
@@ -224,6 +227,7 @@ def _describe_duration(incident: Incident) -> Iterator[Figure]:
 
 
 def _build_figures(incident: Incident) -> Iterator[Figure]:
+    """Yield the report's headline numbers: duration, cost, time to the first change and users involved."""
     yield from _describe_duration(incident)
     began = began_at(incident)
     impact = incident.status.impact
@@ -331,6 +335,7 @@ def _truncate(text: str) -> str:
 
 
 def _as_entry(edit: ObjectChange) -> TimelineEntry:
+    """Convert an edit from the change journal to a timeline entry."""
     summary = "; ".join(str(difference) for difference in edit.differences[:2])
     by, undone = tool(edit.version.by) if edit.version.by else "", edit.version.undone_for
     message = f"{edit.ref} {f'undone for {undone}: ' if undone else ''}{summary}".strip()
@@ -345,6 +350,7 @@ def _format_offset(at: datetime, began: datetime | None) -> str:
 
 
 def _build_cause(incident: Incident) -> Iterator[Block]:
+    """Yield the report's root cause section: top hypothesis, its evidence, alternatives and missing data."""
     status = incident.status
     for rank, hypothesis in enumerate(status.hypotheses):
         if rank == 0:
@@ -384,6 +390,7 @@ def _build_preceding_changes(changes: Sequence[ObjectChange], began: datetime, s
 
 
 def _build_remediation(incident: Incident) -> Iterator[Block]:
+    """Yield the report's section on each remediation attempt and any unapplied plan, with diffs."""
     status = incident.status
     for number, attempt in enumerate(status.execution.attempts, 1):
         by = f" by runbook {attempt.runbook}" if attempt.runbook else ""
@@ -412,6 +419,7 @@ def _build_diffs(steps: Sequence[Step | StepRecord]) -> Iterator[Diff]:
 
 
 def _build_votes(incident: Incident) -> Iterator[Block]:
+    """Yield the report's section on the agents' votes, earlier voting rounds and the approver."""
     consensus, approval = incident.status.consensus, incident.status.approval
     if consensus.round:
         yield Prose(f"Round {consensus.round}: {describe_votes(consensus, list_members(incident))}.")
@@ -449,6 +457,7 @@ def _build_vote_rows(consensus: Consensus) -> Iterator[tuple[str, str, str]]:
 
 
 def _build_verification(incident: Incident) -> Iterator[Block]:
+    """Yield the report's table of verification checks, and the result of checking an undo."""
     verification = incident.status.verification
     if verification is None:
         return

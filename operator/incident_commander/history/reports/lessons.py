@@ -31,7 +31,7 @@ _LONG_WAIT = timedelta(minutes=5)
 
 
 def lessons(incident: Incident, around: ReportContext) -> list[Line]:
-    """Return the action items, the most certain first."""
+    """Return the post-mortem action items for an Incident, the most certain first."""
     attempts = incident.status.execution.attempts
     items = [line for attempt in attempts for line in _suggest_for_attempt(incident, attempt)]
     items += _suggest_for_alerts(incident)
@@ -45,6 +45,7 @@ def lessons(incident: Incident, around: ReportContext) -> list[Line]:
 
 
 def _suggest_for_attempt(incident: Incident, attempt: Attempt) -> Iterator[Line]:
+    """Yield the post-mortem action items that follow from one remediation attempt."""
     cause = incident.status.plan.cause.value if incident.status.plan is not None else incident.status.cause
     result, undo_requested = get_verification_result(incident, attempt), incident.undo_asked(attempt)
     if undo_requested and attempt.outcome is StepOutcome.UNDONE and result is not CheckResult.FAIL:

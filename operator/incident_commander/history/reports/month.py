@@ -118,12 +118,14 @@ def explain_empty_report(
 
 
 def _describe_available(names: Iterable[str]) -> str:
+    """Return a phrase that lists the names for which Incident records exist."""
     unique = sorted({*names} - {""})
     more = f" and {len(unique) - _MAX_NAMES} more" if len(unique) > _MAX_NAMES else ""
     return f"there are records of {', '.join(unique[:_MAX_NAMES])}{more}" if unique else "there are no records"
 
 
 def _build_missing_data(incomplete: Sequence[str], uncounted: Sequence[str]) -> Iterator[Block]:
+    """Yield the report's list of months with missing records and of Incidents that are not counted."""
     lines = [Line(f"Records of {month} are missing, or could not be read") for month in incomplete]
     if uncounted:
         ended = f"{len(uncounted)} that ended in this month {'is' if len(uncounted) == 1 else 'are'} not counted"
@@ -134,6 +136,7 @@ def _build_missing_data(incomplete: Sequence[str], uncounted: Sequence[str]) -> 
 
 
 def _build_figures(records: Sequence[Record], previous_month: Sequence[Record]) -> Iterator[Figure]:
+    """Yield the month's headline numbers: Incident count, median recovery time, cost and prevented outages."""
     if not records:
         return
     yield Figure(str(len(records)), "incidents", f"{len(previous_month)} the month before" if previous_month else "")
@@ -148,6 +151,7 @@ def _build_figures(records: Sequence[Record], previous_month: Sequence[Record]) 
 
 
 def _build_durations(records: Sequence[Record]) -> Iterator[Block]:
+    """Yield a histogram of recovery times and a table that compares automatic with manual recovery."""
     times = list_recovery_times(records)
     if not times:
         return
@@ -169,6 +173,7 @@ def _build_durations(records: Sequence[Record]) -> Iterator[Block]:
 
 
 def _build_outcomes(records: Sequence[Record]) -> Iterator[Block]:
+    """Yield a bar chart of Incidents by outcome."""
     names = {outcome.value: text.label for outcome, text in OUTCOMES.items()}
     counts = Counter(names.get(record.outcome, split_camel_case(record.outcome)) for record in records)
     if counts:
@@ -222,6 +227,7 @@ def _describe_undo(record: Record) -> str:
 
 
 def _build_impact(records: Sequence[Record]) -> Iterator[Block]:
+    """Yield the total duration of user impact and a table of the most expensive Incidents."""
     priced = sorted((r for r in records if r.currency), key=lambda r: -float(r.money))
     minutes = [float(record.minutes) for record in records if record.minutes and not record.minutes_unmeasured]
     if minutes:
@@ -238,6 +244,7 @@ def _build_impact(records: Sequence[Record]) -> Iterator[Block]:
 
 
 def _build_avoided(comparison: BaselineComparison) -> Iterator[Block]:
+    """Yield the report's section on downtime avoided compared with manual recovery."""
     if comparison.found:
         yield Prose(
             f"About {span(comparison.total)} avoided: the typical manual recovery time minus the actual time, summed "
@@ -264,6 +271,7 @@ def _build_avoided(comparison: BaselineComparison) -> Iterator[Block]:
 
 
 def _build_trend(records: Sequence[Record]) -> Table:
+    """Build a table of Incident count, automation rate, median recovery time and cost per month."""
     months: dict[str, list[Record]] = defaultdict(list)
     for record in records:
         months[month_of(record.ended)].append(record)
@@ -305,6 +313,7 @@ def _build_accuracy(records: Sequence[Record]) -> Iterator[Block]:
 
 
 def _classify_record(record: Record) -> Iterator[str]:
+    """Yield what became of an Incident's proposed fix: wrong, approved, followed (applied manually) or ignored."""
     if record.undone or record.outcome in (Outcome.REJECTED, Outcome.ROLLED_BACK):
         yield "wrong"
     elif record.outcome == Outcome.REMEDIATED:

@@ -122,6 +122,7 @@ class _Pages:
         back: str | None = None,
         **spacing: float,
     ) -> Any:
+        """Build a ReportLab paragraph from untrusted text, replacing characters that the font lacks."""
         from reportlab.lib.styles import ParagraphStyle
 
         style = ParagraphStyle(
@@ -141,6 +142,7 @@ class _Pages:
         return self._pages.Paragraph(escape(printable), style)
 
     def _table(self, rows: Sequence[Sequence[Any]], widths: Sequence[float], style: Sequence[Any] = ()) -> Any:
+        """Build a left-aligned ReportLab table with additional ``style`` commands."""
         plain = [("VALIGN", (0, 0), (-1, -1), "TOP"), ("LEFTPADDING", (0, 0), (-1, -1), 4)]
         return self._pages.Table(rows, colWidths=widths, style=[*plain, *style], hAlign="LEFT")
 

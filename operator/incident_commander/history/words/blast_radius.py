@@ -10,7 +10,7 @@ _MAX_LISTED = 3
 
 
 def describe_blast_radius(plan: Plan | None) -> str:
-    """Return the line, or an empty string for a plan that records no blast radius.
+    """Summarise in one line what a plan modifies and disrupts; empty if it records no blast radius.
 
     Objects outside the namespace of the plan's object are counted, not named.
     """
@@ -35,6 +35,7 @@ def describe_blast_radius(plan: Plan | None) -> str:
 
 
 def _list_names(names: Sequence[str], total: int, noun: str) -> str:
+    """Format the first few names followed by ``and N more``, or only a count if there are no names."""
     listed = names[:_MAX_LISTED]
     if not listed:
         return _count(total, noun)
@@ -42,4 +43,5 @@ def _list_names(names: Sequence[str], total: int, noun: str) -> str:
 
 
 def _count(number: int, noun: str) -> str:
+    """Format a count with its noun, such as ``2 pods``."""
     return f"{number} {noun}{'' if number == 1 else 's'}"

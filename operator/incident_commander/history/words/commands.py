@@ -28,7 +28,7 @@ _MAX_COMMAND_LENGTH = 400
 
 
 def commands(plan: Plan) -> list[str]:
-    """Return one command per writing step, in order. Return none if any step lacks one, to avoid a partial fix."""
+    """Return a kubectl command for each plan step that writes; none if any step lacks one, to avoid a partial fix."""
     drained = any(step.action is ActionName.DRAIN_NODE for step in plan.steps)
     command_lines = []
     for step in plan.steps:
@@ -47,6 +47,7 @@ def format_commands(plan: Plan) -> str:
 
 
 def _build_command(step: Step) -> str:
+    """Return the kubectl command equivalent to a plan step, or an empty string if there is none."""
     resource, supports_rollout = _format_resource(step.target), step.target.kind in _ROLLOUT_KINDS
     if step.action in _NODE_COMMANDS:
         return f"kubectl {_NODE_COMMANDS[step.action].format(shlex.quote(step.target.name))}"
@@ -82,6 +83,7 @@ def _build_resource_flags(step: Step) -> str:
 
 
 def _build_patch(step: Step) -> Iterator[dict[str, object]]:
+    """Yield a step's JSON Patch operations, preceded by tests that the fields still have their old values."""
     for field in step.pre_image:
         if field.value is not None:
             yield {"op": "test", "path": field.path, "value": json.loads(field.value)}

@@ -72,6 +72,7 @@ class Decisions:
         return reply
 
     async def _decide(self, press: Press) -> str:
+        """Map the chat account to a Kubernetes user, submit the button's decision and return the chat reply."""
         user = self._people().get((press.chat, press.person))
         if press.plan_digest == DIGEST:
             return build_test_reply(user, press.person)
@@ -133,6 +134,7 @@ class Decisions:
 
 
 def _explain_missing(press: Press) -> str:
+    """Return the chat reply for a button press whose Incident does not exist in this cluster."""
     if not press.uid:
         return "This Incident no longer exists."
     origin = f" (from {press.cluster})" if press.cluster else ""
