@@ -36,12 +36,12 @@ class FieldManager:
 
     @property
     def ours(self) -> bool:
-        """Whether this is the executor's entry."""
+        """Whether this managedFields entry belongs to the executor."""
         return (self.manager, self.operation) == (FIELD_MANAGER_EXECUTOR, "Update")
 
     @property
     def of_controllers(self) -> bool:
-        """Whether this is kube-controller-manager's entry."""
+        """Whether this managedFields entry belongs to kube-controller-manager."""
         return self.manager == "kube-controller-manager"
 
     def __str__(self) -> str:
@@ -101,6 +101,7 @@ def last_writer(obj: Object, paths: Iterable[str]) -> tuple[bool, FieldManager |
 
 
 def _find_last_external(holders: Iterable[FieldManager]) -> FieldManager | None:
+    """Return the latest field manager other than the executor and kube-controller-manager, or None."""
     others = (holder for holder in holders if not holder.ours and not holder.of_controllers)
     return max(others, key=lambda holder: holder.time, default=None)
 
@@ -122,6 +123,7 @@ def _parse_entries(obj: Object) -> _ManagerTrees:
 
 
 def _iter_leaf_managers(obj: Object, path: str, before: object) -> Iterator[list[FieldManager]]:
+    """Yield the field managers of each leaf under ``path`` whose value differs from ``before``."""
     trees, prefix, value = _parse_entries(obj), "", obj
     for token in jsonpointer.JsonPointer(path).parts:
         trees, prefix = _descend(trees, value, token), prefix + pointer(token)
@@ -155,6 +157,7 @@ def _is_granular(trees: _ManagerTrees) -> bool:
 
 
 def _descend(trees: _ManagerTrees, value: object, token: str | int) -> _ManagerTrees:
+    """Move each manager's ``fieldsV1`` tree down one path token, dropping managers that own nothing there."""
     if not _is_granular(trees):
         return trees
     return [(holder, subtree) for holder, part in trees if (subtree := _find_subtree(part, value, token)) is not None]
@@ -172,6 +175,7 @@ def _find_subtree(part: Mapping[str, Any], value: object, token: str | int) -> M
 
 
 def _identifies_item(key: str, item: object) -> bool:
+    """Return True if a managedFields key (``k:`` or ``v:``) refers to this list item."""
     if key.startswith("k:") and isinstance(item, dict):
         return all(item.get(name) == value for name, value in json.loads(key[2:]).items())
     return key.startswith("v:") and bool(json.loads(key[2:]) == item)

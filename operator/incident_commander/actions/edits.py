@@ -49,12 +49,12 @@ def find_values_before_edit(situation: Situation, settings: Settings) -> dict[st
     older edit.
     """
     target, manifest = situation.target, read_last_applied(situation.target)
-    drift = _diff(target, settings(manifest)) if manifest else {}
+    drift = _select_differing_values(target, settings(manifest)) if manifest else {}
     if has_previous_version(situation):
         after, before = (situation.versions or ())[:2]
         if after.redacted or before.redacted:
             # A redacted version cannot be written back, but it can confirm the annotation's values.
-            edit = _diff(after.content or {}, settings(before.content or {}))
+            edit = _select_differing_values(after.content or {}, settings(before.content or {}))
             if edit and all(path in drift and same(path, drift[path], value) for path, value in edit.items()):
                 return edit
     elif drift := {path: value for path, value in drift.items() if value is not ABSENT or "/data/" not in path}:
@@ -62,14 +62,16 @@ def find_values_before_edit(situation: Situation, settings: Settings) -> dict[st
         return {path: value for path, value in drift.items() if _find_writer(target, path) == newest}
     elif not situation.versions and any(value is not ABSENT for value in settings(manifest).values()):
         return {}
-    return _diff(target, settings(find_previous_version(situation, settings)))
+    return _select_differing_values(target, settings(find_previous_version(situation, settings)))
 
 
-def _diff(target: Object, values: Mapping[str, object]) -> dict[str, object]:
+def _select_differing_values(target: Object, values: Mapping[str, object]) -> dict[str, object]:
+    """Return the values, by JSON Pointer, that differ from the target's current ones."""
     return {path: value for path, value in values.items() if not same(path, read(target, path), value)}
 
 
 def _find_writer(target: Object, path: str) -> FieldManager | None:
+    """Return the last external manager of a field, or None if it has none or is absent."""
     return None if read(target, path) is ABSENT else last_writer(target, [path])[1]
 
 

@@ -152,6 +152,7 @@ def same(path: str, one: object, other: object) -> bool:
 
 
 def _are_equivalent(left: object, right: object, *, quantities: bool) -> bool:
+    """Compare JSON values, ignoring null members and matching withheld text by its digest."""
     for reference, text in ((left, right), (right, left)):
         if isinstance(text, str) and withheld.is_reference(reference):
             return withheld.matches(reference, text)

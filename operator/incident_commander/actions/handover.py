@@ -38,7 +38,7 @@ _SHARED_PARENTS: tuple[FieldPath, ...] = ((), ("f:spec",), ("f:metadata",))
 
 
 def prepare_handover(current: Object, *, restores: bool) -> JSONPatch:
-    """Return the operations that a write carries to record the ownership it is about to change.
+    """Return patch operations that save the current field ownership, so it can be restored after a write.
 
     ``restores``: the write brings back an earlier state, so the fields that it adds were once an owner's.
     """
@@ -96,10 +96,12 @@ def executor_paths(obj: Object) -> set[FieldPath]:
 
 
 def _is_owner(entry: Object) -> bool:
+    """Return True if a managedFields entry comes from a server-side apply of the main resource."""
     return fields.text(entry, "operation") == "Apply" and not fields.text(entry, "subresource")
 
 
 def _pending_paths(entry: Object, part: str) -> set[FieldPath]:
+    """Return one set of field paths that ``prepare_handover`` saved in a managedFields entry."""
     return decode_paths(fields.mapping(entry, "fieldsV1", PENDING, part))
 
 

@@ -87,6 +87,7 @@ def already_undone(record: StepRecord, current: Object) -> bool:
 
 
 def _are_pins_unchanged(step: Step | StepRecord, current: Object) -> bool:
+    """Return True if the fields that the step depends on but does not write still have their planned values."""
     written = {op.path for op in step.operations}
     return all(has_recorded_value(current, field) for field in step.pre_image if field.path not in written)
 

@@ -90,13 +90,17 @@ def _differ_only_by_restart(left: Revision, right: Revision) -> bool:
 
 
 def _diff_templates(live: Mapping[str, Any], desired: Mapping[str, Any]) -> tuple[dict[str, object], list[str]]:
-    """Return the differing fields and the pins that their paths depend on. Diffing keeps plans small."""
+    """Return the pod template fields to write, and the paths of the list item names that must not change.
+
+    Writing only the differences keeps plans small. With too many, the whole template is replaced.
+    """
     pins: list[str] = []
     values = dict(_iter_differences(_TEMPLATE, live, desired, pins))
     return (values, pins) if len(values) + len(pins) <= _MAX_CHANGED_FIELDS else ({_TEMPLATE: desired}, [])
 
 
 def _iter_differences(path: str, live: object, desired: object, pins: list[str]) -> Iterator[tuple[str, object]]:
+    """Yield each differing path and its desired value, adding the name paths of changed list items to ``pins``."""
     if same(path, live, desired):
         return
     if isinstance(live, Mapping) and isinstance(desired, Mapping):

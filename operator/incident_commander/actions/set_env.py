@@ -129,7 +129,10 @@ def _require_plain_values(changed: Sequence[str], entries: _Env, where: str) -> 
 
 
 def _build_values(container: ContainerLocation, desired: _Env) -> dict[str, object]:
-    """Replace the whole list. Order matters, because a variable can refer to earlier ones as ``$(NAME)``."""
+    """Return the patch value that replaces the container's whole ``env`` list.
+
+    Order matters, because a variable can refer to earlier ones as ``$(NAME)``.
+    """
     return {container.pointer("env"): desired or ABSENT}
 
 

@@ -21,23 +21,24 @@ Reference = dict[str, list[Any]]
 
 
 def is_reference(value: object) -> bool:
-    """Return True if the value is a well-formed reference."""
+    """Return True if the value is a reference: digests that a plan stores instead of sensitive text."""
     parts = value.get(KEY) if isinstance(value, dict) else None
-    return isinstance(parts, list) and all(isinstance(part, str) or _is_run(part) for part in parts)
+    return isinstance(parts, list) and all(isinstance(part, str) or _is_line_digest(part) for part in parts)
 
 
-def _is_run(part: object) -> bool:
+def _is_line_digest(part: object) -> bool:
+    """Return True if this part of a reference is a digest of consecutive lines, not literal text."""
     return isinstance(part, dict) and isinstance(part.get("salt"), str) and isinstance(part.get("lines"), int)
 
 
 def has_references(value: object) -> bool:
-    """Return True if the JSON value contains a reference."""
+    """Return True if the JSON value contains a digest reference to withheld text."""
     return bool(map_references(value, lambda _: None) != value)
 
 
 def refer_to(text: str, salt: str) -> Reference:
-    """Return a reference to the whole text."""
-    return {KEY: [_describe_run(text.split("\n"), salt)]}
+    """Return a salted digest reference that a plan can store instead of the text."""
+    return {KEY: [_digest_lines(text.split("\n"), salt)]}
 
 
 def refer_to_shared_lines(text: str, other: str, salt: str) -> Reference | str:
@@ -46,11 +47,12 @@ def refer_to_shared_lines(text: str, other: str, salt: str) -> Reference | str:
     parts: list[Any] = []
     for change, start, end, _, _ in SequenceMatcher(None, lines, other.split("\n"), autojunk=False).get_opcodes():
         run = lines[start:end]
-        parts += [_describe_run(run, salt)] if change == "equal" and any(run) else run
+        parts += [_digest_lines(run, salt)] if change == "equal" and any(run) else run
     return text if parts == lines else {KEY: parts}
 
 
-def _describe_run(lines: list[str], salt: str) -> dict[str, object]:
+def _digest_lines(lines: list[str], salt: str) -> dict[str, object]:
+    """Return the salted digest and line count that identify the lines without revealing them."""
     digest = hmac.digest(salt.encode(), "\n".join(lines).encode("utf-8", "surrogatepass"), "sha256")
     return {"digest": digest.hex()[:_DIGEST_LENGTH], "lines": len(lines), "salt": salt}
 
@@ -61,7 +63,7 @@ def matches(reference: Any, text: str) -> bool:
     for part in reference[KEY]:
         end = start + (1 if isinstance(part, str) else part["lines"])
         run = lines[start:end]
-        if not (run == [part] if isinstance(part, str) else _describe_run(run, part["salt"]) == part):
+        if not (run == [part] if isinstance(part, str) else _digest_lines(run, part["salt"]) == part):
             return False
         start = end
     return start == len(lines)
@@ -71,15 +73,19 @@ def resolve(value: Any, sources: object) -> Any:
     """Replace references with the matching text in ``sources``, any JSON. Raises ``Refusal`` (``ValueUnavailable``)."""
     texts = [text.split("\n") for text in set(iter_strings(sources))]
     return map_references(
-        value, lambda ref: "\n".join(part if isinstance(part, str) else _find_run(part, texts) for part in ref[KEY])
+        value,
+        lambda ref: "\n".join(
+            part if isinstance(part, str) else _find_lines_by_digest(part, texts) for part in ref[KEY]
+        ),
     )
 
 
-def _find_run(part: dict[str, Any], texts: Collection[list[str]]) -> str:
+def _find_lines_by_digest(part: dict[str, Any], texts: Collection[list[str]]) -> str:
+    """Return the consecutive lines in ``texts`` that match the digest, or raise ``Refusal``."""
     for lines in texts:
         for start in range(len(lines) - part["lines"] + 1):
             run = lines[start : start + part["lines"]]
-            if _describe_run(run, part["salt"]) == part:
+            if _digest_lines(run, part["salt"]) == part:
                 return "\n".join(run)
     raise Refusal(
         "ValueUnavailable",
@@ -89,7 +95,7 @@ def _find_run(part: dict[str, Any], texts: Collection[list[str]]) -> str:
 
 
 def display(value: Any) -> Any:
-    """Replace references with redaction markers."""
+    """Replace references to withheld text with redaction markers, for output to users."""
     return map_references(value, lambda ref: "\n".join(p if isinstance(p, str) else HIDDEN_VALUE for p in ref[KEY]))
 
 

@@ -59,7 +59,10 @@ def _list_fields(step: Step) -> list[FieldValue | Operation]:
 
 
 def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
-    """``opposite`` has, by path, the target's content at the time when this field would be written."""
+    """Return the field with possibly sensitive text replaced by digest references.
+
+    ``opposite`` has, by path, the target's content at the time when this field would be written.
+    """
     if field.value is None:
         return field
     salt = hashlib.sha256((step.target.uid or str(step.target)).encode()).hexdigest()[:8]
@@ -67,6 +70,7 @@ def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
     has_source = not field.path or field.path.startswith(_TEMPLATE)
 
     def refer(text: str, _: str) -> object:
+        """Replace the parts of the text that can later be read from the cluster with digest references."""
         if text == step.parameters.get("value"):
             return text
         if has_source or text in withheld.iter_strings(other):
@@ -87,6 +91,8 @@ def _name_path(step: Step, path: str) -> list[str]:
 
 
 def _refuse_opaque_literals(step: Step) -> None:
+    """Raise ``Refusal`` (``LooksLikeSecret``) if the step would store a token that looks like a credential."""
+
     def check(text: str, _: str) -> None:
         if find_opaque_tokens(text):
             raise Refusal(

@@ -82,6 +82,7 @@ class FreezeWindow(Model):
 
 
 def _require_positive_quantity(field: str, example: str) -> Rule:
+    """Build the CEL rule that an optional field is a positive Kubernetes quantity."""
     return Rule(
         f"!has(self.{field}) || (isQuantity(self.{field}) && quantity(self.{field}).isGreaterThan(quantity('0')))",
         f"{field} must be a positive Kubernetes quantity, for example {example}",

@@ -106,6 +106,7 @@ def _check_certificate(
     agents: Sequence[Agent],
     consensus_policy: ConsensusPolicy | None,
 ) -> Iterator[Finding]:
+    """Verify the certificate and yield an audit finding per check. Checks after a failure have no result."""
     details = _describe_claims(certificate, plan)
     if certificate.plan_digest != plan.digest == plan_digest(plan):
         detail = (
@@ -138,6 +139,7 @@ def _check_certificate(
 
 
 def _describe_claims(certificate: Certificate, plan: Plan) -> Mapping[str, str]:
+    """Return the detail to display for each certificate check that passes."""
     targets = ", ".join(dict.fromkeys(str(step.target) for step in plan.steps))
     return {
         _PLAN: f"{certificate.plan_digest}; it acts on {targets}",
@@ -150,6 +152,7 @@ def _describe_claims(certificate: Certificate, plan: Plan) -> Mapping[str, str]:
 
 
 def _check_incident_name(certificate: Certificate, incident: Incident, agents: Sequence[Agent]) -> Finding:
+    """Check that every vote in the certificate was signed for this Incident's namespace and name."""
     for envelope in certificate.envelopes:
         try:
             signed, _ = signed_vote(envelope, agents)
@@ -219,6 +222,7 @@ def _check_recorded_votes(certificate: Certificate, incident: Incident, agents: 
 
 
 def _check_round(certificate: Certificate, incident: Incident) -> Finding:
+    """Check that ``status.consensus`` has the same round, plan, members and quorum as the certificate."""
     consensus = incident.status.consensus
     if consensus.decision is not RoundDecision.CERTIFIED:
         return Finding(_ROUND, False, f"status.consensus.decision is {consensus.decision}, but a certificate exists")
@@ -231,6 +235,7 @@ def _check_round(certificate: Certificate, incident: Incident) -> Finding:
 
 
 def _check_approval(plan: Plan, incident: Incident) -> Iterator[Finding]:
+    """Check that a user approved the plan, if it required approval and was executed."""
     acted = [a for a in _list_plan_attempts(plan, incident) if a.steps]
     approval = incident.spec.approval
     if (incident.status.mode != Mode.APPROVE and plan.approval_reason is None) or not acted:
@@ -245,6 +250,7 @@ def _check_approval(plan: Plan, incident: Incident) -> Iterator[Finding]:
 
 
 def _check_execution(certificate: Certificate, plan: Plan, incident: Incident) -> Iterator[Finding]:
+    """Check that the recorded execution attempts match the certified plan."""
     if plan.digest != certificate.plan_digest:
         yield Finding(_EXECUTION, None)
         return

@@ -120,6 +120,7 @@ def explain_invalid_certificate(
 
 
 def _check_subject(certificate: Certificate, plan: Plan, incident_uid: str) -> None:
+    """Raise InvalidCertificate unless the certificate is for this Incident and this exact plan."""
     if certificate.incident_uid != incident_uid or plan.incident_uid != incident_uid:
         raise InvalidCertificate(
             CertificateReason.FOREIGN_INCIDENT,
@@ -139,6 +140,7 @@ def _check_subject(certificate: Certificate, plan: Plan, incident_uid: str) -> N
 
 
 def _check_period(certificate: Certificate, at: datetime) -> None:
+    """Raise InvalidCertificate if the certificate has expired or is not yet valid at the given time."""
     if certificate.issued_at > at + CLOCK_SKEW:
         raise InvalidCertificate(
             CertificateReason.FROM_THE_FUTURE,
@@ -208,6 +210,7 @@ def _verify_approvals(
 
 
 def _check_vote(certificate: Certificate, statement: Statement, vote: Vote) -> None:
+    """Raise InvalidCertificate unless the vote approves the certificate's Incident, round and plan."""
     bound = (certificate.incident_uid, certificate.round, certificate.plan_digest)
     if (statement.incident_uid, vote.round, vote.plan_digest) != bound:
         raise InvalidCertificate(

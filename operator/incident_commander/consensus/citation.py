@@ -77,6 +77,7 @@ def _get_value(obj: Object, path: str) -> Any:
 
 
 def _matches_value(claimed: str, actual: Any) -> bool:
+    """Return False only if the value that an agent cited clearly contradicts the live value."""
     lower = claimed.lower()
     if "redacted" in lower or isinstance(actual, (Mapping, list, float)):
         return True

@@ -50,6 +50,7 @@ def _find_duplicate_id(attempts: list[Attempt]) -> str:
 
 
 def _check_round(attempt: Attempt, certificate: Certificate, incident: Incident) -> Iterator[str]:
+    """Yield a message if the attempt's voting round, plan digest or ID contradicts the consensus record."""
     subject = f"attempt {attempt.id} belongs to round {attempt.round}"
     past_round = next((past for past in incident.status.consensus.history if past.round == attempt.round), None)
     if attempt.round > certificate.round:
@@ -63,6 +64,7 @@ def _check_round(attempt: Attempt, certificate: Certificate, incident: Incident)
 
 
 def _check_steps(attempt: Attempt, plan: Plan) -> Iterator[str]:
+    """Yield a message for each difference between the attempt's recorded steps and the plan's."""
     if not attempt.steps and attempt.outcome in _NOT_STARTED:
         return
     if len(attempt.steps) != len(plan.steps):
@@ -77,6 +79,7 @@ def _check_steps(attempt: Attempt, plan: Plan) -> Iterator[str]:
 
 
 def _pair_step_fields(step: Step, record: StepRecord) -> Iterator[tuple[str, object, object]]:
+    """Yield the name, planned value and recorded value of each step field that must match."""
     for name in ("name", "action", "target", "verb", "subresource", "operations"):
         yield name, getattr(step, name), getattr(record, name)
     yield "preImage", step.pre_image, record.pre_image
@@ -85,6 +88,7 @@ def _pair_step_fields(step: Step, record: StepRecord) -> Iterator[tuple[str, obj
 
 
 def _check_outcome(attempt: Attempt) -> Iterator[str]:
+    """Yield a message for each step whose outcome contradicts that of its attempt."""
     allowed = {StepOutcome.APPLIED: _APPLIED, StepOutcome.UNDONE: _UNDONE}.get(attempt.outcome)
     for step in attempt.steps if allowed is not None else ():
         nothing_to_undo = attempt.outcome is StepOutcome.UNDONE and step.verb is Verb.NONE
@@ -93,6 +97,7 @@ def _check_outcome(attempt: Attempt) -> Iterator[str]:
 
 
 def _check_status(certificate: Certificate, incident: Incident) -> Iterator[str]:
+    """Yield a message wherever the Incident's phase or outcome is not supported by its recorded attempts."""
     status, attempts = incident.status, incident.status.execution.attempts
     applied = any(a.outcome is StepOutcome.APPLIED and is_certified_attempt(a, certificate) for a in attempts)
     if status.outcome in (Outcome.REMEDIATED, Outcome.PREVENTED):

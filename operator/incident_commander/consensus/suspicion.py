@@ -135,6 +135,7 @@ def outside_catalogue(
 
 
 def _open_vote(envelope: str, agents: Sequence[Agent], now: datetime) -> tuple[Signed, Vote] | None:
+    """Return the vote in a signed envelope, or None if the envelope or its signing key is invalid."""
     try:
         signed, vote = signed_vote(envelope, agents)
     except InvalidStatement:

@@ -109,9 +109,9 @@ class ImpactRecorder:
                 if get_user_undo(incident) is not None and LABEL_RESTORED not in incident.metadata.labels:
                     await self._store_record(incident, status.impact, await self._read_profile(incident))
                 return None
-            return await self._settle(incident, began, (finished + MAX_RECOVERY_WAIT - now).total_seconds())
+            return await self._finalize_impact(incident, began, (finished + MAX_RECOVERY_WAIT - now).total_seconds())
 
-    async def _settle(self, incident: Incident, began: datetime, seconds_left: float) -> float | None:
+    async def _finalize_impact(self, incident: Incident, began: datetime, seconds_left: float) -> float | None:
         """Write the impact once recovery is confirmed or the wait has run out; else return the requeue delay."""
         resolved, verified = get_alerts_end(incident), get_verified_end(incident)
         if resolved is None and verified is None and seconds_left > 0:
@@ -130,6 +130,7 @@ class ImpactRecorder:
     async def _write_impact(
         self, incident: Incident, began: datetime, until: datetime, unconfirmed_reason: str
     ) -> None:
+        """Estimate the outage's impact between ``began`` and ``until``, and store it in ``status.impact``."""
         profile = await self._read_profile(incident)
         gap: list[str] = []
         try:

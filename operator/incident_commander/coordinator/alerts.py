@@ -50,6 +50,7 @@ async def check_alerts_resolved(
 
 
 def _check_alertmanager(alerts: Sequence[Alert], reason: str) -> Check:
+    """Pass if Alertmanager confirmed that every alert resolved; otherwise return an Inconclusive check."""
     unconfirmed = next((alert for alert in alerts if not confirms_recovery(alert)), None)
     if unconfirmed is None:
         return _build_resolved_check(alerts)

@@ -55,7 +55,7 @@ def waits_to_be_stored(incident: Object, stored: Collection[tuple[str, str]], no
 def _list_unreachable_attempts(
     incident: Object, stored: Collection[tuple[str, str]], now: datetime, operator_namespace: str
 ) -> list[PastAttempt] | None:
-    """Return the unstored attempts that a label query would not find either."""
+    """Return the attempts that archiving would hide from guards: not in ``stored`` and not findable by label."""
     unstored = _list_unstored_attempts(incident, stored, now)
     return unstored and [past for past in unstored if not can_be_looked_up(incident, past, operator_namespace, now)]
 

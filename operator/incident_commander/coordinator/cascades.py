@@ -51,7 +51,7 @@ class Topologies:
         return self._clock.now()
 
     async def links(self, namespace: str) -> tuple[Link, ...]:
-        """Return the links in a namespace. Raises ``ClusterError``."""
+        """Return the cached dependency links between a namespace's objects. Raises ``ClusterError``."""
         return await self._cache.get(namespace, partial(self._read, namespace))
 
     async def _read(self, namespace: str) -> tuple[Link, ...]:
@@ -85,7 +85,7 @@ async def read_effect(
 
 
 def wait_for_root(view: View) -> Transition | None:
-    """Keep the Incident Pending while its root is open. Return None if diagnosis should start."""
+    """Keep the Incident Pending while the Incident that caused it is open. Return None to start diagnosis."""
     incident, effect = view.incident, view.effect
     waiting = incident.status.cascade
     if effect is None or (waiting is not None and view.now - waiting.since >= MAX_ROOT_WAIT):

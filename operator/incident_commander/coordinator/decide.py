@@ -67,6 +67,7 @@ def escalates_without_changes(incident: Incident, transition: Transition) -> boo
 
 
 def _decide(view: View) -> Transition:
+    """Choose the next transition, handling user claims, undo requests and recurrences before the current phase."""
     phase = view.incident.status.phase
     draft = Draft(view.incident, view.now)
     if (claim_change := claim.note(view)) is not None:

@@ -95,7 +95,7 @@ class DiagnosisQueue:
         return 0.0
 
     def give_back(self, incident: Incident) -> None:
-        """Release the slot of an Incident that did not start."""
+        """Release the concurrency slot of an Incident whose diagnosis did not start."""
         self._busy.pop(incident.metadata.uid, None)
 
     def _count_free_slots(self, now: datetime) -> int:

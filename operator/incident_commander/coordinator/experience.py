@@ -28,7 +28,10 @@ class Experience:
         self._failed_runbooks: Mapping[str, frozenset[str]] = {}
 
     async def count(self) -> float:
-        """Refresh the cache and return the seconds until the next refresh. Raises ``ClusterError``."""
+        """Refresh the cache of Runbooks that failed before, and return the seconds until the next refresh.
+
+        Raises ``ClusterError``.
+        """
         try:
             records, _ = await read_records(self._cluster, self._namespace, months_until(month_of(self._clock.now())))
         except Forbidden as error:
@@ -40,7 +43,10 @@ class Experience:
         return _REFRESH_SECONDS
 
     def doubts(self) -> Sequence[str]:
-        """Return the value for ``status.doubts``, for all causes: plans are requested before the cause is known."""
+        """Return the Runbooks that failed before, as ``cause/runbook`` entries for ``status.doubts``.
+
+        All causes are included, because plans are requested before the cause is known.
+        """
         return sorted(f"{cause}/{name}" for cause, names in self._failed_runbooks.items() for name in names)[
             :_MAX_ENTRIES
         ]

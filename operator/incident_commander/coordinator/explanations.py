@@ -103,6 +103,7 @@ class Explanations:
             return max(0.0, (at - now).total_seconds())
 
     def _list_pending(self, incident: Incident) -> list[Inquiry[Any]]:
+        """Return the language model tasks that apply to the Incident and have yet to run."""
         return [
             inquiry
             for inquiry in self._inquiries
@@ -116,14 +117,14 @@ class Explanations:
         try:
             explanation = await self._query_model(incident, inquiry)
             if explanation is not None:
-                await self._write(incident, explanation)
+                await self._store_explanation(incident, explanation)
         except (NotAnswered, ClusterError) as error:
             _log.warning("Language model request failed", incident=incident.key, task=name, error=str(error))
             final = isinstance(error, AllModelsFailed) and error.final
             self._retry_at[incident.metadata.uid, name] = now + (MAX_INCIDENT_AGE if final else RETRY_INTERVAL)
             if isinstance(error, AllModelsFailed) and error.calls:
                 with contextlib.suppress(ClusterError):  # The failure is already logged.
-                    await self._write(incident, record_failures(incident, error.calls))
+                    await self._store_explanation(incident, record_failures(incident, error.calls))
         else:
             # Do not retry a task that had no evidence.
             self._retry_at[incident.metadata.uid, name] = now + MAX_INCIDENT_AGE
@@ -153,7 +154,8 @@ class Explanations:
         )
         return record_exchange(incident, exchange, accepted, context)
 
-    async def _write(self, incident: Incident, explanation: Explanation) -> None:
+    async def _store_explanation(self, incident: Incident, explanation: Explanation) -> None:
+        """Patch ``status.explanation``, and disable explanations if an outdated CRD drops the field."""
         status = incident.status.model_copy(update={"explanation": explanation})
         stored = await self._cluster.patch(
             kinds.INCIDENT,

@@ -78,15 +78,19 @@ class FailureIndex:
         )
 
     async def correlate(self, incident: Incident, hypotheses: Sequence[Hypothesis]) -> Correlation | None:
-        """Return None, without a request, if the top hypothesis rules out a shared cause. Raises ``ClusterError``."""
+        """Collect the failures of other Incidents, to detect a cause that several workloads share.
+
+        Returns None, without a request, if the top hypothesis rules out a shared cause. Raises ``ClusterError``.
+        """
         own = self._build_failure(incident, hypotheses[0]) if hypotheses else None
         if own is None:
             return None
-        failures, undiagnosed = await self._cache.get(None, self._read)
+        failures, undiagnosed = await self._cache.get(None, self._list_failures)
         others = [other for other in failures if other.workload != own.workload and other.incident != own.incident]
         return Correlation(own, others, len(undiagnosed - {incident.key}))
 
-    async def _read(self) -> tuple[list[Failure], set[str]]:
+    async def _list_failures(self) -> tuple[list[Failure], set[str]]:
+        """Return the failures that may share a cause, and the keys of Incidents that await diagnosis."""
         failures: list[Failure] = []
         undiagnosed: set[str] = set()
         async for page in pages(self._cluster, kinds.INCIDENT, NOT_ARCHIVED):
@@ -123,7 +127,7 @@ class FailureIndex:
             audience=self._audience(incident),
             waiting_since=planned.last_transition_time if planned is not None and is_waiting(incident) else None,
             escalated=get_planning_reason(incident) == Reason.SHARED_CAUSE,
-            recovered_at=_find_recovery(incident),
+            recovered_at=_find_recovery_time(incident),
             silenced=incident.status.problem is not None and incident.status.problem.silenced_since is not None,
         )
 
@@ -135,7 +139,8 @@ def _has_own_cause(incident: Incident) -> bool:
     return invalid_edit or incident.status.phase is Phase.RESOLVED
 
 
-def _find_recovery(incident: Incident) -> datetime | None:
+def _find_recovery_time(incident: Incident) -> datetime | None:
+    """Return when the Incident's failure ended, or None if it is ongoing."""
     alerts, status = incident.spec.alerts, incident.status
     if status.problem is not None and status.problem.recovered_at is not None:
         return status.problem.recovered_at

@@ -78,7 +78,7 @@ async def gather_view(outside: CoordinatorContext, incident: Incident, earlier: 
     (obj, state), agents = await asyncio.gather(
         _read_target(outside.cluster, target), read_agents(outside.cluster) if needs_statements else _no_agents()
     )
-    statements, invalid = _open_statements(incident, agents, now)
+    statements, invalid = _verify_statements(incident, agents, now)
     stale = ""
     if phase is Phase.AWAITING_APPROVAL and state in (TargetState.PRESENT, TargetState.UNKNOWN):
         state, stale = await _check_plan_targets(outside.cluster, incident, state)
@@ -137,9 +137,10 @@ async def _no_agents() -> list[Agent]:
     return []
 
 
-def _open_statements(
+def _verify_statements(
     incident: Incident, agents: Sequence[Agent], now: datetime
 ) -> tuple[dict[str, Statement], list[tuple[str, str, str]]]:
+    """Return the agents' valid signed statements, and (agent, reason, message) for each invalid one."""
     statements: dict[str, Statement] = {}
     invalid: list[tuple[str, str, str]] = []
     for agent in agents:

@@ -26,7 +26,10 @@ class SpendingLimitReporter:
         self._telemetry = telemetry
 
     async def tell(self, cap: CapReached) -> None:
-        """Report the limit. The cost ledger records that it has been reported."""
+        """Report that a language model spending limit was reached, with one warning Event per period.
+
+        The cost ledger records that it has been reported.
+        """
         now, period = self._clock.now(), cap.reached.period
         config_map = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": self._namespace, "name": NAME}
         message = (

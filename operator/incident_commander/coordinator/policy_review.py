@@ -138,6 +138,7 @@ def _check_glob(glob: str) -> str:
 def _check_effective(
     policy: RemediationPolicy, others: Sequence[RemediationPolicy], agents: Sequence[Agent], now: datetime
 ) -> Verdict:
+    """Return the policy's Effective condition: whether it can allow a fix, and if not, why."""
     spec = policy.spec
     if spec.mode is Mode.OBSERVE:
         return False, PolicyReason.OBSERVE_ONLY, "mode Observe: plans are recommended, nothing is changed"
@@ -204,6 +205,7 @@ def _covers(other: PolicyMatch, match: PolicyMatch) -> bool:
 
 
 def _check_quorum(policy: RemediationPolicy, agents: Sequence[Agent], now: datetime) -> str:
+    """Return why the current Agents cannot meet the policy's quorum or required roles, or an empty string."""
     wanted = policy.spec.consensus
     members = members_of(agents, now)
     if wanted.min_quorum is not None and wanted.min_quorum > len(members):

@@ -64,6 +64,7 @@ class PolicyReviewer:
         return REVIEW_SECONDS
 
     async def _store(self, body: Object, status: Object) -> None:
+        """Patch a RemediationPolicy's status if it has changed, ignoring a deleted policy."""
         if (body.get("status") or {}) == status:
             return
         meta = body["metadata"]

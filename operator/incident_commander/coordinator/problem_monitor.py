@@ -78,6 +78,7 @@ class ProblemMonitor:
         return SLOW_POLL_SECONDS if now - (incident.status.finished_at or now) > SLOW_POLL_AFTER else POLL_SECONDS
 
     async def _observe(self, incident: Incident) -> Problem:
+        """Return the updated ``status.problem``: whether the alerts are silenced and the target has recovered."""
         now = self._clock.now()
         problem = reset_on_recurrence(incident.status.problem or Problem(), incident, now)
         if problem.recovered_at is not None:
@@ -152,6 +153,7 @@ class ProblemMonitor:
         return Recovery(f"{target.short} is healthy and no alert is firing.", may_flap)
 
     async def _store(self, incident: Incident, problem: Problem) -> None:
+        """Patch the Incident's ``status.problem`` if it has changed."""
         meta, status = incident.metadata, incident.status
         if problem == (status.problem or Problem()):
             return

@@ -38,6 +38,7 @@ class QueryValidator:
         return {query: error for query, (_, error) in self._results.items() if error}
 
     async def _validate(self, metrics: Metrics, check: PromQLCheck, now: datetime) -> tuple[datetime | None, str]:
+        """Run a PromQL check and return a retry time if Prometheus is unavailable, and any query error."""
         try:
             await metrics.query(expression(check.name, check.query), now)
         except QueryRefused as error:

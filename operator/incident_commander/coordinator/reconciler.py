@@ -199,6 +199,7 @@ class Coordinator:
         return True
 
     async def _gather_view(self, incident: Incident) -> View:
+        """Read the state needed to decide the next transition, unless the Incident is queued for diagnosis."""
         now = self._context.clock.now()
         if (next_key := self._queue.saw(incident, now)) is not None and self.wake is not None:
             self.wake(*next_key)
@@ -222,6 +223,7 @@ class Coordinator:
         return {agent: tuple(envelopes) for agent, envelopes in by_agent.items()}
 
     def _cache_votes(self, incident: Incident) -> None:
+        """Cache each agent's first vote in the round, so that a later conflicting vote can be detected."""
         if incident.status.phase is not Phase.VOTING:
             return
         uid, consensus = incident.metadata.uid, incident.status.consensus

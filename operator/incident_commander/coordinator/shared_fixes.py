@@ -50,6 +50,7 @@ async def _read_dependencies(cluster: Cluster, target: TargetRef, status: Incide
 
 
 async def _read_acting_incidents(cluster: Cluster, namespace: str) -> list[Incident]:
+    """List the namespace's unarchived Incidents that have an execution attempt."""
     incidents = []
     async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
         for obj in page:

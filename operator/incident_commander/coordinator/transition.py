@@ -102,7 +102,7 @@ class Draft:
         return self.tell(reason, message, warning=not resolved)
 
     def done(self, requeue_seconds: float | None = None) -> Transition:
-        """Build the transition."""
+        """Return the Transition with the status changes and Events collected in this draft."""
         status = self.incident.status
         if "phase" in self.fields and "timeline" in self.fields:
             *earlier, last = self.fields["timeline"]

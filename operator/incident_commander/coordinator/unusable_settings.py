@@ -30,7 +30,10 @@ class InvalidSettingsReporter:
         _log.error("Invalid settings; continuing without the feature", config_map=self._name, why=message)
 
     async def tell(self) -> float:
-        """Emit today's Event and return the seconds until the next one. Raises ``ClusterError``."""
+        """Emit the daily warning Event about invalid settings, and return the seconds until the next one.
+
+        Raises ``ClusterError``.
+        """
         now = self._clock.now()
         config_map = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": self._namespace, "name": self._name}
         key = f"{now:%Y-%m-%d}/{self._message}"

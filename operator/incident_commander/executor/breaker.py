@@ -102,6 +102,7 @@ def _get_namespace(past: PastAttempt) -> str:
 
 
 def _explain_trip(recent: RecentAttempts, rule: BreakerRule) -> str | None:
+    """Describe the failed attempts if there are enough to trip the circuit breaker, otherwise return None."""
     if len(recent.bad) < rule.failures:
         return None
     names = ", ".join(f"{p.incident} ({_describe_outcome(p)})" for p in recent.bad)

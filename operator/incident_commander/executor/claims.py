@@ -29,7 +29,7 @@ class Claims:
         self._seen: set[str] = set()
 
     def standing(self, now: datetime) -> list[ClaimedIncident]:
-        """Return the claims that still apply."""
+        """Return the Incidents that users have taken over, if the claim is active or within its grace period."""
         return [
             entry
             for entry, is_active in self._claims.values()

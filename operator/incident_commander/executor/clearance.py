@@ -53,7 +53,9 @@ class Clearance:
         self._history = history
 
     async def of_plan(self, incident: Incident) -> tuple[Plan, Attempt, list[Cleared]]:
-        """Verify and reserve the Incident's plan, and return it with the new attempt and the cleared steps.
+        """Run all pre-write checks on the Incident's plan and reserve its targets.
+
+        Returns the plan, a new execution attempt and the checked steps.
 
         Raises ``HeldUp``, ``Denied``, ``Refusal`` (InvalidCertificate, PlanStale, ...) or ``ClusterError``.
         """
@@ -73,6 +75,7 @@ class Clearance:
             return plan, [await self._read_step(snapshot, incident, plan, step) for step in plan.steps]
 
         def decide(inputs: tuple[Plan, list[Reading]]) -> tuple[Plan, Attempt, list[Cleared]]:
+            """Evaluate the guards for every step, then create the attempt and reserve its targets."""
             plan, readings = inputs
             cleared = [self._evaluate_guards(reading, incident, plan) for reading in readings]
             attempt = record.new_attempt(incident, plan, self._clock.now())
@@ -82,7 +85,7 @@ class Clearance:
             self._ledger.reserve(incident, attempt)
             return plan, attempt, cleared
 
-        plan, attempt, cleared = await self._decide(read, decide)
+        plan, attempt, cleared = await self._decide_under_lock(read, decide)
         try:
             for cleared_step in cleared:
                 await dry_run_step(self._cluster, cleared_step)
@@ -97,12 +100,12 @@ class Clearance:
         async def read() -> Reading:
             return await self._read_step(cache_reads(self._cluster), incident, plan, step)
 
-        cleared = await self._decide(read, lambda reading: self._evaluate_guards(reading, incident, plan))
+        cleared = await self._decide_under_lock(read, lambda reading: self._evaluate_guards(reading, incident, plan))
         await dry_run_step(self._cluster, cleared)
         return cleared
 
     def expired(self, cleared: Cleared) -> bool:
-        """Return True if the clearance is too old to write with."""
+        """Return True if a step's guard checks are too old and must be repeated before the write."""
         return self._clock.now() - cleared.at > MAX_READ_AGE
 
     async def _read_step(self, snapshot: Cluster, incident: Incident, plan: Plan, step: Step) -> Reading:
@@ -111,8 +114,8 @@ class Clearance:
             snapshot, incident, plan, step, self._operator_namespace, self._history, with_config=with_config
         )
 
-    async def _decide(self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
-        """Read the inputs, then decide under the gate. Read again if they went stale while waiting."""
+    async def _decide_under_lock(self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
+        """Call ``read``, then ``decide`` while holding the lock. Read again if the inputs went stale meanwhile."""
         while True:
             inputs, read_at = await read(), self._clock.now()
             async with self._gate:

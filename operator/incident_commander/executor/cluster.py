@@ -39,6 +39,7 @@ class _LeaderOnlyCluster:
         return partial(self._call, method, name in _WRITES) if name in _WRITES or name == "get" else method
 
     async def _call(self, method: Any, is_write: bool, *args: Any, **options: Any) -> Any:
+        """Forward an API call, refusing writes without the Lease and passing Incident responses to the callback."""
         if is_write and not options.get("dry_run") and not self._held():
             raise Unavailable("write refused: the executor no longer holds its Lease", reason="NotInCharge")
         response = await method(*args, **options)
@@ -57,6 +58,7 @@ class _CachingCluster:
         return partial(self._call_once, name, method) if name in _READS else method
 
     async def _call_once(self, name: str, method: Any, *args: Any, **options: Any) -> Any:
+        """Forward an API call, sharing one response among all calls with the same arguments."""
         key = (name, args, tuple(sorted(options.items())))
         if key not in self._responses:
             self._responses[key] = asyncio.ensure_future(method(*args, **options))

@@ -85,7 +85,7 @@ class Ledger:
                     if is_relevant_attempt(past, self._clock.now()) and all(
                         entry.attempt.id != past.attempt.id for entry in known
                     ):
-                        self._put(past.incident_uid, [*known, past])
+                        self._set_attempts(past.incident_uid, [*known, past])
 
     def history(self) -> list[PastAttempt]:
         """Return the attempts that are still relevant to guards, and evict the rest."""
@@ -96,21 +96,21 @@ class Ledger:
         return [past for known in self._attempts.values() for past in known]
 
     def note(self, incident: Object) -> None:
-        """Replace an Incident's entries with those in its freshly read JSON."""
+        """Update the attempt history from a freshly read Incident, replacing its earlier entries."""
         attempts, _ = past_attempts(incident)
-        self._put(fields.text(incident, "metadata", "uid"), attempts)
+        self._set_attempts(fields.text(incident, "metadata", "uid"), attempts)
 
     def reserve(self, incident: Incident, attempt: Attempt) -> None:
         """Reserve the target and a concurrency slot until ``note`` records the stored attempt."""
         uid = incident.metadata.uid
         self.release(incident, attempt)
         reservation = PastAttempt(uid, incident.key, incident.status.phase.terminal, compact_attempt(attempt.to_json()))
-        self._put(uid, [*self._attempts.get(uid, ()), reservation])
+        self._set_attempts(uid, [*self._attempts.get(uid, ()), reservation])
 
     def release(self, incident: Incident, attempt: Attempt) -> None:
         """Release the reservation of an attempt that was not stored."""
         uid = incident.metadata.uid
-        self._put(uid, [past for past in self._attempts.get(uid, ()) if past.attempt.id != attempt.id])
+        self._set_attempts(uid, [past for past in self._attempts.get(uid, ()) if past.attempt.id != attempt.id])
 
     def gone(self, incident: str) -> None:
         """Mark the attempts of a deleted Incident (``namespace/name``) as terminal."""
@@ -147,6 +147,7 @@ class Ledger:
                 return
 
     async def _store(self, text: str) -> None:
+        """Write the serialised attempt history to its ConfigMap, creating it if necessary."""
         body: Object = {"data": {"attempts": text}}
         patch = (kinds.CONFIG_MAP, self._namespace, ATTEMPTS_CONFIG_MAP, body)
         try:
@@ -159,12 +160,14 @@ class Ledger:
                 return await self._store(text)
 
     def _mark_terminal(self, uid: str) -> None:
+        """Mark an Incident's attempts as terminal, deferring the update while the history is being reloaded."""
         if self._finished_during_load is not None:
             self._finished_during_load.add(uid)  # its attempts may not be read yet
         else:
-            self._put(uid, [replace(past, terminal=True) for past in self._attempts.get(uid, ())])
+            self._set_attempts(uid, [replace(past, terminal=True) for past in self._attempts.get(uid, ())])
 
-    def _put(self, uid: str, attempts: list[PastAttempt]) -> None:
+    def _set_attempts(self, uid: str, attempts: list[PastAttempt]) -> None:
+        """Replace an Incident's attempts in the history, preserving the update across a concurrent reload."""
         if self._finished_during_load is not None:
             self._updated_during_load[uid] = attempts
         if attempts == self._attempts.get(uid, []):

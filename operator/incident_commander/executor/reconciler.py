@@ -107,7 +107,7 @@ class Executor:
             return None
 
     async def keep_ledger(self) -> float:
-        """Load the ledger once per leadership term, save any changes, and return the seconds until the next call."""
+        """Load the attempt history once per leadership term, save changes, and return the next delay in seconds."""
         await self._ensure_ledger_loaded()
         await self.ledger.save()
         return LEDGER_SAVE_SECONDS
@@ -122,6 +122,7 @@ class Executor:
                 self._loaded_term = term
 
     async def _execute(self, incident: Incident) -> float | None:
+        """Start or resume the Incident's plan, and return the requeue delay in seconds, if any."""
         attempt = record.attempt_of(incident)
         if attempt is not None and attempt.outcome is not StepOutcome.INTENDED:
             return None
@@ -154,12 +155,12 @@ class Executor:
         except Conflict:
             self.ledger.release(incident, attempt)
             return 0.0
-        async with self._targets.hold(_targets(attempt)):
+        async with self._targets.hold(_list_lock_names(attempt)):
             return await self._step_writer.carry_out(stored, plan, attempt, cleared[0])
 
     async def _resume(self, incident: Incident, attempt: Attempt) -> float | None:
         """Resume an attempt whose intent was stored by this process or a previous leader."""
-        async with self._targets.hold(_targets(attempt)):
+        async with self._targets.hold(_list_lock_names(attempt)):
             try:
                 plan = await verify_plan(self._cluster, incident, self._clock.now())
             except Refusal as refusal:
@@ -170,7 +171,7 @@ class Executor:
     async def _undo(self, incident: Incident) -> float | None:
         """Undo the last attempt, waiting only for a concurrent write to the same target."""
         requested_at = self._clock.now()
-        async with self._targets.hold(_targets(*incident.status.execution.attempts[-1:])):
+        async with self._targets.hold(_list_lock_names(*incident.status.execution.attempts[-1:])):
             if self._clock.now() - requested_at > MAX_READ_AGE:
                 return 0.0
             for step in await undo_last_attempt(self._cluster, self._clock, incident):
@@ -201,7 +202,7 @@ class Executor:
         return max(1.0, (deferral.until - now).total_seconds())
 
     async def _refuse(self, incident: Incident, refusal: Refusal, guards: Sequence[GuardResult]) -> float | None:
-        """Record that nothing was done, and why."""
+        """Record in the Incident's status that the plan was refused before any write, and why."""
         now = self._clock.now()
         _log.warning(str(refusal), incident=incident.key, step="check", reason=refusal.reason)
         self._count_denials(guards, "Refused")
@@ -225,6 +226,7 @@ class Executor:
                 self._telemetry.guard_refused(guard.guard, guard.reason, effect)
 
     async def _trip_if_needed(self) -> None:
+        """Trip the cluster's or a namespace's circuit breaker if too many recent attempts failed."""
         namespace, now = self._settings.operator_namespace, self._clock.now()
         state, _ = await read_breaker(self._cluster, namespace)
         if state.tripped:
@@ -235,7 +237,7 @@ class Executor:
             await breaker.trip(self._cluster, namespace, reason, now, scope)
 
 
-def _targets(*attempts: Attempt) -> list[str]:
+def _list_lock_names(*attempts: Attempt) -> list[str]:
     """Return the lock names for the attempts' targets."""
     return [step.target.uid or str(step.target) for attempt in attempts for step in attempt.steps]
 

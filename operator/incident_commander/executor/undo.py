@@ -81,7 +81,7 @@ async def undo_last_attempt(cluster: Cluster, clock: Clock, incident: Incident) 
             finished_at=clock.now(),
         )
         undo_records.append(attempt.steps[index])
-    attempt = _conclude(attempt, clock)
+    attempt = _finish_undo(attempt, clock)
     await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
     return undo_records
 
@@ -161,7 +161,7 @@ async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> Non
             finished_at=clock.now(),
         )
     await journal.store_outcome(
-        cluster, incident, record.with_attempt(incident.status.execution, _conclude(attempt, clock))
+        cluster, incident, record.with_attempt(incident.status.execution, _finish_undo(attempt, clock))
     )
 
 
@@ -178,7 +178,8 @@ def _list_written_steps(attempt: Attempt) -> list[int]:
     return [n for n, step in enumerate(attempt.steps) if step.outcome not in not_applied and step.verb is not Verb.NONE]
 
 
-def _conclude(attempt: Attempt, clock: Clock) -> Attempt:
+def _finish_undo(attempt: Attempt, clock: Clock) -> Attempt:
+    """Return the attempt as UndoFailed if any step's undo failed, otherwise as Undone."""
     failed = [s for s in attempt.steps if s.outcome is StepOutcome.UNDO_FAILED]
     if failed:
         message = "; ".join(f"{s.target}: {s.message}" for s in failed)
@@ -212,6 +213,7 @@ def _check_undone(
 async def _undo_step(
     cluster: Cluster, step: StepRecord, reverted_earlier: bool
 ) -> tuple[StepOutcome, str, str, str | None]:
+    """Undo one step, retrying on conflicts. Return the outcome, reason, message and any external reverter."""
     try:
         ref = written_address(step)
         for _ in range(UNDO_TRIES):

@@ -92,6 +92,7 @@ def _has_crashed_recently(pod: Object, now: datetime) -> bool:
 
 
 def _estimate_pod_removal(given: GuardInput) -> Disruption | Unknown:
+    """Count the controller's ready pods before and after the target pod is removed."""
     pod, siblings = given.target, given.related.get(kinds.POD.resource)
     if siblings is None:
         return Unknown(f"the other pods of the controller of {reference(pod)} could not be read")

@@ -49,6 +49,7 @@ def active_freeze(windows: Sequence[FreezeWindow], now: datetime) -> Frozen | No
 
 
 def _find_active_end(window: FreezeWindow, now: datetime) -> datetime | None:
+    """Return when the freeze window ends, or None if it is inactive. Raises ``ValueError`` if it is invalid."""
     if window.schedule is not None:
         if window.duration_minutes is None:
             raise ValueError(f"freeze window {window.name}: a schedule needs durationMinutes")

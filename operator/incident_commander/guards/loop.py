@@ -43,6 +43,7 @@ def no_loop(given: GuardInput) -> GuardVerdict:
 
 
 def _is_same_fix(given: GuardInput, attempt: Attempt) -> bool:
+    """Return True if a past attempt ran the same Runbook for the same alert or target (see ``no_loop``)."""
     if attempt.runbook != given.plan.runbook:
         return False
     fingerprints = {alert.fingerprint for alert in given.incident.spec.alerts}

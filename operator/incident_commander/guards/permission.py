@@ -26,7 +26,7 @@ def allowed_since(given: GuardInput, target: TargetRef) -> str:
 
 
 def covers(said: str, at: datetime) -> bool:
-    """Return True if the annotation value is at or after ``at``, in whole seconds as `date` prints them."""
+    """Return True if an ``allowed-since`` timestamp is at or after ``at``, in whole seconds as `date` prints."""
     since = fields.parse_moment(said)
     return since is not None and since >= at.replace(microsecond=0)
 

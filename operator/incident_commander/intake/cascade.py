@@ -122,10 +122,12 @@ def _find_reachable(start: Member, members: Mapping[str, Member], needs: Needs) 
 
 
 def _is_local_fault(names: frozenset[str]) -> bool:
+    """Return True if the alert names indicate a fault in the workload itself, not in a dependency."""
     return any(map(_CONCLUSIVE_LOCAL_FAULT.search, names)) or (bool(names) and all(map(_LOCAL_FAULT.search, names)))
 
 
 def _may_cause(cause: Member, effect: Member) -> bool:
+    """Return True if one Incident's alerts and start time make it a plausible cause of the other."""
     if cause.alerts and all(map(_NO_IMPACT.search, cause.alerts)):
         return False
     ahead = effect.began - cause.began

@@ -96,7 +96,7 @@ def decide(
     *,
     take_new: bool = True,
 ) -> Decision:
-    """Return the writes that record or count each of a lane's alerts exactly once.
+    """Return the Incident writes that record or count each alert once, for one correlation key (``lane``).
 
     ``knowns`` are the lane's Incidents and the namespace's storm Incidents, open or terminal. ``truncated`` counts the
     alerts that Alertmanager omitted, by group key. If ``take_new`` is False, previously unseen alerts are left out.
@@ -299,6 +299,7 @@ def _compute_firing_key(alert: Alert, drafts: Sequence[Draft]) -> bytes:
 
 
 def _has_counted_truncated(draft: Draft, group_key: str, count: int) -> bool:
+    """Return True if the draft already includes this ``truncatedAlerts`` count for the Alertmanager group."""
     return draft.omitted.with_truncated(group_key, count) is draft.omitted
 
 

@@ -23,21 +23,24 @@ class Lane:
 
     @classmethod
     def of_target(cls, namespace: str, target: TargetRef) -> Lane:
-        """Return the lane for alerts about one object."""
+        """Return the correlation key that groups the alerts about one object."""
         return cls(namespace, target_hash(target), target)
 
     @classmethod
     def of_labels(cls, namespace: str, labels: Mapping[str, str]) -> Lane:
-        """Return the lane for an alert without a target. Its Alertmanager group does not imply a shared fault."""
+        """Return the correlation key for an alert without a target, based on its labels.
+
+        Its Alertmanager group does not imply a shared fault.
+        """
         return cls(namespace, labels_hash(namespace, labels))
 
     @classmethod
     def of_storm(cls, namespace: str) -> Lane:
-        """Return the lane of the namespace's storm Incident."""
+        """Return the correlation key of the Incident that collects a namespace's alert storm."""
         return cls(namespace, storm_hash(namespace), storm=True)
 
     @property
     def selector(self) -> str:
-        """Label selector of the Incidents that may hold alerts of this lane: its own, and the namespace's storms."""
+        """Label selector for the Incidents with this correlation key and the namespace's alert storm Incidents."""
         hashes = sorted({self.hash, storm_hash(self.namespace)})
         return f"{LABEL_TARGET_HASH} in ({','.join(hashes)})" if len(hashes) > 1 else f"{LABEL_TARGET_HASH}={hashes[0]}"

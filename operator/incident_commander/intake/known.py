@@ -192,6 +192,7 @@ def _is_escalated_and_firing(obj: Object, alerts: Sequence[Any]) -> bool:
 
 
 def _get_explained_end(obj: Object) -> datetime | None:
+    """Return the Incident's finish time if it is an alert storm or has a confident diagnosis, otherwise None."""
     status = fields.mapping(obj, "status")
     if fields.mapping(obj, "spec").get("storm") is True:
         return fields.moment(status, "finishedAt")
@@ -201,7 +202,10 @@ def _get_explained_end(obj: Object) -> datetime | None:
 
 
 def home_of(knowns: Sequence[StoredIncident], lane: str) -> StoredIncident | None:
-    """Return the Incident that counts the lane's truncated alerts: the oldest open, else the oldest escalated."""
+    """Return the oldest open Incident with this correlation key, else the oldest escalated one, or None.
+
+    That Incident counts the alerts that Alertmanager truncated from a notification.
+    """
     candidates = [known for known in knowns if (known.open or known.handed_over) and known.lane == lane]
     return min(candidates, key=lambda known: (not known.open, known.created, known.name), default=None)
 

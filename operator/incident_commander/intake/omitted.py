@@ -29,11 +29,11 @@ class Omitted:
     truncated: Mapping[str, int] = field(default_factory=dict)
 
     def holds(self, key: bytes) -> bool:
-        """Return True if the firing is among the tracked ones."""
+        """Return True if the alert with this deduplication key is already counted as omitted."""
         return key in self.firings
 
     def with_firing(self, key: bytes) -> Omitted:
-        """Return a copy that counts one more firing."""
+        """Return a copy that counts one more omitted alert, identified by its deduplication key."""
         firings = self.firings | {key} if len(self.firings) < MAX_TRACKED_FIRINGS else self.firings
         return replace(self, total=self.total + 1, firings=firings)
 

@@ -121,6 +121,7 @@ def find_alert_targets(alert: Alert) -> Candidates:
 
 
 def _iter_namespaced_refs(labels: Mapping[str, str], namespace: str) -> Iterator[TargetRef]:
+    """Yield the workloads, pod and Service that an alert's labels name, with their likely owners."""
     for label, kind in _WORKLOADS.items():
         if _is_name(name := labels.get(label, "")):
             yield _build_ref(kind, namespace, name)
@@ -138,6 +139,7 @@ def _iter_namespaced_refs(labels: Mapping[str, str], namespace: str) -> Iterator
 
 
 def _guess_targets(labels: Mapping[str, str], namespace: str) -> Iterator[TargetRef]:
+    """Yield possible alert targets from indirect labels, such as a host, application or container name."""
     hosts = [_extract_host(labels.get(concept, "")) for concept in ("instance", "service", "host")]
     if inside := next(filter(None, map(_SERVICE_DNS_NAME.fullmatch, hosts)), None):
         yield _build_ref(kinds.SERVICE, inside[2], inside[1])

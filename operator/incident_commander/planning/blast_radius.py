@@ -83,7 +83,9 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
         for config in situation.config_maps
     }
     edits |= {(kinds.SECRET, name): at for name, at in situation.secret_edits.items()}
-    pending = [source for source, at in edits.items() if at and _is_pending(source, at, replaced, situation)]
+    pending = [
+        source for source, at in edits.items() if at and _is_config_edit_pending(source, at, replaced, situation)
+    ]
     return StepImpact(
         dependants=dependants,
         replaced_pods=replaced[: _count_scaled_down(step, target) or None],
@@ -145,6 +147,7 @@ def explain_pending_config(radius: BlastRadius | None, runbook: Runbook, hypothe
 
 
 def _record_dependant(dependant: Dependant, plan: Plan) -> AffectedWorkload:
+    """Build the plan's entry for an affected workload, including whether it was healthy before the fix."""
     workload, recently = dependant.workload, plan.issued_at - _STABLE_AFTER
     current = (pod for pod in dependant.pods if not pods.terminating(pod) and pods.phase(pod) != "Succeeded")
     return AffectedWorkload(
@@ -183,6 +186,7 @@ def _find_new_backends(step: Step, situation: Situation) -> list[Dependant]:
 
 
 def _removes_pods(step: Step, target: Object) -> bool:
+    """Return True if the step may stop pods: a deletion, eviction, resize, rollout, suspension or scale-down."""
     if step.target.kind == "Pod":
         # An in-place resize may restart containers.
         return step.verb in (Verb.DELETE, Verb.EVICT) or step.subresource == "resize"
@@ -238,7 +242,7 @@ def _find_remaining_edit(config_map: Object, situation: Situation, *, is_reverte
     return max(times[1:] if is_reverted else times, default=None)
 
 
-def _is_pending(source: Source, at: datetime, replaced: Sequence[Object], situation: Situation) -> bool:
+def _is_config_edit_pending(source: Source, at: datetime, replaced: Sequence[Object], situation: Situation) -> bool:
     """Return True if a replaced pod predates an edit that the workload's owner has not rolled out."""
     stale = [pod for pod in replaced if pods.phase(pod) == "Running" and not has_started_since(pod, at)]
     newest = next(iter(revisions(situation.target, situation.related)), None)

@@ -79,8 +79,8 @@ class ValueChange:
     def is_dangling(self, services: Sequence[Object]) -> bool:
         """Return True if the address of one of a namespace's Services became a Service or port that does not exist."""
         old, new = self._find_addresses(self.old, self.new), self._find_addresses(self.new, self.old)
-        return any(_exists(address, services) for address in old) and any(
-            _exists(address, services) is False for address in new
+        return any(_service_offers_address(address, services) for address in old) and any(
+            _service_offers_address(address, services) is False for address in new
         )
 
     def _find_addresses(self, text: str, other: str) -> list[re.Match[str]]:
@@ -120,7 +120,7 @@ def _can_parse(parse: Callable[[str], object], text: str) -> bool:
     return True
 
 
-def _exists(address: re.Match[str], services: Sequence[Object]) -> bool | None:
+def _service_offers_address(address: re.Match[str], services: Sequence[Object]) -> bool | None:
     """Return whether a Service offers the address; None if the address is outside the Services' namespace."""
     name, _, domain = address["host"].removesuffix(".cluster.local").removesuffix(".svc").partition(".")
     if not services or name == "localhost" or domain not in ("", fields.namespace(services[0])):

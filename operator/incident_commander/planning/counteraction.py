@@ -92,6 +92,7 @@ def _parse_amount(value: object) -> Decimal | None:
 
 
 def _find_edited_variable(name: str, situation: Situation) -> str | None:
+    """Describe the edit if the environment variable differs between the last two releases, else return None."""
     values = [
         {read_container_settings(container).get(name) for container in _index_containers(revision.template).values()}
         - {None}

@@ -88,6 +88,7 @@ def _list_terminations(reader_pods: Sequence[Object]) -> list[Object]:
 
 
 def _find_reader(step: Step, situation: Situation) -> Object:
+    """Return the step's named workload if it reads the target ConfigMap, otherwise an empty object."""
     named = {
         f"{reader['kind']}/{fields.name(reader)}": reader for reader in readers(situation.target, situation.related)
     }
@@ -99,6 +100,7 @@ def _changed_fields(step: Step) -> set[str]:
 
 
 def _list_changes(step: Step, target: Object) -> Iterator[ValueChange]:
+    """Yield the old and new value of each setting in the edit that the step reverts."""
     for operation in step.operations:
         key, old, new = operation.path.rpartition("/")[2], decode(operation.value), read(target, operation.path)
         old = withheld.resolve(old, new)  # The step refers to the unchanged lines and variables by digest.

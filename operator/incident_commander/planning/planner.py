@@ -76,7 +76,7 @@ def match_runbooks(
         (hypothesis, runbook)
         for hypothesis in hypotheses
         for runbook in runbooks
-        if runbook.metadata.name not in tried and _matches(incident, hypothesis, runbook, alerts)
+        if runbook.metadata.name not in tried and _runbook_matches(incident, hypothesis, runbook, alerts)
     ]
     return sorted(pairs, key=lambda pair: (-pair[0].confidence, -pair[1].spec.priority, pair[1].metadata.name))
 
@@ -84,7 +84,7 @@ def match_runbooks(
 def targets(
     incident: Incident, hypotheses: Sequence[Hypothesis], runbooks: Sequence[Runbook], tried: Collection[str]
 ) -> list[TargetRef]:
-    """Return the objects whose situations ``candidates`` needs."""
+    """Return the objects that must be read from the cluster before ``candidates`` can derive plans."""
     by_key: dict[str, TargetRef] = {}
     for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
         refs = [
@@ -209,7 +209,8 @@ def merge_verification(plan: VerificationPlan, policy: RemediationPolicy | None)
     return plan.model_copy(update=overrides.model_dump(exclude={"promql"}, exclude_none=True) | {"promql": checks})
 
 
-def _matches(incident: Incident, hypothesis: Hypothesis, runbook: Runbook, alerts: Collection[str]) -> bool:
+def _runbook_matches(incident: Incident, hypothesis: Hypothesis, runbook: Runbook, alerts: Collection[str]) -> bool:
+    """Return True if the cause, confidence, alerts and object kind satisfy the Runbook's ``spec.match``."""
     match, subject = runbook.spec.match, object_of(incident, hypothesis)
     if hypothesis.cause not in match.causes or hypothesis.confidence < match.min_confidence:
         return False
@@ -335,6 +336,7 @@ def _build_evictions(
 
 
 def _resolve_target(incident: Incident, hypothesis: Hypothesis, step: RunbookStep) -> TargetRef | None:
+    """Return the object that a Runbook step's ``on`` field selects, or None if it is unknown."""
     if step.on == "Target":
         return incident.spec.target_ref
     subject = object_of(incident, hypothesis)
@@ -348,6 +350,7 @@ def _resolve_target(incident: Incident, hypothesis: Hypothesis, step: RunbookSte
 
 
 def _require_situation(situations: Situations, ref: TargetRef | None) -> Situation:
+    """Return the state that was read for a target, or raise ``Refusal`` (``NoTarget``, ``TargetNotFound``)."""
     if ref is None:
         raise Refusal("NoTarget", "the diagnosis names no object to act on")
     situation = situations.get(str(ref))

@@ -161,7 +161,10 @@ def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> R
 
 
 def _select_match(policies: Sequence[RemediationPolicy], namespace: str) -> PolicyMatch:
-    """Prefer a match that does not list the namespace: a system namespace must be listed by every policy."""
+    """Choose the ``spec.match`` of a merged policy, preferring one that does not list the namespace.
+
+    A system namespace is only eligible if every policy lists it.
+    """
     return min((p.spec.match for p in policies), key=lambda match: namespace in match.namespaces)
 
 

@@ -42,6 +42,7 @@ def _require_previous_healthy(hypothesis: Hypothesis, situation: Situation) -> N
 
 
 def _require_earlier_served(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require evidence in the diagnosis that an earlier revision had ready pods."""
     if "servedRevision" not in hypothesis.facts:
         raise Refusal(
             "NoRevisionServed",
@@ -73,6 +74,7 @@ def _require_controller(hypothesis: Hypothesis, situation: Situation) -> None:
 
 
 def _require_config_read_at_start(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require that the pods read their configuration only at startup, so that a change needs a restart."""
     if hypothesis.facts.get("configReadAtStart") != "true":
         value = hypothesis.facts.get("configReadAtStart", "unknown")
         raise Refusal(
@@ -118,6 +120,7 @@ def _build_files_refusal(situation: Situation) -> Refusal:
 
 
 def _require_affected_callers(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require that a caller of the workload is affected and that there is no sign of planned maintenance."""
     if "plannedWork" in hypothesis.facts:
         raise Refusal("PlannedWork", f"maintenance may be in progress: {hypothesis.facts['plannedWork']}")
     if "missedBy" not in hypothesis.facts:
@@ -137,6 +140,7 @@ def _require_old_revision_pod(hypothesis: Hypothesis, situation: Situation) -> N
 
 
 def _require_own_pool_exhausted(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require that the workload exhausted its own connection pool or leaks connections."""
     if "true" not in (hypothesis.facts.get("ownPool"), hypothesis.facts.get("leaks")):
         raise Refusal(
             "NotOneCaller",

@@ -63,6 +63,7 @@ def changed_since(step: Step, current: Object) -> str:
 
 
 def _describe_change(current: Step, planned: Step) -> str | None:
+    """Describe how the step's target has changed since planning, or return None."""
     before = {field.path: field.value for field in planned.pre_image}
     for field in current.pre_image:
         if field.path in before and before[field.path] != field.value:

@@ -63,7 +63,7 @@ _STATEFUL = frozenset({"StatefulSet", "PersistentVolumeClaim", "Job", "CronJob"}
 
 
 def stake_of(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> Stake:
-    """Return the class that sets the plan's minimum confidence."""
+    """Classify the plan by its potential harm, which sets the diagnosis confidence that it requires."""
     steps = [step for step in plan.steps if step.verb is not Verb.NONE]
     if any(_is_stateful(situations[str(step.target)].target) for step in steps):
         return STATE

@@ -16,11 +16,12 @@ def wrong_parameters(runbook: Runbook) -> list[str]:
     return [
         f"Runbook {runbook.metadata.name}: spec.steps[{index}].parameters: {problem}"
         for index, step in enumerate(runbook.spec.steps)
-        for problem in _find_problems(step)
+        for problem in _iter_parameter_errors(step)
     ]
 
 
-def _find_problems(step: RunbookStep) -> Iterator[str]:
+def _iter_parameter_errors(step: RunbookStep) -> Iterator[str]:
+    """Yield an error for each unknown or missing parameter of a Runbook step."""
     accepted = _get_accepted_parameters(step)
     if accepted is None:
         known = ", ".join(name for name in ActionName if name not in (step.action, ActionName.ESCALATE))

@@ -63,6 +63,7 @@ class TTLCache(Generic[_K, _V]):
             del self._entries[key]
 
     def _schedule_sweep(self, at: datetime) -> None:
+        """Schedule the eviction of expired entries, unless an earlier one is already scheduled."""
         loop = asyncio.get_running_loop()
         when = loop.time() + max(_MIN_SWEEP_SECONDS, (at - self._now()).total_seconds())
         if self._timer is not None:
@@ -73,6 +74,7 @@ class TTLCache(Generic[_K, _V]):
         self._timer = loop.call_at(when, _call_if_alive, weakref.WeakMethod(self._sweep), context=Context())
 
     def _sweep(self) -> None:
+        """Evict expired entries and schedule the next eviction."""
         self._timer = None
         self.evict_expired()
         if self._entries:

@@ -38,12 +38,15 @@ class Backlog:
         self._task: asyncio.Task[None] | None = None
 
     def begin(self) -> None:
-        """Start reading. Call this after the main list has its resourceVersion, so that no Incident is missed."""
+        """Start listing finished Incidents in the background.
+
+        Call this after the main list has its resourceVersion, so that no Incident is missed.
+        """
         self.end()
-        self._task = asyncio.create_task(self._read(), name="backlog")
+        self._task = asyncio.create_task(self._list_finished_incidents(), name="backlog")
 
     def end(self) -> None:
-        """Stop reading."""
+        """Stop the background listing of finished Incidents."""
         if self._task is not None:
             self._task.cancel()
         self._watched_uids.clear()
@@ -53,7 +56,8 @@ class Backlog:
         if self._task is not None and not self._task.done():
             self._watched_uids.add(fields.text(body, "metadata", "uid"))
 
-    async def _read(self) -> None:
+    async def _list_finished_incidents(self) -> None:
+        """List finished Incidents one phase at a time, retrying after API errors."""
         for phase in PHASES:
             while True:
                 try:
@@ -64,6 +68,7 @@ class Backlog:
                     await asyncio.sleep(AGAIN_SECONDS)
 
     async def _read_phase(self, phase: Phase) -> None:
+        """Deliver the unarchived Incidents in a phase that the watch has not seen, pausing between pages."""
         async for page in self._cluster.pages(INCIDENT, labels=NOT_ARCHIVED, fields=f"status.phase={phase}", size=PAGE):
             for body in page:
                 if fields.text(body, "metadata", "uid") not in self._watched_uids:

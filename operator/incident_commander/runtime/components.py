@@ -203,6 +203,7 @@ def add_gateway(process: Process) -> None:
     web.capture_signals = contextlib.nullcontext  # type: ignore[method-assign,assignment]
 
     async def serve() -> None:
+        """Run the gateway's HTTP server until the process stops, then drain its requests."""
         # Bind here: if the address is in use, uvicorn would exit with a less helpful error.
         serving = asyncio.create_task(web.serve(sockets=[listen(bind)]))
         stopping = asyncio.create_task(process.stop.wait())

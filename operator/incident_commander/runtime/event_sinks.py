@@ -24,14 +24,14 @@ _EXAMPLE = "{type: file, path: /var/lib/incident-commander/events.jsonl}"
 
 def load_sinks(file: Path | None) -> dict[str, Configured[EventSink]]:
     """Return all sinks by name. Raises ``ConfigurationError`` if any is invalid."""
-    return _read(file, parse_sinks) if file is not None else {}
+    return _read_sinks_file(file, parse_sinks) if file is not None else {}
 
 
 def build_usable_sinks(file: Path) -> tuple[dict[str, EventSink], dict[str, str]]:
     """Return the usable sinks and the others' errors, by name. A file-level error has the key ``CONFIG_MAP``."""
     sinks = dict[str, EventSink]()
     try:
-        valid, errors = _read(file, parse_each_sink)
+        valid, errors = _read_sinks_file(file, parse_each_sink)
     except ConfigurationError as error:
         return sinks, {CONFIG_MAP: str(error)}
     for name, entry in valid.items():
@@ -67,7 +67,8 @@ def _parse_entries(document: object) -> dict[str, Configured[EventSink]]:
     return sinks
 
 
-def _read(file: Path, read: Callable[[str], Found]) -> Found:
+def _read_sinks_file(file: Path, read: Callable[[str], Found]) -> Found:
+    """Parse the audit sinks file with ``read``, adding the setting and path to any ``ConfigurationError``."""
     try:
         return read(file.read_text(encoding="utf-8"))
     except (OSError, UnicodeDecodeError) as error:

@@ -74,6 +74,7 @@ class Journaling:
                 await asyncio.wait_for(stop.wait(), pause)
 
     async def _record_changes(self, stop: asyncio.Event) -> None:
+        """Watch cluster objects and write their changes to the journal in batches while this process is leader."""
         await self._store.load()
         self._journal.resume(self._store.known, self._store.until)
         await self._store.alive(self._clock.now())
@@ -93,7 +94,7 @@ class Journaling:
                 now = self._clock.now()
                 pending_since = (pending_since or now) if self._journal.waiting else None
                 if pending_since is not None and now >= max(pending_since + WRITE_DELAY, next_write_at):
-                    await self._write(now)
+                    await self._flush_changes(now)
                     pending_since, next_write_at = (
                         None,
                         max(next_write_at, now - WRITE_BURST * SUSTAINED_WRITE_INTERVAL) + SUSTAINED_WRITE_INTERVAL,
@@ -103,13 +104,14 @@ class Journaling:
                 ):
                     await self._store.alive(now)
             if stop.is_set():
-                await self._write(self._clock.now())
+                await self._flush_changes(self._clock.now())
         finally:
             for task in watches:
                 task.cancel()
             await asyncio.gather(*watches, return_exceptions=True)
 
-    async def _write(self, now: datetime) -> None:
+    async def _flush_changes(self, now: datetime) -> None:
+        """Append the pending changes to the stored journal, requeueing them if the write fails."""
         batch = self._journal.take(now)
         try:
             await self._store.append(batch, now)

@@ -147,6 +147,7 @@ class LeaseHold:
             _log.warning("Lease was not released; it will expire", lease=self._name, error=str(error))
 
     async def _create(self, now: datetime) -> None:
+        """Create and acquire the Lease, unless another candidate created it first."""
         spec = self._build_renewal(now) | {"acquireTime": _format_micro_time(now), "leaseTransitions": 0}
         metadata = self._metadata | {"name": self._name, "namespace": self._namespace}
         try:
@@ -165,6 +166,7 @@ class LeaseHold:
         self._held_until = since + self._times.margin
 
     def _has_expired(self, spec: Object, now: datetime) -> bool:
+        """Return True if no renewal was observed for the Lease's duration. Only the local clock is used."""
         record = (spec.get("holderIdentity"), spec.get("renewTime"))
         if self._observed_holder is None or self._observed_holder[0] != record:
             if self._observed_holder is None or self._observed_holder[0][0] != record[0]:
@@ -176,6 +178,7 @@ class LeaseHold:
         )
 
     def _report_change(self) -> None:
+        """Log and invoke the callback if leadership was gained or lost since the last call."""
         held = self.held()
         if held is not self._reported_held:
             self._reported_held = held

@@ -60,6 +60,7 @@ async def _poll(
     warn: Callable[..., None],
     stop: asyncio.Event,
 ) -> None:
+    """Periodically pass the result of ``read`` to ``show``, or None after an error, until ``stop`` is set."""
     while not stop.is_set():
         try:
             show(await read())

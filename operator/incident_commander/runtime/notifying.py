@@ -99,7 +99,10 @@ class Notifying:
         return frozenset(policy.metadata.name for policy in rules.of(incident))
 
     def settled(self, incident: Incident) -> dict[str, int]:
-        """Return the delivery positions that can advance without sending. Empty until the policies are loaded."""
+        """Return the new timeline position of each destination that has no notification to send for the Incident.
+
+        The result is empty until the notification policies are loaded.
+        """
         rules = self._get_rules()
         return (
             find_idle_cursors(rules, incident, self._deliveries, self._process.clock.now()) if rules is not None else {}

@@ -64,7 +64,7 @@ class OpenIncidents:
         return any(incident.phase in _ACTIVE_PHASES and not incident.grouped for incident in self._open.values())
 
     def show(self) -> None:
-        """Set the gauges."""
+        """Update the Prometheus gauges of open Incidents."""
         now = self._clock.now()
         phases: dict[str, PhaseStats] = {}
         for incident in self._open.values():

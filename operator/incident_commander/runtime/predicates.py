@@ -38,7 +38,7 @@ _MAX_TRACKED_INCIDENTS = 20_000
 
 
 def coordinator_interest(body: Mapping[str, Any]) -> object:
-    """Return the coordinator's inputs: the spec, agent annotations and execution status.
+    """Return the Incident fields whose change triggers the coordinator: spec, agent annotations and execution.
 
     Its own writes requeue themselves. Alerts are reduced to whether all have resolved, because they change several
     times a second in a storm.
@@ -56,7 +56,7 @@ def coordinator_interest(body: Mapping[str, Any]) -> object:
 
 
 def executor_interest(body: Mapping[str, Any]) -> object:
-    """Return the executor's inputs: the phase, the voting round, its attempts and any undo request."""
+    """Return the Incident fields whose change triggers the executor: phase, round, attempts and undo request."""
     status = body.get("status") or {}
     phase = status.get("phase")
     attempts = (status.get("execution") or {}).get("attempts")
@@ -67,7 +67,7 @@ def executor_interest(body: Mapping[str, Any]) -> object:
 
 
 def execution_interest(body: Mapping[str, Any]) -> object:
-    """Return the executor's inputs if the Incident is Executing."""
+    """Return the fields whose change triggers the executor, or None unless the Incident is Executing."""
     return executor_interest(body) if (body.get("status") or {}).get("phase") == Phase.EXECUTING else None
 
 
@@ -100,6 +100,7 @@ def agent_interest(agent: str, role: str, speaks_in: Collection[Phase]) -> Inter
     own_keys = (statement_annotation(agent), vote_annotation(agent))
 
     def interest(body: Mapping[str, Any]) -> object:
+        """Return the Incident fields whose change triggers this agent, or None if it has nothing to do."""
         status = body.get("status") or {}
         phase = status.get("phase")
         if phase != Phase.VOTING and phase not in speaks_in:
@@ -205,6 +206,7 @@ def _is_claimed(body: Mapping[str, Any]) -> bool:
 
 
 def _has_cause_check(status: Mapping[str, Any]) -> bool:
+    """Return True if verification includes the check that the diagnosed cause is gone."""
     checks = (status.get("verification") or {}).get("checks") or []
     return any(check.get("name") == CAUSE_GONE for check in checks)
 

@@ -41,6 +41,7 @@ class _Sender:
     is_valid: bool = False
 
     def validate(self) -> None:
+        """Check the destination's options until they pass once. Raises ``NotDelivered`` if they are invalid."""
         if not self.is_valid:
             try:
                 self.entry.driver.check(self.entry.options)

@@ -63,11 +63,11 @@ class WatchLiveness:
         self._response: aiohttp.ClientResponse | None = None
 
     def asked(self, now: float) -> None:
-        """Record the start of a list or watch request."""
+        """Record when a list or watch request was sent to the API server, to detect a stalled watch."""
         self._last = now
 
     def answered(self, answer: aiohttp.ClientResponse) -> None:
-        """Record the response, which stays open for minutes during a watch."""
+        """Record the API server's response, which stays open for minutes during a watch, to detect a stall."""
         self._response = answer
 
     def lost(self, now: float) -> bool:
@@ -340,6 +340,7 @@ async def connection_info(
     liveness = hearing or WatchLiveness()
 
     async def select(request: aiohttp.ClientRequest, send: _Send) -> aiohttp.ClientResponse:
+        """Add label and field selectors to Kopf's Incident requests, and track them for stall detection."""
         query = request.url.query
         if not request.url.path.endswith(f"/{INCIDENT.plural}"):
             return await send(request)

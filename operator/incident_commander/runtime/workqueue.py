@@ -125,7 +125,7 @@ class WorkQueue:
 
     async def run(self) -> None:
         """Process keys until ``stop`` is called, then finish the reconciles in progress."""
-        await asyncio.gather(*(self._work() for _ in range(self._workers)))
+        await asyncio.gather(*(self._run_worker() for _ in range(self._workers)))
 
     def stop(self) -> None:
         """Stop starting new reconciles."""
@@ -140,7 +140,8 @@ class WorkQueue:
         self._timers.pop(key, None)
         self.add(key)
 
-    async def _work(self) -> None:
+    async def _run_worker(self) -> None:
+        """Reconcile queued keys until stopped, requeueing a key that was added again during its reconcile."""
         while (key := await self._due.get()) is not None and not self._stopping:
             due_at = self._waiting.pop(key)
             self._working[key] = _now()

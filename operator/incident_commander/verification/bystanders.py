@@ -25,7 +25,7 @@ _RECENT_EXIT = timedelta(minutes=2)
 def check_bystanders(
     bystanders: Sequence[AffectedWorkload], objects: Objects, since: datetime, now: datetime, *, omitted: int = 0
 ) -> Check:
-    """Compare each bystander with its state before the write at ``since``.
+    """Check that other workloads affected by the fix (bystanders) have not degraded since its write at ``since``.
 
     Fail triggers an undo, which brings the original outage back. It is therefore reserved for a previously healthy
     reader of a written ConfigMap that has no new release of its own. Any other degradation is Inconclusive.
@@ -73,6 +73,7 @@ def check_new_pods_start(untested_config: Sequence[str], has_new_ready_pod: bool
 def _find_newly_failing(
     own_pods: Sequence[Object], bystander: AffectedWorkload, since: datetime, now: datetime
 ) -> list[Object]:
+    """Return a dependent workload's pods that became unready or recently restarted after the fix at ``since``."""
     # Restarts in the first half of the window may still be effects of the original outage.
     recently = now - min(_RECENT_EXIT, (now - since) / 2)
     last_success = max(

@@ -18,7 +18,7 @@ _SUSPENDABLE_PHASES = frozenset({Phase.PLANNING, Phase.VOTING, Phase.AWAITING_AP
 
 
 def note(view: View) -> Transition | None:
-    """Record a new or released claim. Return None if the status is already up to date.
+    """Record that a user took over or released the Incident. Return None if the status is up to date.
 
     This runs before every other decision and discards a plan that has not started. A running attempt is stopped by the
     executor before its next write, and the coordinator then requests an undo of the partial change.

@@ -51,10 +51,10 @@ def continue_correlation(view: View) -> Transition | None:
     if not grouped:
         if not view.overdue and _is_worth_waiting(view, correlation):
             return draft.done(view.until_deadline(_CORRELATION_POLL_SECONDS))
-        if not is_shared(failure, peers, reverts=_reverts(view)):
+        if not is_shared(failure, peers, reverts=_top_plan_is_revert(view)):
             return None
         draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
-    message = _describe(failure, peers)
+    message = _describe_shared_cause(failure, peers)
     if not any(notifies_for(peer, failure, view.now) for peer in peers):
         if any(peer.escalated and peer.recovered_at is not None for peer in peers):
             message = f"Still failing although another affected workload has recovered. {message}"
@@ -93,25 +93,30 @@ def notifies_for(peer: Failure, own: Failure, now: datetime) -> bool:
 
 
 def _find_peers(correlation: Correlation) -> list[Failure]:
+    """Return the failures of other Incidents that began at about the same time as this one."""
     return [other for other in correlation.others if abs(other.began - correlation.own.began) <= MAX_ONSET_DIFFERENCE]
 
 
 def _is_worth_waiting(view: View, correlation: Correlation) -> bool:
-    return _reverts(view) or bool(correlation.undiagnosed or _find_peers(correlation))
+    """Return True if planning should wait for other Incidents that may reveal a shared cause."""
+    return _top_plan_is_revert(view) or bool(correlation.undiagnosed or _find_peers(correlation))
 
 
-def _reverts(view: View) -> bool:
+def _top_plan_is_revert(view: View) -> bool:
     return view.proposal is not None and any(map(is_revert, view.proposal.plans[:1]))
 
 
 def _reverts_invalid_edit(view: View) -> bool:
-    """Unless the policy overrides user edits, only an invalid edit is reverted without approval."""
+    """Return True if the top proposed plan reverts an edit that is known to be invalid.
+
+    Unless the policy overrides user edits, only an invalid edit is reverted without approval.
+    """
     if view.proposal is None or (view.policy is not None and view.policy.spec.user_edits is UserEdits.OVERRIDE):
         return False
     return any(is_edit_revert(plan) and plan.approval_reason is None for plan in view.proposal.plans[:1])
 
 
-def _describe(failure: Failure, peers: Sequence[Failure]) -> str:
+def _describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:
     common = Counter(host for peer in peers for host in sorted(peer.endpoints & failure.endpoints))
     suspect = common.most_common(1)[0][0][:253] if common else "a common dependency, DNS or the network"
     count = max(1, len({peer.workload for peer in peers}))

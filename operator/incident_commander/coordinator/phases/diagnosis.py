@@ -166,6 +166,7 @@ def plan_again(view: View) -> Transition:
 
 
 def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
+    """Proceed with the first acceptable proposed plan, or escalate if the proposal is missing or invalid."""
     incident = view.incident
     offence = outside_catalogue(view.proposal_envelope, view.outside, view.agents, view.now)
     if offence is not None:

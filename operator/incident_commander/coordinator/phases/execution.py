@@ -89,6 +89,7 @@ def follow(view: View) -> Transition:
 
 
 def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
+    """Replan, close or escalate the Incident, depending on why the executor refused the attempt."""
     message = f"{attempt.reason}: {attempt.message}"
     draft.condition(ConditionType.EXECUTED, False, Reason.GUARD_REFUSED, message)
     draft.tell(Reason.GUARD_REFUSED, message, warning=True)

@@ -62,7 +62,7 @@ class SharedFix:
 
 
 def may_share_fix(incident: Incident, transition: Transition) -> bool:
-    """Return True if a shared fix would alter the transition, so that it is worth searching for one."""
+    """Return True if another Incident's fix for the same cause would alter the transition."""
     before, after = incident.status, transition.status
     if before.phase is after.phase or before.timeline == after.timeline:
         return False
@@ -105,15 +105,16 @@ def find_shared_fix(
 def share_fix(view: View, transition: Transition, fix: SharedFix) -> Transition:
     """Adjust a transition for which ``may_share_fix`` holds: wait for the fix, or name it in the outcome."""
     if transition.status.outcome is Outcome.SELF_HEALED:
-        return _close(view, fix) if fix.applied else transition
+        return _close_after_shared_fix(view, fix) if fix.applied else transition
     if _can_wait(view, fix):
-        return _wait(view, transition, fix)
+        return _wait_for_shared_fix(view, transition, fix)
     if transition.status.phase is Phase.ESCALATED:
         return transition.beginning(f"The alert has not resolved since {fix}.")
     return transition
 
 
 def _can_wait(view: View, fix: SharedFix) -> bool:
+    """Return True if time and voting rounds remain to wait for another Incident's fix."""
     checks = view.observation.checks if view.observation is not None else ()
     healthy = any(check.name == WORKLOAD_HEALTHY and check.result is CheckResult.PASS for check in checks)
     # Waiting returns to Planning, which may open another round.
@@ -122,7 +123,7 @@ def _can_wait(view: View, fix: SharedFix) -> bool:
     return in_time and view.incident.status.consensus.round < max_rounds
 
 
-def _wait(view: View, replaced: Transition, fix: SharedFix) -> Transition:
+def _wait_for_shared_fix(view: View, replaced: Transition, fix: SharedFix) -> Transition:
     """Stay in Planning, keeping the diagnosis and the votes that the replaced transition would have recorded."""
     before, after = view.incident.status, replaced.status
     draft = Draft(view.incident, view.now)
@@ -147,7 +148,7 @@ def _wait(view: View, replaced: Transition, fix: SharedFix) -> Transition:
     return replace(replaced, status=waiting.status, announcements=waiting.announcements, requeue_seconds=_POLL_SECONDS)
 
 
-def _close(view: View, fix: SharedFix) -> Transition:
+def _close_after_shared_fix(view: View, fix: SharedFix) -> Transition:
     message = f"the alert is resolved and the workload is healthy after {fix}; this Incident changed nothing"
     draft = Draft(view.incident, view.now)
     return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.SHARED_FIX, message, resolved=True).done()

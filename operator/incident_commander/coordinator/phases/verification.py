@@ -127,6 +127,7 @@ def _evaluate_relapse(plan: Plan, diagnosis: Diagnosis | None, cause: Check, fai
 
 
 def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
+    """Finish, escalate or roll back the Incident according to the verification result."""
     if verdict.result is CheckResult.PASS:
         draft.condition(ConditionType.VERIFIED, True, Reason.VERIFIED, verdict.message)
         # The outcome's entry lists the individual checks.

@@ -167,6 +167,7 @@ def offence_in(view: View, agent: str, envelope: str) -> Quarantine | None:
 
 
 def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], result: Tally) -> Transition:
+    """Issue the quorum certificate, then request approval, execute or recommend according to the policy."""
     status = view.incident.status
     proof = certificate.issue(
         view.incident.metadata.uid,
@@ -207,6 +208,7 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
 
 
 def _recommend(view: View, draft: Draft, plan: Plan) -> Transition:
+    """Close the Incident with the plan as a recommendation, because no policy allows executing it."""
     no_policy = "no policy matches" if view.incident.spec.target_ref else "no policy applies without a target"
     reason = "the policy's mode is Observe" if view.policy else f"{no_policy}, so only a recommendation is made"
     end = (Phase.CLOSED, Outcome.RECOMMENDED, Reason.RECOMMENDED, f"{reason}: {plan.summary}")
