@@ -8,33 +8,31 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 _TEXT = """
-45 pod
-36 deployment
-34 node
-28 container
-26 cannot
-21 new
-20 kube
-17 failed
-16 error limit set
-15 api since
-14 server service
-12 crash
-11 get memory run start volume
-10 keep meaning ready resource
-9 image killed log restart
-8 address cluster code connection controller data database exit http impact ingress name replica stateful still
-7 application certificate cpu exist file looping never old port release request
-6 every example fail gateway job kubernete longer network pool probe reach reject system two use
-5 answer back changed check client dns exiting host invalid load many map minute mismatch need nginx policy read
-5 refuse refused rollout running shop take time tls version web without write
-4 ago allow already app autoscaler balancer booking claim come config disk exception failing found full group
-4 high hold kubelet label left loop low max moved namespace open order postgre proxy rate reached registry
-4 report secret send sql stay tcp them unschedulable upgrade wait
-3 add ask block class command configuration count create custom default docker edge elasticsearch end exceeded
-3 external first five free header hour instance kafka key lack let local made manager match message metric
-3 misrouted mount net newest outside plugin portal resolve response return revision rule serve started starting
-3 storefront stuck three user verify worker wrong
+48 pod
+36 deployment node
+29 container
+23 new
+21 cannot kube
+16 api error failed set since
+15 limit run
+14 service start
+13 crash server
+12 keep
+11 get volume
+10 memory ready resource therefore
+9 address answer cluster code image killed name refuse restart still
+8 data exist exit ingress replica take
+7 application back certificate connection controller database file http looping never old port probe release
+7 stateful
+6 cpu every example find gateway kubernete log longer minute network pool say system time tls two
+5 ask dns end exiting fail host invalid job left load mismatch namespace nginx policy reach read refused request
+5 rollout send shop version web without write
+4 ago allow already app autoscaler balancer changed check client come count default disk exception first found
+4 group hold hour label loop low many map max need newest open postgre proxy reached registry secret sql stay
+4 tcp them three upgrade use wait work
+3 add another block booking claim class command config configuration create custom docker edge empty five free
+3 full header high kafka kubelet let local made manager metric misrouted mount moved net nobody nothing order
+3 outside plugin portal program rate record report serve storefront stuck user verify want worker
 """
 SHARES: Mapping[str, int] = {
     term: int(share) for share, *usual in map(str.split, _TEXT.strip().splitlines()) for term in usual
