@@ -72,3 +72,7 @@ docs/reports.md:
     runs: tests/unit/cli/test_report.py
   "incident-commander report month -o html --out month.html                 # previous month, all namespaces":
     runs: tests/unit/cli/test_report.py
+docs/api.md:
+  "curl 'http://127.0.0.1:8090/api/v1/incidents?state=attention&limit=10'":
+    runs: tests/unit/gateway/rest/test_lifecycle.py
+    reason: the same routes are called there, in process

@@ -151,7 +151,7 @@ def test_an_autoscaler_without_metrics_says_so() -> None:
     made.more.append(
         {"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": name, "spec": served}
     )
-    assert "asks vendor/agent, which does not have" in made.diagnose().hypotheses[0].facts["remedy"]
+    assert "points to vendor/agent, which lacks" in made.diagnose().hypotheses[0].facts["remedy"]
 
 
 WEB = {"matchLabels": {"app": "web"}}

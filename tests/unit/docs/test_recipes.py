@@ -16,6 +16,7 @@ GENERATED = (
     "charts/incident-commander/README.md",
     "crds/",
     "deploy/",
+    "operator/incident_commander/gateway/rest/recordings/",
     "runbooks/escalate-",
 )
 """By ``make generate`` and ``make manifests``."""
