@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.api.incident import Incident, Outcome, Phase
+from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase
 from incident_commander.api.meta import Model, Timestamp
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.statement import Severity
@@ -45,8 +45,7 @@ def build_summary(incident: Incident) -> IncidentSummary:
     """Build the redacted summary of an Incident."""
     meta, spec, status = incident.metadata, incident.spec, incident.status
     text, tone = verdict(incident)
-    is_left_unfixed = status.outcome is not None and OUTCOMES[status.outcome].applies_no_fix and bool(spec.alerts)
-    is_unresolved = (status.phase is Phase.ESCALATED or is_left_unfixed) and get_outage_end(incident) is None
+    is_unresolved = _is_unresolved(incident)
     summary = IncidentSummary(
         namespace=meta.namespace or "",
         name=meta.name,
@@ -73,3 +72,14 @@ def build_summary(incident: Incident) -> IncidentSummary:
     # Clients address the Incident by these fields, so redaction must not alter them.
     identity = summary.model_dump(include={"namespace", "name", "uid"})
     return redact_for_audience(summary, incident).model_copy(update=identity)
+
+
+def _is_unresolved(incident: Incident) -> bool:
+    """Return True if the operator has finished with the Incident but the outage continues."""
+    alerts, status = incident.spec.alerts, incident.status
+    if status.phase is Phase.CLOSED and status.outcome is Outcome.ROLLED_BACK:
+        # A user undid the fix, so an earlier verification does not show that the target is healthy now.
+        has_recovered = status.problem is not None and status.problem.recovered_at is not None
+        return not has_recovered and any(alert.status is AlertStatus.FIRING for alert in alerts)
+    is_left_unfixed = status.outcome is not None and OUTCOMES[status.outcome].applies_no_fix and bool(alerts)
+    return (status.phase is Phase.ESCALATED or is_left_unfixed) and get_outage_end(incident) is None
