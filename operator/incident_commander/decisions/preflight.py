@@ -40,7 +40,7 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
             raise StaleRequest(f"{ref} was replaced by another object with the same name", _NO_DECISION_NEEDED)
         if changed := next((field for field in step.pre_image if not has_recorded_value(target, field)), None):
             raise StaleRequest(
-                f"{ref} changed since the plan was made: {changed.path} was {changed.value or 'absent'}",
+                f"{ref} changed since the plan was made: {changed.path} was modified",
                 "a new plan is requested within seconds; review and approve that one",
             )
 

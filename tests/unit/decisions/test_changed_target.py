@@ -1,0 +1,19 @@
+"""The refusal of a plan whose target has changed."""
+
+from __future__ import annotations
+
+import pytest
+
+from incident_commander.api.plan import FieldValue
+from incident_commander.decisions.errors import StaleRequest
+from incident_commander.decisions.preflight import check_targets
+from incident_commander.evidence.redaction.outbound import redact
+from tests.unit.cli.stage import PLAN, Stage
+
+
+async def test_the_refusal_names_the_field_without_its_value() -> None:
+    field = FieldValue(path="/spec/template/spec/containers/0/env/0/value", value='"hunter2secret"')
+    plan = PLAN.model_copy(update={"steps": [PLAN.steps[0].model_copy(update={"pre_image": [field]})]})
+    with pytest.raises(StaleRequest, match=field.path) as refusal:
+        await check_targets(Stage.of().cluster, plan)
+    assert "hunter2secret" not in redact(str(refusal.value))
