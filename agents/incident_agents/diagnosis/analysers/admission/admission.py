@@ -88,6 +88,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, workload: Workload, citations: list[Citation], reason: _Reason) -> Finding:
+    """Build the finding for a workload whose pods the API server rejects."""
     evidence = list(citations)
     if reason.cause is Cause.SERVICE_ACCOUNT_MISSING and workload.kind != "Pod":
         evidence.append(citing.of_object(workload.object, "spec.template.spec.serviceAccountName"))
@@ -105,6 +106,7 @@ def _build_finding(case: Case, workload: Workload, citations: list[Citation], re
 
 
 def _classify_rejection(case: Case, workload: Workload, refusal: Refusal) -> _Reason | None:
+    """Map the API server's pod rejection message to a cause and confidence."""
     message = clean_line(refusal.message)
     if (account := _ACCOUNT_NOT_FOUND.search(message)) is not None:
         name = account["name"].rsplit("/", 1)[-1]

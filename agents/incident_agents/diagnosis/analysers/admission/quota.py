@@ -53,6 +53,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, workload: Workload, message: str, citation: Citation) -> Finding | None:
+    """Build the finding for a ResourceQuota rejection, or return None for any other message."""
     exceeded, unspecified = _EXCEEDED.search(message), _UNSPECIFIED.search(message)
     match = exceeded or unspecified
     if match is None:

@@ -58,6 +58,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _find_failed_calls(case: Case) -> Iterator[_FailedCall]:
+    """Yield the failed admission webhook calls in pod rejections and custom resource statuses."""
     for workload in case.workloads:
         for refusal in refusals(case, workload):
             if (failure := failed_call(refusal.message)) is not None:
@@ -82,6 +83,7 @@ def _find_configuration(case: Case, webhook: str) -> Object | None:
 def _build_finding(
     case: Case, calls: Sequence[_FailedCall], backend: Workload | None, configuration: Object | None
 ) -> Finding:
+    """Build the finding for an admission webhook whose failures block other objects."""
     call, refs = calls[0], [*dict.fromkeys(failure.ref for failure in calls)]
     refused = list({failure.refused.ref: failure.refused for failure in calls if failure.refused is not None}.values())
     unready_nodes = [
@@ -151,6 +153,7 @@ def _find_deadlocked_workload(
 def _choose_remedy(
     call: _FailedCall, backend: Workload | None, configuration: Object | None, deadlocked: Workload | None
 ) -> str:
+    """Return advice for a failing webhook, based on its error and whether it blocks its own pods."""
     service = f"Service {call.service[1]} in namespace {call.service[0]}"
     delete_command = ""
     if configuration is not None:

@@ -247,6 +247,7 @@ _NO_REQUEST = re.compile(
 
 
 def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str, object]) -> Finding:
+    """Build the finding for an HPA condition that prevents scaling."""
     reason = clean_line(fields.text(condition, "reason"))[:256]
     message = fields.text(condition, "message")
     scaled = case.topology.scale_target(hpa)

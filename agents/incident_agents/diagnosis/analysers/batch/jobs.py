@@ -182,6 +182,7 @@ def _count_failed_pods(job: Object) -> int:
 
 
 def _check_failed_runs(case: Case, cron_job: Object) -> Finding | None:
+    """Return a finding if the CronJob's latest Jobs failed or are retrying failed pods."""
     # Ignore retained Jobs that failed before the last successful run.
     last_success = fields.moment(cron_job, "status", "lastSuccessfulTime")
     owned = [
@@ -293,6 +294,7 @@ def _cite_last_success(cron_job: Object) -> list[Citation]:
 
 
 def _check_failed_job(case: Case, job: Object) -> Finding | None:
+    """Return a finding for an incomplete Job that failed or has failed pods."""
     if fields.condition(job, "Complete").get("status") == "True" or not (
         has_job_failed(job) or _count_failed_pods(job)
     ):
@@ -376,6 +378,7 @@ def _iter_failed_containers(pod: Object) -> Iterator[tuple[str, str, dict[str, A
 
 
 def _describe_failure(case: Case, job: Object) -> tuple[str, list[Citation]]:
+    """Return a Job's failure reason and the evidence for it."""
     evidence: list[Citation] = []
     events = case.events(job, "BackoffLimitExceeded", "DeadlineExceeded")[:1]
     event_reason = fields.text(events[0], "reason") if events else ""

@@ -73,6 +73,7 @@ def _count_occurrences(events: Iterator[Object] | Sequence[Object]) -> int:
 
 
 def _build_reverted_finding(case: Case, hpa: Object, scaled: Object, conflict: _ScalingConflict) -> Finding:
+    """Build the finding for an HPA whose scaling another controller keeps reverting."""
     manager, remedy, application = _identify_replica_manager(case, scaled)
     short = f"{fields.text(scaled, 'kind')}/{fields.name(scaled)}"
     return build_object_finding(

@@ -214,6 +214,7 @@ def _get_series_key(obj: Object) -> tuple[str, str, str]:
 
 
 def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: dict[str, Object]) -> Finding:
+    """Build one finding for the status problems of a custom resource and its related objects."""
     problems = [pair for obj in sorted(objects, key=lambda o: o is root) for pair in _collect_problems(case, obj)]
     problems.sort(key=lambda pair: (pair[0].summary, not pair[0].known))
     distinct = _deduplicate([remark for remark, _ in problems])
@@ -335,6 +336,7 @@ def _get_host_fact(obj: Object) -> dict[str, str]:
 
 
 def _score_confidence(case: Case, affected: Sequence[Object], problems: Sequence[StatusProblem]) -> int:
+    """Score a custom resource's failure by its impact: alerts, affected workloads or none."""
     owners = (owner(case, obj) for obj in affected)
     if any(obj is not None and find_alert_for(case, obj) is not None for obj in (*affected, *owners)):
         return _ALERTED_CONFIDENCE

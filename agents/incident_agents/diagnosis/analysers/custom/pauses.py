@@ -77,6 +77,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _detect_pause(obj: Object) -> _Pause | None:
+    """Return the field or annotation that pauses the object's reconciliation, if any."""
     for field in _PAUSE_FIELDS:
         if fields.flag(obj, "spec", field):
             return _Pause(f"spec.{field}", f"spec.{field}: true", False)

@@ -155,6 +155,7 @@ def _iter_status_items(status: Object) -> Iterator[tuple[str, Object]]:
 
 
 def _parse_conditions(status: Object, base_path: str, generation: int | None) -> Iterator[StatusProblem]:
+    """Yield the status conditions that report a problem, skipping stale and informational ones."""
     for n, condition in enumerate(fields.items(status, "conditions")[:_MAX_PARTS]):
         type_, reason, message = (fields.text(condition, key) for key in ("type", "reason", "message"))
         # Contour nests a list of errors in the condition.

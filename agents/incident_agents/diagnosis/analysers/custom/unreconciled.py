@@ -90,6 +90,7 @@ def _expects_status(obj: Object) -> bool:
 def _explain_missing_status(
     case: Case, obj: Object, *, peers_have_status: bool
 ) -> tuple[int, str, str, Workload | None] | None:
+    """Return (confidence, reason, remedy, controller) for a custom resource that has no status."""
     group, namespace = fields.text(obj, "apiVersion").partition("/")[0], fields.namespace(obj)
     controllers = find_resource_controllers(case, obj)
     if not controllers:
@@ -145,6 +146,7 @@ def _get_watched_namespaces(workload: Workload) -> set[str]:
 def _build_finding(
     case: Case, obj: Object, confidence: int, reason: str, remedy: str, controller: Workload | None
 ) -> Finding:
+    """Build the finding for a custom resource that no controller reconciles."""
     kind, name = fields.text(obj, "kind"), fields.name(obj)
     return build_object_finding(
         Cause.CUSTOM_RESOURCE_FAILED,

@@ -70,6 +70,7 @@ def _get_settings(template: Object) -> dict[str, str]:
 
 
 def _build_finding(workload: Workload, key: str, rollouts: int) -> Finding:
+    """Build the finding for repeated rollouts that differ only in the pod template setting ``key``."""
     value = _get_settings(workload.revisions[0].template).get(key, "")
     source = _SOURCE.search(value)
     trigger = (source["only"] or f"{source['kind']} {source['name']}") if source is not None else ""

@@ -108,6 +108,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, signals: list[_Signal]) -> Finding:
+    """Build the finding for a failing node component. The first signal is the strongest."""
     strongest = signals[0]
     node, name = strongest.node, fields.name(strongest.node)
     facts = {"node": name, "reason": strongest.detail}

@@ -73,6 +73,7 @@ def find_failing_controllers(case: Case) -> Iterator[Finding]:
 
 
 def _find_waits(case: Case) -> Iterator[_Wait]:
+    """Yield what may be waiting for a cluster controller, such as nodes, volumes and load balancers."""
     pending = [(w, pod) for w, pod in case.sick if pods.phase(pod) == "Pending"]
     unscheduled = tuple({w.ref: w for w, pod in pending if not fields.text(pod, "spec", "nodeName")}.values())
     for node in case.evidence.of(kinds.NODE):
@@ -157,6 +158,7 @@ def _find_controller_error(case: Case, workload: Workload, min_count: int) -> _C
 
 
 def _build_finding(case: Case, workload: Workload, error: _ControllerError, waits: Sequence[_Wait]) -> Finding:
+    """Build the finding for a controller that logs an error while other objects wait for it."""
     pod = next(pod for pod in workload.living if fields.name(pod) == error.log.pod)
     secrets = _list_secrets(workload)
     remedy = Remedy.of(error.advice["remedy"])

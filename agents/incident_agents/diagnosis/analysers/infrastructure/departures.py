@@ -56,6 +56,7 @@ def _is_starting_normally(case: Case, pod: Object) -> bool:
 
 
 def _explain_pod_removal(case: Case, workload: Workload, pod: Object) -> Finding | None:
+    """Return a finding if the pod was removed by a node scale-down or shutdown."""
     name, host = fields.name(pod), fields.text(pod, "spec", "nodeName")
     node, reason = f"node {host}" if host else "node", fields.text(pod, "status", "reason")
     if events := case.events(pod, _SCALE_DOWN_REASON):

@@ -98,6 +98,7 @@ def _match_fault(alert: Alert) -> _Fault | None:
 
 
 def _build_finding(case: Case, node: Object, fault: _Fault, alert: Alert) -> Finding:
+    """Build the finding for an alert about a node. Early warnings get a lower confidence."""
     name = fields.name(node)
     used = _PERCENT.search(" ".join(alert.annotations.values())) if fault.resource else None
     is_early_warning = used is not None and float(used[1]) < _EXHAUSTED_PERCENT

@@ -157,6 +157,7 @@ def _quote_first(citations: Mapping[tuple[str, str], Citation]) -> str:
 
 
 def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Citation]) -> Finding:
+    """Build the finding for a known kernel, kubelet or runtime error on a node."""
     name, cause = fields.name(node), error.cause or Cause.NODE_FAULTY
     workloads = [case.by_ref[ref] for ref in sorted(workloads_by_node(case).get(reference(node), ()))]
     affected = {w.ref for workload in workloads for w in find_affected_workloads(case, workload)}
@@ -258,6 +259,7 @@ def _check_conditions(case: Case, node: Object) -> Iterator[Finding]:
 
 
 def _scan_daemon_logs(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
+    """Yield the known node errors in the logs of host-network DaemonSets."""
     for workload in case.workloads:
         if workload.kind != "DaemonSet":
             continue

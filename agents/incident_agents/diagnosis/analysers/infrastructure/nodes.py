@@ -64,6 +64,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: str, confidence: int) -> Finding:
+    """Build the finding for the unhealthy node condition ``type_``."""
     conditions = fields.items(node, "status", "conditions")
     index = next(n for n, c in enumerate(conditions) if c.get("type") == type_)
     name, reason = fields.name(node), clean_line(fields.text(conditions[index], "reason"))[:200]

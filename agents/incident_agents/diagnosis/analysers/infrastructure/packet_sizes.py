@@ -45,6 +45,7 @@ def find_mtu_mismatches(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, node: Object, max_payload: int, evidence: list[Citation]) -> Finding:
+    """Build the finding for a node whose MTU exceeds the path MTU to other nodes."""
     name, path_mtu = fields.name(node), max_payload + _HEADER_BYTES
     workloads = [case.by_ref[ref] for ref in sorted(workloads_by_node(case).get(reference(node), ()))]
     affected = {w.ref for workload in workloads for w in find_affected_workloads(case, workload)}

@@ -83,6 +83,7 @@ def _get_node_names(workload: Workload) -> set[str]:
 def _record_error(
     case: Case, failures: _NodeFailures, workload: Workload, service: Object, error: LoggedConnectionError
 ) -> None:
+    """Add a DNS or connection error for a Service to the node's failures; ignore other errors."""
     if error.of_name or _LOOKUP.search(error.line):
         by_service = failures.unresolved
     elif _CONNECTION_FAILED.search(error.line) and (
@@ -127,6 +128,7 @@ def _score_confidence(case: Case, failures: _NodeFailures) -> int:
 
 
 def _build_finding(case: Case, node: Object, failures: _NodeFailures, confidence: int) -> Finding:
+    """Build the finding for a node from which healthy Services are unreachable."""
     services = sorted({ref.rsplit("/", 1)[-1] for ref in (*failures.unresolved, *failures.unreachable)})
     errors = [
         group[-1]

@@ -91,6 +91,7 @@ def find_removed_workloads(case: Case) -> Iterator[Finding]:
 
 
 def _find_repeated_evictions(case: Case) -> Iterator[Finding]:
+    """Yield a finding for each workload whose pods a controller keeps evicting."""
     evictions = [(w, e) for e in case.evidence.of(kinds.EVENT) if (w := _find_evicted_workload(case, e)) is not None]
     for group in group_by(evictions, lambda pair: pair[0].ref).values():
         workload, pod_events = group[0][0], [event for _, event in group]
@@ -206,6 +207,7 @@ def _find_deletion(case: Case, namespace: str, names: Sequence[str]) -> _Deletio
 
 
 def _search_events(case: Case, namespace: str, names: Sequence[str]) -> _Deletion | None:
+    """Return the deletion of a named workload by a third-party controller, from recent Events."""
     for kind in _KINDS:
         for event in case.evidence.of(kinds.EVENT):
             involved = fields.mapping(event, "involvedObject")
@@ -266,6 +268,7 @@ def _infer_from_killed_pods(case: Case, namespace: str, names: Sequence[str]) ->
 
 
 def _build_deletion_finding(case: Case, service: Object, deletion: _Deletion) -> Finding:
+    """Build the finding for a deleted workload that a Service still selects."""
     namespace, name = fields.namespace(service), deletion.name
     ref = TargetRef(api_version=_KINDS[deletion.kind], kind=deletion.kind, namespace=namespace, name=name)
     action = f"was deleted by {deletion.remover}" if deletion.remover else "was deleted"

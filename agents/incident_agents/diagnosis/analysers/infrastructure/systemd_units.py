@@ -41,6 +41,7 @@ def find_stopped_units(case: Case) -> Iterator[Unit]:
 
 
 def _parse_status(note: Note, nodes: dict[str, Object]) -> Unit | None:
+    """Parse the unit, node and state from ``systemctl status`` output. Disabled units are ignored."""
     unit = node = state = None
     cited: list[Citation] = []
     for line in note.lines[:_HEADER_LINES]:

@@ -83,6 +83,7 @@ def _get_node_name(case: Case, finding: Finding) -> str:
 
 
 def _reattribute(case: Case, finding: Finding, name: str, affected_count: int) -> Finding:
+    """Attribute a resource exhaustion finding to node ``name`` or to its largest consumer, if either fits."""
     node = case.find(kinds.NODE, "", name) or {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}}
     resource = finding.facts["resource"]
     zombies = _find_zombies(case, node) if resource == "threads" else None
@@ -111,6 +112,7 @@ def _reattribute(case: Case, finding: Finding, name: str, affected_count: int) -
 
 
 def _choose_remedy(node: str, workload: Workload | None, *, has_zombies: bool) -> str:
+    """Return advice for a process that exhausts a node's resources."""
     consumer = (
         f"{workload.short} in {workload.namespace}"
         if workload is not None
@@ -130,6 +132,7 @@ def _choose_remedy(node: str, workload: Workload | None, *, has_zombies: bool) -
 
 
 def _find_top_consumer(case: Case, node: str, resource: str, zombies: _Consumer | None) -> _Consumer | None:
+    """Return the pod that dominates the node's usage of a resource, according to metrics."""
     node_pods = {(fields.namespace(p), fields.name(p)): p for p in case.evidence.of(kinds.POD) if _is_on(p, node)}
     for metric in _METRICS[resource]:
         rows = [

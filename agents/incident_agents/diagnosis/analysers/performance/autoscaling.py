@@ -109,6 +109,7 @@ def _was_healthy_until(case: Case, workload: Workload, moment: datetime) -> bool
 
 
 def _build_finding(case: Case, hpa: Object, max_replicas: int, current: int) -> Finding:
+    """Build the finding for an HPA at its maximum replica count."""
     usage_ratio = _max_usage_ratio(hpa)
     above_target = usage_ratio >= _TOLERANCE_RATIO if usage_ratio is not None else None
     # With minReplicas equal to maxReplicas, running at the maximum is intentional.

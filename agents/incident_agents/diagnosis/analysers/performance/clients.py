@@ -103,6 +103,7 @@ def _check_scaled_up_clients(case: Case) -> Iterator[Finding]:
 
 
 def _check_flood(case: Case, workload: Workload, rise: _RateIncrease | None) -> Iterator[Finding]:
+    """Yield a finding if one client sends most of the workload's increased traffic."""
     counts, lines = _count_requests(case, workload)
     total = sum(counts.values())
     if total < _MIN_REQUESTS:

@@ -55,6 +55,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterator[Finding]:
+    """Check a workload's metrics for increased CPU usage or throttling."""
     workload = case.by_ref.get(subject)
     if workload is None:
         return

@@ -46,6 +46,7 @@ def _find_cross_namespace_service(case: Case, workload: Workload, host: str) -> 
 
 
 def _build_finding(case: Case, workload: Workload, error: LoggedConnectionError, service: Object) -> Finding:
+    """Build the finding for a server that advertises a name that its client's namespace cannot resolve."""
     host, namespace = error.address.host, fields.namespace(service)
     fqdn = f"{host}.{namespace}.svc.cluster.local"
     return build_workload_finding(

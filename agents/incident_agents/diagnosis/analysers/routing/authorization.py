@@ -114,6 +114,7 @@ def _get_creation_time(policy: Object) -> float:
 
 
 def _build_finding(case: Case, denials: Sequence[_Denial]) -> Finding:
+    """Build the finding for requests denied by a service mesh authorization policy."""
     policy, workloads = denials[0].policy, [denial.workload for denial in denials]
     names = ", ".join(workload.name for workload in workloads[:3])
     confidence = _CONFIDENCE if any(denial.has_impact for denial in denials) else _NO_IMPACT_CONFIDENCE

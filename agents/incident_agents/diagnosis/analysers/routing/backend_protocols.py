@@ -107,6 +107,7 @@ def find_backend_protocol_mismatches(case: Case) -> Iterator[Finding]:
 def _read_ingress_upstream(
     controller: _Controller, ingress: Object, service: Object, service_port: int | str
 ) -> _UpstreamProtocol:
+    """Return the protocol that an Ingress uses for a backend, with instructions for changing it."""
     annotated = service if controller.on_service else ingress
     location = f"on {fields.text(annotated, 'kind')} {fields.name(annotated)}"
     changes = {
@@ -177,6 +178,7 @@ def _get_annotations(obj: Object) -> dict[str, str]:
 def _resolve_protocol(
     controller: _Controller, ingress: Object, service: Object, service_port: int | str
 ) -> Protocol | None:
+    """Return the backend protocol from annotations or the controller's default; None if unrecognised."""
     annotation_map = (
         _get_annotations(service) if controller.on_service else _get_annotations(service) | _get_annotations(ingress)
     )
@@ -192,6 +194,7 @@ def _resolve_protocol(
 def _check_backend(
     case: Case, route: Object, upstream: _UpstreamProtocol, service: Object, service_port: int | str
 ) -> Iterator[Finding]:
+    """Yield a finding if requests fail because a route and its backend use different protocols."""
     backend = find_service_backend(case, service)
     if backend is None or not backend.ready:
         return

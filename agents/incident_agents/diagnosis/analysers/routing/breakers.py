@@ -88,6 +88,7 @@ def _identify_dependency(case: Case, workload: Workload, line: str, hosts: list[
 def _build_finding(
     case: Case, workload: Workload, failing: CallFailure, service: Object | None, name: str, quote: tuple[Log, str]
 ) -> Finding:
+    """Build the finding for a dependency that the workload's log reports as slow or down."""
     backend = find_service_backend(case, service)
     unhealthy = case.sick_of(workload)
     base = build_workload_finding(

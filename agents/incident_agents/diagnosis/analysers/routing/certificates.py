@@ -139,6 +139,7 @@ def _report_missing_secret(ingress: Object, index: int, name: str, hosts: list[s
 
 
 def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -> Finding:
+    """Build the finding for a TLS certificate rejected for its expiry, host name or issuer."""
     line = lines[-1][1]
     problem = next((name for name, pattern in _PROBLEMS if pattern.search(line)), "Authority")
     unhealthy = case.sick_of(workload)

@@ -82,6 +82,7 @@ def _has_conflict(case: Case, newer: _Claim, older: _Claim) -> bool:
 
 
 def _build_finding(case: Case, newer: _Claim, older: _Claim) -> Finding:
+    """Build the finding for two routes that compete for the same host and path."""
     services = [case.find(kinds.SERVICE, fields.namespace(c.route), c.service) for c in (newer, older)]
     backends = [find_service_backend(case, service) for service in services if service is not None]
     alerting = {workload.ref for _, workload in find_workload_alerts(case)}
@@ -117,6 +118,7 @@ def _build_finding(case: Case, newer: _Claim, older: _Claim) -> Finding:
 
 
 def _list_ingress_claims(case: Case) -> Iterator[_Claim]:
+    """Yield the host and path of each Ingress rule, excluding canary Ingresses."""
     for ingress in case.evidence.of(kinds.INGRESS):
         annotation_map = fields.strings(ingress, "metadata", "annotations")
         if annotation_map.get(_CANARY) == "true":
@@ -134,6 +136,7 @@ def _list_ingress_claims(case: Case) -> Iterator[_Claim]:
 
 
 def _list_route_claims(case: Case) -> Iterator[_Claim]:
+    """Yield the host and path of each HTTPRoute rule that matches on the path alone."""
     for route in case.evidence.of(kinds.HTTP_ROUTE):
         namespace = fields.namespace(route)
         parents = [

@@ -152,6 +152,7 @@ def _report_cross_namespace(case: Case, obj: Object, entry: Reference, path: str
 
 
 def _report_missing(case: Case, obj: Object, entry: Reference, path: str, name: str, existing: list[Object]) -> Finding:
+    """Build the finding for a reference to a missing object, suggesting the closest existing name."""
     namespace = fields.namespace(obj)
     closest = nearest(
         name, [fields.name(candidate) for candidate in existing if fields.namespace(candidate) == namespace]

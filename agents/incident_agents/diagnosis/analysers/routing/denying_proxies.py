@@ -39,6 +39,7 @@ def _find_workload_by_ip(case: Case, address: str) -> Workload | None:
 
 
 def _build_finding(proxy: Workload, caller: Workload, host: str, citations: list[Citation]) -> Finding:
+    """Build the finding for a forward proxy that denies a client's requests."""
     denial = f"the HTTP proxy {proxy.name} denies requests from {caller.short} to {host}"
     names = [
         fields.text(container, "name")

@@ -121,6 +121,7 @@ def _find_errors_mentioning(case: Case, workload: Workload, name: str) -> Iterat
 
 
 def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependency]:
+    """Return the in-cluster dependencies in the workload's errors and, if unhealthy, its configuration."""
     dependencies: dict[str, _Dependency] = {}
     for error in case.complaints[workload.ref]:
         service = case.service_at(error.address, workload.namespace)
@@ -139,6 +140,7 @@ def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependen
 
 
 def _build_finding(case: Case, workload: Workload, dependency: _Dependency) -> Finding | None:
+    """Build the finding for an unreachable dependency, or return None if the evidence does not support it."""
     unhealthy = case.sick_of(workload)
     confidence, reason = _assess_dependency(case, workload, dependency, unhealthy)
     if confidence == 0:
@@ -173,6 +175,7 @@ def _find_workload_by_host(case: Case, workload: Workload, dependency: _Dependen
 def _assess_dependency(
     case: Case, workload: Workload, dependency: _Dependency, unhealthy: list[Object]
 ) -> tuple[int, str]:
+    """Return the confidence that the dependency is down, and the reason. Zero means no finding."""
     service, error_count = dependency.service, len(dependency.errors)
     backend = _find_workload_by_host(case, workload, dependency)
     # If the previous revision is healthy with the same dependency, the dependency is unlikely to be the cause.

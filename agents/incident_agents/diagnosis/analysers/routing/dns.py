@@ -84,6 +84,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
+    """Collect the workload's ongoing DNS errors for names that should resolve."""
     failures = _LookupFailures(workload)
     for error in case.complaints[workload.ref]:
         address = error.address
@@ -123,6 +124,7 @@ def _is_ongoing(workload: Workload, errors: list[LoggedConnectionError], *, cust
 
 
 def _report_workload_failure(case: Case, failures: _LookupFailures, *, alone: bool) -> Finding:
+    """Build the finding for one workload's DNS failures."""
     workload, names = failures.workload, ", ".join(sorted(failures.errors)[:4])
     pod = workload.living[0]
     custom_resolver, evidence = _describe_custom_resolver(case, pod)

@@ -94,6 +94,7 @@ def _list_failed_requests(case: Case) -> Iterator[tuple[datetime, str, Citation]
 
 
 def _build_finding(workload: Workload, dropped: Sequence[Citation]) -> Finding:
+    """Build the finding for pods that stop listening on SIGTERM while they still receive traffic."""
     return build_workload_finding(
         Cause.GATEWAY_MISROUTED,
         workload,

@@ -65,6 +65,7 @@ def _find_controller_error(case: Case, obj: Object) -> tuple[str, Citation] | No
 
 
 def _check_load_balancer(case: Case, service: Object) -> Finding | None:
+    """Return a finding if a LoadBalancer Service cannot be provisioned or reached."""
     for check in (
         _find_all_nodes_excluded,
         _find_missing_pool,
@@ -254,6 +255,7 @@ def _find_all_nodes_excluded(case: Case, service: Object) -> Finding | None:
 
 
 def _check_ingress(case: Case, ingress: Object) -> Finding | None:
+    """Return a finding if the ingress controller rejects or does not serve the Ingress."""
     if (error := _find_controller_error(case, ingress)) is not None and _is_solver(ingress):
         return _report_rejected_solver(case, ingress, *error)
     if error is not None:
@@ -477,6 +479,7 @@ def _report_unserved_solver(
 def _build_finding(
     case: Case, obj: Object, problem: str, confidence: int, evidence: list[Citation], advice: dict[str, str]
 ) -> Finding:
+    """Build the finding for a Service or Ingress that cannot receive external traffic."""
     kind = fields.text(obj, "kind")
     return build_object_finding(
         Cause.GATEWAY_MISROUTED,

@@ -82,6 +82,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _collect_failed_calls(case: Case, workload: Workload) -> list[_FailedCalls]:
+    """Group the workload's logged call failures by external host."""
     by_host: dict[str, _FailedCalls] = {}
     total = max(1, sum(len(log.lines) for pod in workload.living for log in case.logs(pod)))
     for indexed_log in case.listen_to(workload):
@@ -164,6 +165,7 @@ def _find_client_dns_fault(case: Case, host: str, callers: list[tuple[int, _Fail
 
 
 def _build_finding(host: str, callers: list[tuple[int, _FailedCalls]]) -> Finding:
+    """Build the finding for a slow or failing external host, from (confidence, calls) pairs."""
     confidence, worst = max(callers, key=lambda pair: (pair[0], pair[1].count))
     workload = worst.workload
     verb, names = _SUMMARY_VERBS[worst.failing], ", ".join(calls.workload.ref for _, calls in callers)

@@ -71,6 +71,7 @@ def _count_other_clients(case: Case, workload: Workload, database: Workload) -> 
 def _build_finding(
     case: Case, workload: Workload, setting: Setting, service: Object, expected: str, rejection: tuple[Log, str]
 ) -> Finding:
+    """Build the finding for a client that is configured with a read-only replica's Service."""
     name = fields.name(service)
     return build_workload_finding(
         Cause.DEPENDENCY_ADDRESS_WRONG,

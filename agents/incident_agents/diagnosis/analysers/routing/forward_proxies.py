@@ -44,6 +44,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -> Finding:
+    """Build the finding for an HTTP proxy that rejects requests or does not respond."""
     setting = next((s for s in settings(case, workload) if _PROXY_VARIABLE.fullmatch(s.name)), None)
     last = lines[-1][1]
     rejection = _REJECTION_STATUS.search(last)

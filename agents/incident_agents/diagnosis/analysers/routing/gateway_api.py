@@ -115,6 +115,7 @@ def _list_failed_conditions(obj: Object, status_key: str) -> Iterator[tuple[str,
 
 
 def _report_route_condition(case: Case, route: Object, path: str, parent: Object, condition: Object) -> Finding:
+    """Build the finding for a failed condition in a Gateway API route's status."""
     reason, message = fields.text(condition, "reason"), clean_line(fields.text(condition, "message"))
     if reason == "RefNotPermitted" and (missing_grant := _find_missing_grant(case, route)) is not None:
         return _build_finding(
@@ -142,6 +143,7 @@ def _report_route_condition(case: Case, route: Object, path: str, parent: Object
 def _build_finding(
     route: Object, reason: str, message: str, confidence: int, evidence: list[Citation], facts: Mapping[str, str]
 ) -> Finding:
+    """Build the finding for a Gateway API route that does not route traffic."""
     kind = fields.text(route, "kind")
     host = next(iter(fields.get_strings(route, "spec", "hostnames")), fields.name(route))
     return build_object_finding(

@@ -112,6 +112,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, gateway: Workload, limit: _Limit, errors: list[tuple[Log, str]]) -> Finding:
+    """Build the finding for requests that exceed a gateway's configured limit."""
     log, line = errors[-1]
     host = match["host"] if (match := _HOST.search(line)) is not None else ""
     route = _find_ingress(case, host)

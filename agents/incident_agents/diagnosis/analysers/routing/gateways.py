@@ -108,6 +108,7 @@ def _cite_not_found_below(case: Case, path: str) -> list[Citation]:
 
 
 def _check_route(case: Case, workload: Workload, route: Entry, conventions: _Conventions) -> Finding | None:
+    """Return a finding if a gateway's route points to the wrong backend."""
     address = next(iter(parse_config_addresses(route.to)), None)
     mismatch = _find_mismatch(case, workload, route, address, conventions) if address is not None else None
     if mismatch is None:
@@ -134,6 +135,7 @@ def _index_services(case: Case, namespace: str, routes: list[Entry]) -> dict[str
 
 
 def _infer_conventions(case: Case, namespace: str, routes: list[Entry]) -> _Conventions:
+    """Determine whether a gateway's routes are usually named after their backend Services."""
     candidates = _index_services(case, namespace, routes)
     hosts: dict[str, list[frozenset[str]]] = {}
     for route in routes:

@@ -65,6 +65,7 @@ def find_failing_health_checks(case: Case) -> Iterator[Finding]:
 def _build_finding(
     service: Object, backend: Workload, check: _HealthCheck, probe_paths: list[str], failures: list[Citation]
 ) -> Finding:
+    """Build the finding for a load balancer health check that fails on ready pods."""
     kind, name = fields.text(check.where, "kind"), fields.name(check.where)
     probe_note = f"; the pod's probe uses {probe_paths[0]}" if probe_paths else ""
     expected = probe_paths[0] if probe_paths else "a path that returns 200"
@@ -136,6 +137,7 @@ _BACKENDS_ANNOTATION = "ingress.kubernetes.io/backends"
 
 
 def _list_backend_configs(case: Case, service: Object, annotation_map: dict[str, str]) -> Iterator[Object]:
+    """Yield the GKE BackendConfigs that the Service's annotations refer to."""
     raw = (
         annotation_map.get("cloud.google.com/backend-config")
         or annotation_map.get("beta.cloud.google.com/backend-config")

@@ -149,6 +149,7 @@ def _cite_undelivered_requests(case: Case, backend: Workload) -> list[Citation]:
 def _compare_timeouts(
     case: Case, backend: Workload, idle_timeout: int, failures: list[Citation], frontend: str
 ) -> Iterator[Finding]:
+    """Yield a finding if requests fail and the backend closes idle connections before its proxy does."""
     if not backend.ready or case.sick_of(backend) or has_worker_timeouts(case, backend):
         return
     if len(failures) < _MIN_FAILURES or any("refused" in citation.value for citation in failures):
@@ -189,6 +190,7 @@ def _compare_timeouts(
 
 
 def _identify_server(backend: Workload) -> _Server | None:
+    """Identify the HTTP server software from the pod template's images, commands and variables."""
     template = fields.mapping(backend.object, "spec", "template", "spec")
     descriptions = [
         " ".join(

@@ -89,6 +89,7 @@ def _list_route_backends(route: Object) -> Iterator[_Backend]:
 
 
 def _check_backend(case: Case, backend: _Backend) -> Iterator[Finding]:
+    """Yield a finding if a route's backend Service or port does not exist."""
     service = case.find(kinds.SERVICE, fields.namespace(backend.route), backend.service)
     if service is None:
         if is_fully_listed(case.evidence, kinds.SERVICE, fields.namespace(backend.route)):
@@ -106,6 +107,7 @@ def _check_backend(case: Case, backend: _Backend) -> Iterator[Finding]:
 def _build_finding(
     backend: _Backend, problem: str, expected: str, citations: list[Citation], confidence: int
 ) -> Finding:
+    """Build the finding for a route with an invalid backend."""
     kind = fields.text(backend.route, "kind")
     facts = {"route": backend.label, "backend": f"{backend.service}:{backend.port or ''}"}
     return build_object_finding(

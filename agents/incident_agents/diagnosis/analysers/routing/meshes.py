@@ -103,6 +103,7 @@ def _find_strict_policy(case: Case, workload: Workload) -> Object | None:
 def _build_finding(
     policy: Object, caller: Workload, workload: Workload, citation: Citation, confidence: int
 ) -> Finding:
+    """Build the finding for a client without a sidecar that calls a workload requiring mutual TLS."""
     name, namespace = fields.name(policy), fields.namespace(policy)
     return build_object_finding(
         Cause.NETWORK_POLICY_BLOCKS,

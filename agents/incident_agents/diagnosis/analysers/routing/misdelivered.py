@@ -179,6 +179,7 @@ def _join_served_lines(case: Case, workload: Workload) -> str:
 def _check_unknown_path(
     case: Case, gateway: Workload, routes: list[Route], workload: Workload, unknown: _UnknownPath
 ) -> Finding | None:
+    """Return a finding if the gateway sends the workload a path that it does not serve."""
     backend_routes = [
         r for r in routes if r.service is not None and stores.find_service_backend(case, r.service) is workload
     ]

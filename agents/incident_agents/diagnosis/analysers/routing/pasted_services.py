@@ -43,6 +43,7 @@ def check_pasted_services(case: Case) -> Iterator[Finding]:
 def _check_listeners(
     service: Object, target: int, workload: Workload, listeners: Sequence[tuple[int, Log, str]]
 ) -> Iterator[Finding]:
+    """Yield a finding if logs show a listener on the wrong port, or only on loopback."""
     name = fields.name(service)
     on_target = [(log, line) for port, log, line in listeners if port == target]
     other_ports = sorted({port for port, _, _ in listeners} - {target})

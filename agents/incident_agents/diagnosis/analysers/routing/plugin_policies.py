@@ -103,6 +103,7 @@ def _restricts_direction(policy: Object, direction: str) -> bool:
 
 
 def _selects_pod(policy: Object, labels: dict[str, str], namespace: str) -> bool:
+    """Return True if a Calico or Cilium policy selects a pod with these labels."""
     if fields.namespace(policy) not in ("", namespace):
         return False
     calico_selector = fields.text(policy, "spec", "selector")
@@ -133,6 +134,7 @@ def _matches_expression(expression: Object, labels: dict[str, str]) -> bool:
 def _build_finding(
     policy: Object, direction: str, caller: Workload, dependency: str, description: str, citation: Citation
 ) -> Finding:
+    """Build the finding for a new Calico or Cilium policy that blocks a connection."""
     kind, name = fields.text(policy, "kind"), fields.name(policy)
     # A deny rule also enables default deny for everything that no other policy allows.
     deny_only = direction.lower() not in fields.mapping(policy, "spec") and kind.startswith("Cilium")

@@ -214,6 +214,7 @@ def _describe_api_server(case: Case) -> tuple[str, list[str], str]:
 def _report_missing_ip_block(
     policy: Object, caller: Workload, destination: str, blocks: list[str], ports: str, citation: Citation
 ) -> Finding:
+    """Build the finding for an egress policy that lacks an ``ipBlock`` for the destination."""
     name = fields.name(policy)
     peer = f"ipBlock {', '.join(blocks)}" if blocks else "an ipBlock with its addresses"
     return build_object_finding(
@@ -330,6 +331,7 @@ def _uses_host_network(pod: Object) -> bool:
 
 
 def _matches_peer(case: Case, policy: Object, peer: dict[str, Any], other: Object) -> bool:
+    """Return True if a NetworkPolicy peer may match the pod ``other``."""
     if "ipBlock" in peer or _uses_host_network(other):
         return "ipBlock" in peer
     if "namespaceSelector" in peer:

@@ -83,6 +83,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, workload: Workload, setting: Setting, mismatch: _Mismatch) -> Finding:
+    """Build the finding for a wrong dependency address in the workload's configuration."""
     errors = _list_host_errors(case, workload, setting)
     address = format_address(setting.address.host, setting.address.port)
     cause = Cause.DEPENDENCY_ADDRESS_WRONG
@@ -130,6 +131,7 @@ _ROUTE_VARIABLE = re.compile(r"(?:^|_)(?:ROUTE|UPSTREAM)S?(?:_|$)", re.IGNORECAS
 
 
 def _check_address(case: Case, workload: Workload, setting: Setting) -> _Mismatch | None:
+    """Compare a configured address with the Services, and return any wrong host, port or scheme."""
     namespace, host, port = workload.namespace, setting.address.host, setting.address.port
     service = case.service_at(setting.address, namespace)
     if service is None:
@@ -197,6 +199,7 @@ def _list_host_errors(case: Case, workload: Workload, setting: Setting) -> list[
 
 
 def _check_unknown_host(case: Case, workload: Workload, setting: Setting, namespace: str) -> _Mismatch | None:
+    """Return a mismatch if a configured host that matches no Service looks like a mistake."""
     host = setting.address.host
     labels = host.split(".")
     if is_ip(host) or host in ("localhost", "kubernetes") or not setting.sure:
@@ -293,6 +296,7 @@ _AMBIGUOUS_VARIABLE = re.compile(r"(?:^|[_.-])(?:SERVERS?|NODES?|SERVICE|UPSTREA
 def _check_unexposed_port(
     case: Case, workload: Workload, setting: Setting, service: Object, exposed: list[int]
 ) -> _Mismatch | None:
+    """Return a mismatch if the client, rather than the Service, has the wrong port."""
     port = setting.address.port
     container_ports = {
         n

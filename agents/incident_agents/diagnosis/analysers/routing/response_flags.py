@@ -144,6 +144,7 @@ _FLAG_KEYWORDS = ('"response_flags"', *(f" {flag.lower()}{end}" for flag in _FLA
 def _build_finding(
     case: Case, proxy: Workload, meaning: _Flag, flag: str, host: str, quote: tuple[Log, str]
 ) -> Finding:
+    """Build the finding for an Envoy response flag in a proxy's access log."""
     service = case.service_at(Address(host, None), proxy.namespace) if host else None
     backend = find_service_backend(case, service)
     name = fields.name(service) if service is not None else host or "the upstream"

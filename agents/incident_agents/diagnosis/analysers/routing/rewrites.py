@@ -55,6 +55,7 @@ def _rate_confidence(case: Case, ingress: Object) -> int:
 
 
 def _report_missing_group(case: Case, ingress: Object, field_path: str, url_path: str, group: int) -> Finding:
+    """Build the finding for an Ingress rewrite that uses a capture group its path lacks."""
     name = fields.name(ingress)
     return build_object_finding(
         Cause.GATEWAY_MISROUTED,
@@ -77,6 +78,7 @@ def _report_missing_group(case: Case, ingress: Object, field_path: str, url_path
 
 
 def _report_duplicate_path(case: Case, ingress: Object, field_path: str, url: str, older: Object) -> Finding:
+    """Build the finding for an Ingress path that an older Ingress already routes."""
     name = fields.name(ingress)
     return build_object_finding(
         Cause.GATEWAY_MISROUTED,

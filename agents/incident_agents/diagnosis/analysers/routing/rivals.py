@@ -98,6 +98,7 @@ def _find_competing_rollouts(
 def _build_finding(
     case: Case, workload: Workload, competitor: Workload, dependency: Workload, rolled_out_at: datetime
 ) -> Finding:
+    """Build the finding for a client whose rollout slowed down a shared dependency."""
     errors = _list_errors_about(case, workload, dependency)[-1:]
     detail = f": {gist(errors[0].line, 200)}" if errors else ""
     served = competitor.served

@@ -64,6 +64,7 @@ def _find_overlapping_service(case: Case, service: Object, backends: list[Worklo
 
 
 def _report_overlap(service: Object, overlapping: Object, backends: list[Workload]) -> Finding:
+    """Build the finding for two Services that select each other's pods."""
     intended = next(w for w in backends if w.name == fields.name(service))
     other = next(w for w in backends if w is not intended)
     label = _find_distinguishing_label(intended, [other], fields.strings(service, "spec", "selector"))
@@ -127,6 +128,7 @@ def _build_finding(
     not_listening: Sequence[Workload],
     refused: Sequence[Citation],
 ) -> Finding:
+    """Build the finding for a Service that also selects pods that do not listen on its target port."""
     name, others = fields.name(service), " and ".join(w.ref for w in not_listening[:3])
     affected = [w for backend in (serving, *not_listening) for w in find_affected_workloads(case, backend)]
     selector = fields.strings(service, "spec", "selector")

@@ -44,6 +44,7 @@ def check_service_types(case: Case) -> Iterator[Finding]:
 
 
 def _report_ip_external_name(service: Object, external_name: str, errors: ClientErrors) -> Finding:
+    """Build the finding for an ExternalName Service that is set to an IP address."""
     name = fields.name(service)
     return _build_finding(
         service,
@@ -59,6 +60,7 @@ def _report_ip_external_name(service: Object, external_name: str, errors: Client
 
 
 def _check_headless_ports(service: Object, errors: ClientErrors) -> Iterator[Finding]:
+    """Yield a finding if clients expect a headless Service to map its port to ``targetPort``."""
     for n, port in enumerate(fields.items(service, "spec", "ports")):
         number, target = fields.integer(port, "port"), fields.integer(port, "targetPort")
         callers = [
@@ -77,6 +79,7 @@ def _check_headless_ports(service: Object, errors: ClientErrors) -> Iterator[Fin
 
 
 def _check_local_traffic_policy(case: Case, service: Object, errors: ClientErrors) -> Iterator[Finding]:
+    """Yield a finding if ``internalTrafficPolicy: Local`` blocks clients on nodes without a backend."""
     backend_nodes = {fields.text(pod, "spec", "nodeName") for pod in case.topology.pods_of(service)}
     callers = [
         (w, c)

@@ -77,6 +77,7 @@ def _fill_containers(case: Case, pod: Object) -> Object:
 
 
 def _check_empty_selection(case: Case, service: Object, selector: dict[str, str]) -> Iterator[Finding]:
+    """Yield a finding if the Service's selector matches none of the intended pods."""
     active = find_active_version(case, service)
     if active is None and any(selects(selector, _get_pod_labels(w)) for w in case.workloads):
         return  # the selector is correct; its workload currently has no pods
@@ -181,6 +182,7 @@ _DATABASE_ERRORS = phrases(*CAUSES)
 
 
 def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterator[Finding]:
+    """Check the Service's ports against those of its selected pods."""
     ports = [port for pod in selected for port in _list_container_ports(pod)]
     declared = {n for port in ports if (n := fields.integer(port, "containerPort")) is not None}
     names = {fields.text(port, "name") for port in ports} - {""}
@@ -380,6 +382,7 @@ def _list_target_protocols(port: dict[str, Any], pod: Object) -> Iterator[tuple[
 def _report_wrong_port(
     case: Case, service: Object, port: dict[str, Any], index: int, confidence: int, problem: str, declared: set[int]
 ) -> Finding:
+    """Build the finding for a wrong entry in a Service's ``spec.ports``."""
     errors = find_client_errors(case, service)
     facts = {
         "service": fields.name(service),

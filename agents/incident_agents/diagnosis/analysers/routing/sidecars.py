@@ -104,6 +104,7 @@ def _find_failed_init_call(case: Case, pod: Object, mesh: _Mesh) -> tuple[str, s
 def _build_finding(
     workload: Workload, pod: Object, mesh: _Mesh, container: str, port: str, citation: Citation
 ) -> Finding:
+    """Build the finding for an init container whose traffic goes to a sidecar that has not started."""
     ports = port if port.isdigit() else "PORT"
     return build_workload_finding(
         Cause.NETWORK_POLICY_BLOCKS,

@@ -100,6 +100,7 @@ def _find_hot_grpc_pod(case: Case, backend: Workload | None, errors: list[Logged
 
 
 def _build_finding(case: Case, service: Object, callers: Callers) -> Finding:
+    """Build the finding for a ready Service whose callers time out."""
     backend = find_service_backend(case, service)
     first = next(iter(callers.values()))[0]
     is_baseline = all(_is_baseline_rate(case, caller, errors) for caller, errors in callers.values())

@@ -55,6 +55,7 @@ def find_stale_addresses(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, workload: Workload, errors: Sequence[LoggedConnectionError]) -> Finding | None:
+    """Build the finding for a client that calls a stale IP address, if exactly one Service fits."""
     last = max(errors, key=lambda error: error.at)
     callee_pods = {pod for ref in calls(case)[workload.ref] for pod in map(reference, case.by_ref[ref].living)}
     routed = (s for s in case.services(workload.namespace) if callee_pods & {*map(reference, case.topology.pods_of(s))})

@@ -96,6 +96,7 @@ def _resolve_service(case: Case, source: Object, host: str) -> Object | None:
 def _check_empty_subset(
     case: Case, service: Object, route: _Route, rule: Object, n: int, subset: Object
 ) -> Iterator[Finding]:
+    """Yield a finding if a DestinationRule subset that receives traffic matches no running pod."""
     selector = fields.strings(subset, "labels")
     running = [pod for pod in case.topology.pods_of(service) if fields.text(pod, "status", "phase") == "Running"]
     if not selector or not running or any(selects(selector, fields.strings(p, "metadata", "labels")) for p in running):
@@ -123,6 +124,7 @@ def _check_empty_subset(
 
 
 def _report_undefined_subset(case: Case, service: Object, route: _Route, defined: list[str]) -> Finding:
+    """Build the finding for a route to a subset that no DestinationRule defines."""
     names = ", ".join(defined[:_MAX_LISTED_ITEMS])
     detail = f"the defined subsets are {names}" if names else "the Service has no subsets"
     return _build_finding(
@@ -157,6 +159,7 @@ def _build_finding(
     route: _Route,
     remedy: str,
 ) -> Finding:
+    """Build the finding for a broken mesh subset, scored by its impact."""
     backend = find_service_backend(case, service)
     has_impact = (backend is not None and find_affected_workloads(case, backend)) or find_unexplained_alerts(case)
     return build_object_finding(

@@ -76,6 +76,7 @@ def _is_recently_edited(case: Case, ingress: Object) -> bool:
 
 
 def _build_finding(ingress: Object, url: SplitResult) -> Finding:
+    """Build the finding for a URL that no Ingress serves."""
     name, edit = fields.name(ingress), last_edit(ingress)
     hosts = ", ".join(_list_hosts(ingress)) or "no host"
     edit_note = f", since {tool(edit.by)} changed it at {edit.at:%H:%M} UTC" if edit is not None else ""

@@ -73,6 +73,7 @@ def _find_recent_warning(indexed_log: IndexedLog, secret: str) -> str:
 def _build_finding(
     case: Case, controller: Workload, ingress: Object, secret: str, indexed_log: IndexedLog, lines: tuple[str, str]
 ) -> Finding:
+    """Build the finding for a TLS Secret that the ingress controller cannot use."""
     namespace, _, name = secret.partition("/")
     return build_object_finding(
         Cause.TLS_CERTIFICATE_INVALID,

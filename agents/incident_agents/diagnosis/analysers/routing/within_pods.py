@@ -76,6 +76,7 @@ def _find_misdirected_call(case: Case, workload: Workload, pod: Object) -> Itera
 
 
 def _check_sibling_containers(case: Case, workload: Workload, pod: Object, client_log: Log) -> Finding | None:
+    """Return a finding if a container calls localhost but its sibling listens on another address."""
     indexed_log = case.listen(client_log)
     errors = [
         r

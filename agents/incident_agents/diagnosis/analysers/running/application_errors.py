@@ -268,6 +268,7 @@ def _is_below_warning(line: str) -> bool:
 
 
 def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: str) -> Finding:
+    """Build the finding for a known error in an application's log."""
     error, line = logged.signature.error, logged.remark.line
     pod = next(pod for pod in workload.living if fields.name(pod) == logged.log.pod)
     # In a running container, a command error refers to a subprocess, not the entrypoint.

@@ -180,6 +180,7 @@ def _cannot_start(code: int | None, reason: str, message: str) -> bool:
 
 
 def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Finding:
+    """Build the finding for a workload's crashes, based on the container with the most restarts."""
     crashes.sort(key=lambda c: (-c.container.restarts, fields.name(c.pod)))
     worst = crashes[0]
     unhealthy = [c.pod for c in crashes]

@@ -95,6 +95,7 @@ def _evicted_at(pod: Object) -> datetime | None:
 def _build_pod_finding(
     workload: Workload, pod: Object, resource: str, match: re.Match[str], citation: Citation
 ) -> Finding:
+    """Build the finding for a pod evicted for exceeding a local storage limit."""
     groups = match.groupdict()
     storage = f"its volume {groups['volume']}" if groups.get("volume") else "its local storage"
     return build_workload_finding(

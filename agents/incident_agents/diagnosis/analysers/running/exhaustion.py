@@ -74,6 +74,7 @@ def _build_gc_finding(workload: Workload, gc_time: Movement) -> Finding:
 
 
 def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, str]], *, heap_full: bool) -> Finding:
+    """Build the finding for a logged heap exhaustion or OOM kill of a process inside the container."""
     log, line = matches[-1]
     pod = next(p for p in workload.living if fields.name(p) == log.pod)
     container = pods.container(pod, log.container)

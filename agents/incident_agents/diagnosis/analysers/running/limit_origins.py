@@ -80,6 +80,7 @@ def _find_vpa_origin(
     resource: Resource,
     template_limit: Decimal | None,
 ) -> Origin | None:
+    """Return the limit's origin if a VerticalPodAutoscaler set it."""
     match = _VPA_ANNOTATION.match(fields.text(pod, "metadata", "annotations", "vpaUpdates"))
     if match is None or f"{resource} limit" not in match["what"]:
         return None

@@ -36,6 +36,7 @@ def _find_standalone_message(case: Case, log: Log) -> tuple[Log, str] | None:
 
 
 def _build_finding(case: Case, workload: Workload, messages: list[tuple[Log, str]]) -> Finding:
+    """Build the finding for clustered pods whose peer discovery failed."""
     line = messages[0][1]
     reason, remedy = "", "Check its peer discovery, which uses either a headless Service or the Kubernetes API."
     if (name := _find_missing_discovery_service(case, workload)) is not None:

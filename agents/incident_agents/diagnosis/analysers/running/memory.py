@@ -153,6 +153,7 @@ def _collect_usage(case: Case) -> Iterator[_MemoryUsage]:
 
 
 def _find_oom_kill(case: Case, pod: Object, container: pods.Container) -> tuple[str, timedelta | None]:
+    """Return the status path of a recent OOM kill and the uptime before it; the path is empty if none."""
     for state in ("state", "lastState"):
         terminated = fields.mapping(container.status, state, "terminated")
         killed = fields.integer(terminated, "exitCode") == _SIGKILL_EXIT_CODE and _has_oom_alert(case, pod, container)
@@ -196,6 +197,7 @@ def _is_flat_near_limit(trend: Growth, limit: int) -> bool:
 
 
 def _classify_oom_kill(usage: _MemoryUsage) -> list[_Verdict]:
+    """Distinguish a memory leak from a limit that is too low, by usage trend and uptime."""
     leaking = next((s for s in reversed(usage.trends) if _is_leaking(s, usage.limit)), None)
     if leaking is not None:
         confidence = 82 + (6 if sum(_is_leaking(s, usage.limit) for s in usage.trends) > 1 else 0)
@@ -253,6 +255,7 @@ def _describe_limit(limit: int | None) -> str:
 
 
 def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding:
+    """Build the finding for a memory verdict, with usage evidence and a suggested limit."""
     name = usage.container.name
     changed = "resources" in usage.workload.changed(name) and usage.workload.recent_rollout
     termination_fields = ("reason", "finishedAt") if usage.killed else ()

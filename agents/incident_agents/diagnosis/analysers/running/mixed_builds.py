@@ -36,6 +36,7 @@ def find_mixed_builds(case: Case) -> Iterator[Finding]:
 
 
 def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
+    """Yield a finding if the workload's pods run different image digests for one container."""
     running = [(pod, container) for pod in workload.living for container in pods.containers(pod) if not container.init]
     for name, instances in group_by(running, lambda pair: pair[1].name).items():
         builds = group_by(instances, lambda pair: _image_digest(pair[1].status))

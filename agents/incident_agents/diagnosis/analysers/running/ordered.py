@@ -120,6 +120,7 @@ def _is_below_partition(spec: Object, pod: Object) -> bool:
 
 
 def _build_outdated_pod_finding(workload: Workload, pod: Object, revision: str, update_revision: str) -> Finding:
+    """Build the finding for a StatefulSet update blocked by an unready pod of the old revision."""
     name = fields.name(pod)
     return build_workload_finding(
         Cause.ROLLOUT_STUCK,

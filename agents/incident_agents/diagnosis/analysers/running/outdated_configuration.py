@@ -58,6 +58,7 @@ def _build_finding(
     affected: tuple[Workload, ...],
     stale_host: tuple[str, Log, str] | None,
 ) -> Finding:
+    """Build the finding for pods that still run with an outdated ConfigMap."""
     name = fields.name(source)
     edit = last_edit(source)
     detail = f" and still call {stale_host[0]}, which is no longer configured" if stale_host is not None else ""

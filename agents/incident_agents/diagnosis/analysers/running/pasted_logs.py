@@ -63,6 +63,7 @@ def _is_below_warning(reason: ExitReason) -> bool:
 
 
 def _build_finding(workload: Workload, pod: Object, container: str, reason: ExitReason, error: KnownError) -> Finding:
+    """Build the finding for a known error in a pasted log."""
     is_database_error = error.everyday and error.cause in CAUSES.values()  # covered by the database analysers
     cause = Cause.APPLICATION_ERROR if error.cause in (None, Cause.BAD_COMMAND) or is_database_error else error.cause
     facts = {**reason.advice, "resource": error.resource, "key": reason.named}

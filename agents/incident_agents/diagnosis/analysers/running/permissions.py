@@ -99,6 +99,7 @@ def _check_notes(case: Case) -> Iterator[Finding]:
 
 
 def _check_volume_access(case: Case, workload: Workload, pod: Object, container: pods.Container) -> Finding | None:
+    """Return a finding if the container is denied access to a volume or a read-only root file system."""
     healthy = container.ready and not container.restarts
     mounts = [
         m for m in fields.items(container.spec, "volumeMounts") if fields.text(m, "mountPath") != _TOKEN_MOUNT_PATH
@@ -224,6 +225,7 @@ def _find_mount(mounts: list[dict[str, Any]], line: str) -> tuple[dict[str, Any]
 
 
 def _check_rbac(case: Case, workload: Workload, pod: Object, container: pods.Container) -> Finding | None:
+    """Return a finding if the container logs a Forbidden error from the Kubernetes API."""
     denial = find_last_match(case, pod, container.name, _FORBIDDEN)
     match = _FORBIDDEN.match(denial[1]) if denial is not None else None
     if denial is None or match is None:

@@ -44,6 +44,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _check_container(case: Case, workload: Workload, pod: Object, container: pods.Container) -> Finding | None:
+    """Return a finding if the container cannot bind its port."""
     bind_error = (
         find_last_match(case, pod, container.name, _IN_USE) if container.restarts or not container.ready else None
     )

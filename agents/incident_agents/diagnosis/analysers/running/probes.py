@@ -153,6 +153,7 @@ def _link_unreachable_dependency(
 
 
 def _find_failures_in_events(case: Case, workload: Workload, pod: Object) -> Iterator[FailingProbe]:
+    """Yield each probe whose failure Events affect the pod, once per container and probe type."""
     reported: set[tuple[str, str]] = set()
     for event in case.events(pod, "Unhealthy", "ProbeWarning"):
         match = _FAILED.match(fields.text(event, "message"))
@@ -224,6 +225,7 @@ def _startup_grace(workload: Workload, name: str) -> timedelta:
 
 
 def _build_finding(case: Case, group: list[FailingProbe], verdict: _Verdict) -> Finding:
+    """Build the finding for one probe that fails in a group of pods."""
     failing = group[0]
     workload, pod, container = failing.workload, failing.pod, failing.container
     verdict = _adjust_for_probe_change(case, failing, verdict, [f.pod for f in group])
@@ -326,6 +328,7 @@ def _adjust_for_earlier_success(failing: FailingProbe, verdict: _Verdict) -> _Ve
 
 
 def _classify_failure(case: Case, failing: FailingProbe) -> _Verdict:
+    """Classify a probe failure by the kubelet's message, such as a wrong path, port or protocol."""
     message = failing.why
     if failing.event is None:
         verdict = _classify_connection_failure(case, failing)
@@ -354,6 +357,7 @@ def _classify_failure(case: Case, failing: FailingProbe) -> _Verdict:
 
 
 def _classify_http_status(case: Case, failing: FailingProbe, code: int) -> _Verdict:
+    """Classify a probe's HTTP status as a probe misconfiguration or an unhealthy application."""
     if code in (401, 403, 404, 405, 406) or 300 <= code < 400:
         confidence = 80 if code == 404 else 74
         return _Verdict(
@@ -406,6 +410,7 @@ def _host_header(failing: FailingProbe) -> str:
 
 
 def _classify_exec_failure(failing: FailingProbe) -> _Verdict:
+    """Classify an exec probe's failure as a missing command, an error or a timeout."""
     if _NO_COMMAND.search(failing.why):
         return _Verdict(84, "runs a command that does not exist", "Path")
     if not _TIMEOUT.search(failing.why):

@@ -78,6 +78,7 @@ def _has_no_other_cause(case: Case, affected: Workload, scaled: Workload) -> boo
 
 
 def _build_finding(case: Case, workload: Workload, change: Rescaling, affected: list[Workload]) -> Finding:
+    """Build the finding for failures that began after the workload was scaled."""
     scaled_down, first = change.after < change.before, affected[0]
     shared = [] if scaled_down else sorted(calls(case)[workload.ref] & calls(case)[first.ref])
     relation = f", which also calls {case.by_ref[shared[0]].name}," if shared else ""

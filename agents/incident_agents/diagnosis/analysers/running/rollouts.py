@@ -276,6 +276,7 @@ def _involved_object_ref(event: Object) -> TargetRef | None:
 
 
 def _check_progress_deadline(case: Case, workload: Workload) -> Iterator[Finding]:
+    """Yield a finding if the rollout has the condition reason ProgressDeadlineExceeded."""
     conditions = fields.items(workload.object, "status", "conditions")
     for n, condition in enumerate(conditions):
         if condition.get("type") != "Progressing" or condition.get("reason") != "ProgressDeadlineExceeded":

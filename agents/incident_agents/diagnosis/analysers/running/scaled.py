@@ -55,6 +55,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _build_finding(case: Case, workload: Workload) -> Finding:
+    """Build the finding for a workload scaled to zero, scored by whether anything needs it."""
     # If another version is running, the problem is the Service's outdated selector.
     namespace_services = case.services(workload.namespace)
     selecting = [s for s in namespace_services if selects(fields.strings(s, "spec", "selector"), workload.labels)]

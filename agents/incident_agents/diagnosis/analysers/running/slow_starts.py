@@ -94,6 +94,7 @@ def describe_startup_task(case: Case, failing: FailingProbe) -> str:
 
 
 def _describe_throttled_start(failing: FailingProbe, limit_origin: Origin) -> SlowStart:
+    """Describe a probe kill of a container whose lowered CPU limit slows its startup."""
     limit = fields.quantity(failing.container.spec, "resources", "limits", "cpu")
     current, previous = (format_cpu(amount) for amount in (limit, limit_origin.before) if amount is not None)
     arguments = f"{failing.workload.short} -n {failing.workload.namespace} -c {failing.container.name}"
@@ -121,6 +122,7 @@ def _find_interrupted_task(failing: FailingProbe, log: Log) -> SlowStart | None:
 
 
 def _describe_interrupted_task(failing: FailingProbe, log: Log, line: str, *, migrates: bool) -> SlowStart:
+    """Describe a probe kill of a container that was still making startup progress."""
     detail = (
         f", interrupting a startup task: {gist(line, 160)}" if line else " listening, although it is making progress"
     )

@@ -53,6 +53,7 @@ def check_stopped_tasks(case: Case) -> Iterator[Finding]:
 
 
 def _find_stopped_tasks(parsed_log: IndexedLog) -> Iterator[_StoppedTask]:
+    """Yield routine log messages that ceased before a warning that a task had stopped."""
     stop_messages = [
         entry
         for entry in parsed_log.heard(_TASK_STOPPED)
@@ -94,6 +95,7 @@ def _log_level(parsed_log: IndexedLog, remark: LineGroup) -> Level:
 
 
 def _build_finding(workload: Workload, task: _StoppedTask) -> Finding:
+    """Build the finding for a running container whose background task has stopped."""
     log, line = task.parsed_log.log, task.stop_message.line
     signature = known_errors.match_known_error(known_errors.prefilter_known_errors(task.stop_message.low), line)
     minutes = int(task.silent.total_seconds() // 60)

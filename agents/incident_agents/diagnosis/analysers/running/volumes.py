@@ -73,6 +73,7 @@ def _usage_from_alerts(case: Case, claim: Object) -> Iterator[VolumeUsage]:
 
 
 def _check_claim(case: Case, claim: Object) -> Finding | None:
+    """Return a finding if the PersistentVolumeClaim is running out of space or inodes."""
     users = case.topology.pods_of(claim)
     errors = [
         (log, line)

@@ -132,6 +132,7 @@ def _explain_node_name(case: Case, claim: Object) -> _Explanation | None:
 
 
 def _check_unbound_claim(case: Case, claim: Object, phase: str) -> Finding | None:
+    """Return a finding for an unbound PersistentVolumeClaim, unless it is only waiting for a consumer."""
     consumers = case.topology.pods_of(claim)
     events = case.events(claim)
     failures = [e for e in events if fields.text(e, "reason") in _FAILURE_REASONS]

@@ -32,6 +32,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _check_excluded_nodes(case: Case, workload: Workload) -> Iterator[Finding]:
+    """Yield a finding if a taint keeps a DaemonSet off otherwise eligible nodes."""
     template = fields.mapping(workload.object, "spec", "template")
     covered = {fields.text(p, "spec", "nodeName") for p in workload.pods}
     eligible = placement.find_eligible_nodes(template, case.evidence.of(kinds.NODE))

@@ -72,6 +72,7 @@ def _get_node_pods(case: Case, node: Object) -> Sequence[Object]:
 
 
 def _iter_rejections(case: Case, pod: Object, node: Object) -> Iterator[str]:
+    """Yield the reasons why the scheduler would reject the node for this pod, in its own wording."""
     cordon = {"key": CORDONED, "effect": "NoSchedule"}
     if fields.flag(node, "spec", "unschedulable") and not placement.tolerates(pod, cordon):
         yield "node(s) were unschedulable"
@@ -196,6 +197,7 @@ def _get_domain(node: Object, key: str) -> str | None:
 
 
 def _check_topology_spread(case: Case, pod: Object, node: Object) -> Iterator[str]:
+    """Yield the scheduler's rejection for each topology spread constraint that the node violates."""
     labels = fields.strings(pod, "metadata", "labels")
     for rule in fields.items(pod, "spec", "topologySpreadConstraints"):
         key = fields.text(rule, "topologyKey")

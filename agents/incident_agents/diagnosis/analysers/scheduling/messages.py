@@ -55,6 +55,7 @@ def reason_of(why: str, nodes: int) -> Reason | None:
 
 
 def _classify_clause(clause: str, taint: str) -> Cause | None:
+    """Map one clause of a FailedScheduling message to a cause."""
     text = clause.lower()
     if taint or "taint" in text:
         return Cause.NODE_CORDONED if taint.startswith(CORDONED) else Cause.UNSCHEDULABLE_TAINT

@@ -67,6 +67,7 @@ def find_missing_topology_key(case: Case, pod: Object) -> str:
 
 
 def _advise_on_spread(case: Case, pod: Object, workload: Workload | None, target: str) -> str:
+    """Return advice for a topology spread constraint that cannot be satisfied."""
     relaxed_setting = f"whenUnsatisfiable: ScheduleAnyway in topologySpreadConstraints of {target}"
     if (key := find_missing_topology_key(case, pod)) in RENAMED:
         return Remedy(

@@ -97,6 +97,7 @@ def _check_scheduler_bypass(workload: Workload, rejected: list[Object]) -> Findi
 
 
 def _build_finding(node: Object, workloads: list[Workload], rejected: list[Object]) -> Finding:
+    """Build the finding for pods that a node's kubelet rejected at admission."""
     name, reason = fields.name(node), fields.text(rejected[-1], "status", "reason")
     message = clean_line(fields.text(rejected[-1], "status", "message"))
     match = _REJECTION_REASON.fullmatch(reason)

@@ -100,6 +100,7 @@ def _is_unschedulable(pod: Object) -> bool:
 
 
 def _build_findings(case: Case, workload: Workload, waiting: list[Object]) -> Iterator[Finding]:
+    """Yield findings for up to three reasons why the workload's pods cannot be scheduled."""
     pod = waiting[0]
     message, evidence = _get_scheduler_message(case, pod)
     parsed = parse(message)
@@ -300,6 +301,7 @@ def _get_name_prefix(pod: Object) -> str:
 
 
 def _explain_shortage(case: Case, pod: Object, resource: str) -> tuple[str, dict[str, str], list[Citation]]:
+    """Return (summary note, facts, evidence) for a resource that no node has enough of."""
     requested, cited = _find_largest_request(pod, resource)
     note = f" (requested: {requested})" if requested else ""
     note += _describe_reservations(case, pod, resource)
@@ -330,6 +332,7 @@ def _explain_shortage(case: Case, pod: Object, resource: str) -> tuple[str, dict
 
 
 def _explain_reason(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[str, str], list[Citation]]:
+    """Return (summary note, facts, evidence) for one scheduling failure reason."""
     if reason.cause is Cause.UNSCHEDULABLE_RESOURCES:
         resource = reason.detail.lower().removeprefix("insufficient ").strip() if "nsuff" in reason.detail else "pods"
         return _explain_shortage(case, pod, resource)
@@ -398,6 +401,7 @@ _UNBOUND = "unbound immediate PersistentVolumeClaims"
 
 
 def _find_largest_request(pod: Object, resource: str) -> tuple[str, list[Citation]]:
+    """Return the pod's largest container request for a resource, with its citation."""
     requests = [
         (fields.quantity(c, "resources", "requests", resource), n)
         for n, c in enumerate(fields.items(pod, "spec", "containers"))

@@ -51,6 +51,7 @@ def _is_ignored(case: Case, pod: Object) -> bool:
 
 
 def _build_finding(case: Case, scheduler: str, ignored: list[tuple[Workload, Object]]) -> Finding:
+    """Build the finding for pending pods that the scheduler has not processed."""
     pending = [pod for _, pod in ignored]
     since = min(at for p in pending if (at := fields.created(p)) is not None)
     later_binding = _find_later_binding(case, since) if scheduler == _DEFAULT_SCHEDULER else None

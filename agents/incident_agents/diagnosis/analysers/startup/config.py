@@ -70,6 +70,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _find_in_kubelet_messages(case: Case, pod: Object) -> Iterator[tuple[_Missing, str, Citation]]:
+    """Yield (missing configuration, container name, citation) from container statuses and Events."""
     for container in pods.containers(pod):
         if container.waiting == "CreateContainerConfigError":
             cited = citing.of_object(pod, f"{container.path}.state.waiting.message")

@@ -69,6 +69,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _build_findings(
     case: Case, workload: Workload, unhealthy: list[Object], container: pods.Container
 ) -> Iterator[Finding]:
+    """Yield findings for a container whose image cannot be pulled."""
     pod = unhealthy[0]
     image = (
         fields.text(container.spec, "image") or fields.text(container.status, "image") or _image_from_events(case, pod)
@@ -158,6 +159,7 @@ def _image_from_events(case: Case, pod: Object) -> str:
 
 
 def _build_disk_full_finding(workload: Workload, unhealthy: list[Object], image: str, events: list[Object]) -> Finding:
+    """Build the finding for an image pull that failed because the node's disk is full."""
     name = fields.name(unhealthy[0])
     return build_workload_finding(
         Cause.NODE_PRESSURE,
@@ -199,6 +201,7 @@ def _classify_failure(reason: str, message: str, *, no_credentials: bool) -> lis
 
 
 def _describe_failure(failure: PullFailure, placeholders: dict[str, str], message: str, absent: list[str]) -> str:
+    """Describe an image pull failure, noting missing pull Secrets, mirrors and similar hosts."""
     if absent and failure.cause is Cause.IMAGE_PULL_UNAUTHORIZED and failure.remedy == "{login}":
         return (
             f"cannot be pulled without credentials, and its pull Secret {' or '.join(absent)} does not exist in its "

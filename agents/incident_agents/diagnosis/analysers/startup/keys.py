@@ -148,6 +148,7 @@ def _resolve_sources(case: Case, pod: Object, entry: dict[str, Any], suffix: str
 
 
 def _build_finding(workload: Workload, pod: Object, container: pods.Container, missing: _MissingKey) -> Finding:
+    """Build the finding for a container that exits because a ConfigMap or Secret lacks a key."""
     source = next((s for s in missing.sources if s.names is not None), missing.sources[0])
     key = missing.what.partition(" ")[2]
     similar = get_close_matches(key, source.names or (), 1)

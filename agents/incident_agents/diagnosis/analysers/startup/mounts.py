@@ -233,6 +233,7 @@ def _find_ready_peer(case: Case, pod: Object, node: str) -> Object | None:
 
 
 def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
+    """Return a finding if the pod's Events show a volume that cannot be attached or mounted."""
     events = case.events(
         pod, "FailedMount", "FailedAttachVolume", "FailedMapVolume", "VolumeResizeFailed", _OWNERSHIP_EVENT
     )

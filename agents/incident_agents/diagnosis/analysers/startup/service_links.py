@@ -132,6 +132,7 @@ def _intended_port(workload: Workload, container: pods.Container, service: Objec
 def _build_inferred_finding(
     workload: Workload, unhealthy: list[Object], container: pods.Container, service: Object
 ) -> Finding:
+    """Build the finding for crashes that coincide with a new Service link variable, without log evidence."""
     finding = build_workload_finding(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
@@ -209,6 +210,7 @@ def _image_env_prefixes(image: str) -> set[str]:
 def _build_finding(
     case: Case, workload: Workload, unhealthy: list[Object], container: pods.Container, collision: _Collision
 ) -> Finding:
+    """Build the finding for a Service link variable that the application mistakes for its own setting."""
     name = fields.name(collision.service) if collision.service is not None else ""
     source = f"{collision.variable} comes from Service {name}" if name else "a variable comes from a Service"
     patch = '{"spec":{"template":{"spec":{"enableServiceLinks":false}}}}'

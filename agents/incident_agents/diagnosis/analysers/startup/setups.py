@@ -91,6 +91,7 @@ _STALE_SUBPATH_ADVICE = (
 def _classify_message(
     workload: Workload, pod: Object, container: pods.Container, text: str, cited: Citation
 ) -> Finding | None:
+    """Return a finding if a container start error indicates an invalid mount or a runAsNonRoot violation."""
     if _MOUNT_ERROR.search(text):
         match = _VOLUME.search(text)
         remedy = _STALE_SUBPATH_ADVICE if "volume-subpaths" in text and container.restarts else _MOUNT_ADVICE

@@ -49,6 +49,7 @@ def waits_for_start(pod: Object) -> bool:
 
 
 def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | None:
+    """Return a finding if the pod's sandbox cannot be created, or its start runs out of memory."""
     errors = [
         (e, fields.text(e, "message")) for e in case.events(pod, "FailedCreatePodSandBox", "FailedCreatePodContainer")
     ]

@@ -76,6 +76,7 @@ def _build_finding(
     server: Workload,
     clients: list[Workload],
 ) -> Finding:
+    """Build the finding for a workload that deletes data in another namespace's database."""
     kind, namespace = stores.kind_of(server), workload.namespace
     local_service = next((s for s in case.services(namespace) if stores.kind_of_service(case, s) == kind), None)
     expected = f"{fields.name(local_service)}.{namespace}" if local_service is not None else f"a {kind} of its own"

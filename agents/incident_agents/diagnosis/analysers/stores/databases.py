@@ -278,6 +278,7 @@ _ERRORS_BY_KIND = {kind: tuple(e for e in ERRORS if e.kind == kind) for kind in 
 
 
 def _collect_errors(case: Case, workload: Workload) -> dict[tuple[Cause, str], _ErrorGroup]:
+    """Group the workload's database errors by cause and database type."""
     groups: dict[tuple[Cause, str], _ErrorGroup] = {}
     server_kind = stores.kind_of(workload)
     messages = list(_list_messages(case, workload))
@@ -336,6 +337,7 @@ def _list_messages(case: Case, workload: Workload) -> Iterator[_Message]:
 def _build_finding(
     case: Case, errors: _ErrorGroup, service: Object | None, server: Workload | None, *, is_client_pool: bool
 ) -> Finding:
+    """Build the finding for a group of database errors, attributed to the client or the server."""
     workload, from_server = errors.workload, _is_from_server(errors)
     unhealthy = case.sick_of(workload)
     confidence = _rate_confidence(
@@ -482,6 +484,7 @@ def _is_below_warning(line: str) -> bool:
 
 
 def _rate_confidence(errors: _ErrorGroup, unhealthy: bool, *, has_server: bool, is_client_pool: bool) -> int:
+    """Score database errors by their count, recency and impact."""
     if errors.persists:
         return _PERSISTENT_CONFIDENCE
     confidence = 76 + (6 if errors.count >= _MIN_ERRORS else 0) + (8 if unhealthy else 0)

@@ -130,6 +130,7 @@ _EXPORTER_NAME = re.compile(r"export|metrics|burrow|lag", re.IGNORECASE)
 
 
 def _build_finding(case: Case, movement: Movement, subject: Workload) -> Finding:
+    """Build the finding for a growing queue backlog, replication lag or cache eviction rate."""
     cause = _CAUSES[movement.measure]
     errors = [
         (log, line)

@@ -112,6 +112,7 @@ _REMEDY = (
 
 
 def _build_finding(slow: _SlowQueries) -> Finding:
+    """Build the finding for slow database queries, scored by their impact on clients."""
     server, callers = slow.store, sorted({*slow.timeouts, *slow.pooled, *slow.late})
     errors = [*slow.logged[:2], *(pair for lines in slow.timeouts.values() for pair in lines[:2])]
     longest = f", up to {slow.slowest / 1000:.1f} s" if slow.slowest else ""

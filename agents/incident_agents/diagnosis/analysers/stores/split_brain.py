@@ -44,6 +44,7 @@ def _read_roles(case: Case, pod: Object) -> dict[str, Citation]:
 
 
 def _build_finding(workload: Workload, masters: list[tuple[Object, Citation]]) -> Finding:
+    """Build the finding for several Redis pods that each act as master."""
     names = [fields.name(pod) for pod, _ in masters]
     return build_workload_finding(
         Cause.APPLICATION_ERROR,
