@@ -18,7 +18,7 @@ MEMORY = "container_memory_working_set_bytes"
 
 
 def memory_of(path: str, content: bytes) -> list[Series]:
-    """Return a series with one point for each container. Raises ``Broken``."""
+    """Return a memory usage series with one point for each container. Raises ``BundleFileError``."""
     return list(_iter_memory_series(json_of(path, content)))
 
 
