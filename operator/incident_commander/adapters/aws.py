@@ -93,6 +93,7 @@ def _request(
     read: Read,
     attempts: int,
 ) -> dict[str, Any]:
+    """Make a blocking AWS API call, converting botocore and network errors into ``ServiceError``."""
     from botocore.exceptions import BotoCoreError, ClientError
     from urllib3.exceptions import HTTPError
 

@@ -18,7 +18,7 @@ class ClientTls(ssl.SSLContext):
     """Overrides the host name that the certificate must match."""
 
     def __new__(cls, *_: object, **__: object) -> ClientTls:
-        """See ``ssl.SSLContext``, which takes the protocol here."""
+        """Create a client context. ``ssl.SSLContext`` takes the protocol here rather than in ``__init__``."""
         return super().__new__(cls, ssl.PROTOCOL_TLS_CLIENT)
 
     def __init__(self, ca_file: str | Path | None = None, *, pem: str = "", server_name: str | None = None) -> None:

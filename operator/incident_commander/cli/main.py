@@ -25,6 +25,7 @@ def plugin() -> None:
 
 
 def _run(name: str, *, full: bool) -> None:
+    """Run the full CLI or the kubectl plugin, exiting without a traceback on Ctrl-C."""
     try:
         _run_app(name, full)
     except KeyboardInterrupt:
@@ -32,6 +33,7 @@ def _run(name: str, *, full: bool) -> None:
 
 
 def _run_app(name: str, full: bool) -> None:
+    """Run the full CLI or the kubectl plugin, and report output errors such as a full disk."""
     from incident_commander.cli import apps, plain
 
     for stream in (sys.stdout, sys.stderr):

@@ -9,6 +9,7 @@ NAME = "plain"
 
 
 def _substitute_ascii(error: UnicodeError) -> tuple[str, int]:
+    """Handle a codec error by replacing unencodable characters with ASCII equivalents or ``?``."""
     if not isinstance(error, UnicodeEncodeError):
         raise error
     from incident_commander.evidence.series.plotting import BLOCKS, PLAIN

@@ -116,6 +116,7 @@ class WebhookNotifier:
         _log.error("Notification failed", problem=problem, **_log_fields(notice))
 
     async def _post(self, session: aiohttp.ClientSession, notice: Notice) -> tuple[str, float | None]:
+        """POST a notification once. Return the error (empty on success) and retry delay (None: do not retry)."""
         try:
             address, headers = _parse_url(self._url()), {"Content-Type": "application/json"}
             if self._token_file is not None:

@@ -31,6 +31,7 @@ def infer_owners(objects: Sequence[Any], owners: Mapping[Kind, Sequence[Any]]) -
 
 
 def _with_owner(obj: Object, owners: Mapping[Kind, Sequence[Any]]) -> Object:
+    """Return the object with an owner reference added if exactly one controller of a kind selects it."""
     metadata = obj.get("metadata")
     if not isinstance(metadata, dict):
         return obj
@@ -43,6 +44,7 @@ def _with_owner(obj: Object, owners: Mapping[Kind, Sequence[Any]]) -> Object:
 
 
 def _selects(owner: Object, obj: Object) -> bool:
+    """Return True if a controller's ``matchLabels`` select the object. ``matchExpressions`` never match."""
     selector = fields.mapping(owner, "spec", "selector")
     same_namespace = fields.namespace(owner) == fields.namespace(obj)
     labels = fields.strings(obj, "metadata", "labels") or fields.strings(obj, "spec", "template", "metadata", "labels")

@@ -77,6 +77,7 @@ class Bundle:
 
     @cached_property
     def _manifest(self) -> Object:
+        """The content of ``bundle.json``, or an empty dict. Problems with the file are added to ``findings``."""
         if not self._folder.exists(MANIFEST):
             self._findings.append(f"{MANIFEST}: missing; using the newest timestamp in the bundle as the capture time")
             return {}
@@ -169,7 +170,7 @@ class Bundle:
 
     @contextmanager
     def log(self, place: LogRef) -> Iterator[BinaryIO]:
-        """See ``ports.Recording``."""
+        """Open a container's whole log as a seekable UTF-8 stream. Raises ``LogsUnavailable``."""
         path = log_path(place)
         try:
             file = self._folder.open(path)
@@ -194,6 +195,7 @@ class Bundle:
 
     @cached_property
     def _log_places(self) -> tuple[LogRef, ...]:
+        """The container logs in the bundle, identified by their ``NAMESPACE/POD/CONTAINER.log`` paths."""
         sources = []
         for path in self._folder.files(LOGS, depth=3):
             _, namespace, pod, file = path.split("/")
@@ -206,11 +208,12 @@ class Bundle:
         return tuple(sources)
 
     def log_places(self) -> Sequence[LogRef]:
-        """See ``ports.Recording``."""
+        """Return a reference to each container log in the bundle."""
         return self._log_places
 
     @cached_property
     def _series(self) -> dict[str, tuple[Series, ...]]:
+        """The metric series by query name. Saved pod metrics supply memory usage if no query does."""
         by_name: dict[str, tuple[Series, ...]] = {}
         remaining = _MAX_SERIES
         for path in self._files(METRICS, ".json"):
@@ -228,11 +231,11 @@ class Bundle:
         return by_name
 
     def series(self) -> Mapping[str, Sequence[Series]]:
-        """See ``ports.Recording``."""
+        """Return the recorded metric series by query name."""
         return self._series
 
     def notes(self) -> Mapping[str, str]:
-        """See ``ports.Recording``."""
+        """Return the saved output of other tools by name, keeping only the tail of large files."""
         notes: dict[str, str] = {}
         for path in self._files(EXTRA, ".txt"):
             tail = self._read_or_report(partial(self._folder.tail, path, _MAX_NOTE_BYTES))
@@ -246,6 +249,7 @@ class Bundle:
 
     @cached_property
     def _alerts(self) -> tuple[Alert, ...]:
+        """The active alerts in the bundle's alerts file. Invalid entries are counted in ``findings``."""
         if not self._folder.exists(ALERTS):
             return ()
         parsed = self._read_or_report(lambda: alerts_of(ALERTS, self._folder.read(ALERTS)))
@@ -257,11 +261,12 @@ class Bundle:
         return tuple(alerts)
 
     def alerts(self) -> Sequence[Alert]:
-        """See ``ports.Recording``."""
+        """Return the alerts that were active when the bundle was captured."""
         return self._alerts
 
     @cached_property
     def _versions(self) -> tuple[Version, ...]:
+        """The object versions in the bundle's change history, newest first, without invalid entries."""
         if not self._folder.exists(CHANGES):
             return ()
         entries = self._read_or_report(lambda: json_of(CHANGES, self._folder.read(CHANGES)))
@@ -276,11 +281,11 @@ class Bundle:
         return tuple(sorted(versions, key=lambda version: version.at, reverse=True))
 
     def versions(self) -> Sequence[Version]:
-        """See ``ports.Recording``."""
+        """Return the recorded change history of cluster objects, newest first."""
         return self._versions
 
     def findings(self) -> Sequence[str]:
-        """See ``ports.Recording``."""
+        """Describe the missing, misplaced or corrupt parts of the bundle found so far."""
         _ = self._log_places, self._objects.mixed
         misplaced = [
             p
@@ -293,6 +298,7 @@ class Bundle:
         return [*gaps, *self._findings, *self._folder.refused]
 
     def _files(self, under: str, suffix: str) -> list[str]:
+        """Return the paths in a bundle directory that end in ``suffix``, and report the others as unread."""
         paths = []
         for path in self._folder.files(under):
             if path.endswith(suffix):
@@ -302,6 +308,7 @@ class Bundle:
         return paths
 
     def _read_or_report(self, read: Callable[[], _T]) -> _T | None:
+        """Return the result of ``read``, or add its ``BundleFileError`` to ``findings`` and return None."""
         try:
             return read()
         except BundleFileError as error:

@@ -49,6 +49,7 @@ class BundleCluster(ReadOnly):
         return objects
 
     def _load_objects(self, kind: Kind) -> Objects:
+        """Return the bundle's objects of a kind with inferred owners. Raises ``NotRecorded`` or ``Invalid``."""
         if not self._bundle.asked(kind):
             raise NotRecorded(NOT_IN_BUNDLE)
         try:
@@ -63,6 +64,7 @@ class BundleCluster(ReadOnly):
         return self._adopted[kind.resource]
 
     def _load_if_valid(self, kind: Kind) -> Objects:
+        """Return the bundle's objects of a kind, or an empty list if their file is missing or corrupt."""
         try:
             return self._bundle.objects(kind) if self._bundle.asked(kind) else []
         except BundleFileError:

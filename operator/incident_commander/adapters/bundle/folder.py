@@ -73,6 +73,7 @@ class Folder:
                 yield path
 
     def _scan(self, under: str) -> list[os.DirEntry[str]]:
+        """List a directory's entries by name, up to the entry limit. Problems are added to ``refused``."""
         directory = self._root / under
         try:
             if under and not stat.S_ISDIR(directory.lstat().st_mode):
@@ -123,6 +124,7 @@ class Folder:
         return self._take(path, min(most, left), from_end=True)
 
     def _take(self, path: str, most: int, *, from_end: bool) -> tuple[bytes, int]:
+        """Return up to ``most`` bytes from the start or end of a file, and its total size."""
         with self.open(path) as file:
             try:
                 size = os.fstat(file.fileno()).st_size

@@ -75,6 +75,7 @@ class Objects:
         return by_kind
 
     def _load_mixed_file(self, path: str) -> dict[Kind, list[Object]]:
+        """Return a file's objects grouped by kind, reporting parse errors, unsupported kinds and truncation."""
         try:
             saved = objects_by_kind(path, self._folder.read(path))
         except BundleFileError as error:

@@ -88,6 +88,7 @@ class RecordingMetrics:
         return self._record(query, await self._metrics.query_range(query, start, end, step_seconds))
 
     def _record(self, query: Query, series: list[Series]) -> list[Series]:
+        """Store a query's series for the bundle, skipping label sets already stored, and return them all."""
         recorded = self.answers.setdefault(query.name, [])
         recorded += [item for item in series if all(item.labels != other.labels for other in recorded)]
         return series

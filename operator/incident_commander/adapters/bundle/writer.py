@@ -142,6 +142,7 @@ def _build_prometheus_response(series: Sequence[Series], redactor: Redactor) -> 
 
 
 def _write(root: Path, path: str, content: Any) -> None:
+    """Write a bundle file: a string as text, any other value as JSON."""
     file = root / path
     file.parent.mkdir(parents=True, exist_ok=True)
     text = content if isinstance(content, str) else json.dumps(content, indent=1, ensure_ascii=False)

@@ -42,7 +42,10 @@ class SlackButtons:
         self._slots = asyncio.Semaphore(_MAX_CONCURRENT_CLICKS)
 
     async def listen(self, answer: PressHandler) -> None:
-        """See ``ports.Chat``. The client reconnects when Slack requests it or the connection stalls."""
+        """Call ``answer`` for each Slack button click until cancelled.
+
+        The client reconnects when Slack requests it or the connection stalls. See ``ports.Chat`` for the errors.
+        """
         require_installed("slack_sdk", "slack")
         from slack_sdk.errors import SlackApiError
         from slack_sdk.socket_mode.aiohttp import SocketModeClient

@@ -42,6 +42,7 @@ def _load_config(options: Options) -> tuple[URL, bytes]:
 
 
 def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
+    """Yield the request that posts a notification as a CloudEvent, signed with HMAC-SHA256."""
     url, signing_key = _load_config(options)
     event = {
         "specversion": "1.0",

@@ -170,6 +170,7 @@ def line(text: str, most: int = MAX_LINE_LENGTH) -> str:
 
 
 def _select_tone(stage: Stage, severity: str) -> Tone:
+    """Choose how urgent a notification looks. Severity matters only when on-call must act."""
     if stage is Stage.OVER:
         return Tone.GOOD
     if stage is not Stage.CALL or severity == "Info":

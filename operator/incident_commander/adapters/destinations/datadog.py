@@ -30,6 +30,7 @@ def _load_config(options: Options) -> tuple[URL, str]:
 
 
 def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
+    """Yield the request that posts a notification to the Datadog Events API."""
     url, api_key = _load_config(options)
     notification = content(notice)
     tags = {"kube_namespace": notice.namespace, "incident": notice.name, "alert": notice.alert, "cause": notice.cause}

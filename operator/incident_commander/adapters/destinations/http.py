@@ -56,7 +56,7 @@ class Poster:
         self._requests = requests
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
-        """See ``ports.Destination``."""
+        """Deliver a notification over HTTP and return the Incident's UID as the thread ID. Raises ``NotDelivered``."""
         try:
             requests = list(self._requests(self._options, notice, key, thread != ""))
         except ConfigurationError as error:  # Retryable: the Secret may be in the middle of a rotation.

@@ -58,7 +58,7 @@ class Mail:
         self._options = options
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
-        """See ``ports.Destination``."""
+        """Send a notification over SMTP and return the Incident's UID as the thread ID. Raises ``NotDelivered``."""
         try:
             server, sender, recipients = _load_config(self._options)
         except ConfigurationError as error:

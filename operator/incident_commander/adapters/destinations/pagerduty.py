@@ -29,6 +29,7 @@ def _load_config(options: Options) -> tuple[URL, str]:
 
 
 def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
+    """Yield the PagerDuty Events API v2 request for a notification: a change event or an alert event."""
     url, routing_key = _load_config(options)
     notification = content(notice)
     payload = {

@@ -26,7 +26,7 @@ class SesMail:
         self._options = options
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
-        """See ``ports.Destination``."""
+        """E-mail a notification through Amazon SES and return the Incident's UID as the thread ID."""
         await self._send(notice, key, None)
         return notice.uid
 

@@ -69,7 +69,10 @@ class SlackApp:
         self._options = options
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
-        """See ``ports.Destination``."""
+        """Post or update the Incident's Slack message, and add the notification to its thread.
+
+        Return the thread ID as ``channel:timestamp``, or an empty string if Slack gives none. Raises ``NotDelivered``.
+        """
         try:
             client, to, with_buttons = _load_config(self._options)
         except ConfigurationError as error:
@@ -122,6 +125,7 @@ class _Refused(NotDelivered):
 
 
 async def _call(client: AsyncWebClient, method: str, **arguments: Any) -> Mapping[str, Any]:
+    """Call a Slack Web API method with automatic mentions disabled. Raises ``NotDelivered``."""
     with _translate_errors(method):
         response = await client.api_call(method, json={"link_names": False, "parse": "none", **arguments})
     return response.data if isinstance(response.data, dict) else {}

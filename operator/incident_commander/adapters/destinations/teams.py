@@ -30,6 +30,7 @@ def _load_url(options: Options) -> URL:
 
 
 def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
+    """Yield the request that posts a notification to Microsoft Teams as an Adaptive Card."""
     card = {
         "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
         "type": "AdaptiveCard",
@@ -74,6 +75,7 @@ def _build_block(runs: list[dict[str, Any]], **style: str) -> dict[str, Any]:
 
 
 def _build_run(text: str, **style: str | bool) -> dict[str, Any]:
+    """Build an Adaptive Card TextRun, escaping the DATE and TIME functions so that text stays literal."""
     # Date templates such as {{DATE(…)}} are the only markup that Teams parses in a text run.
     return {"type": "TextRun", "text": re.sub(r"\{\{(?=(DATE|TIME)\()", "{ {", text), **style}
 

@@ -22,7 +22,7 @@ class Table:
         self._options = options
 
     async def append(self, event: AuditEvent) -> str:
-        """See ``ports.EventSink``."""
+        """Store an audit event unless its key exists, and return the stored digest. Raises ``NotDelivered``."""
         text = event.text.encode()
         key = {"incident": {"S": event.incident}, "number": {"N": str(event.number)}}
         attribute: dict[str, Any] = (
@@ -39,7 +39,7 @@ class Table:
         return str(existing.get("Item", {}).get("digest", {}).get("S", ""))
 
     async def read(self) -> AsyncIterator[StoredEvent]:
-        """See ``ports.EventSink``. Scans are unordered, so each Incident's events are queried separately."""
+        """Yield all audit events. Scans are unordered, so each Incident's events are queried separately."""
         incidents: dict[str, None] = {}
         async for item in self._paginate("scan", ProjectionExpression="incident"):
             incidents.setdefault(item["incident"]["S"])
@@ -62,6 +62,7 @@ class Table:
             start = {"ExclusiveStartKey": last}
 
     async def _call(self, operation: str, **arguments: Any) -> dict[str, Any] | None:
+        """Call a DynamoDB operation on the audit table. Return None if the item to write already exists."""
         table, region = _parse_table_arn(self._options)
         return await amazon.call(
             self._options, "dynamodb", region, operation, answers=_ALREADY_EXISTS_CODES, TableName=table, **arguments
@@ -81,6 +82,7 @@ def _parse_table_arn(options: Options) -> tuple[str, str]:
 
 
 def _check(options: Options) -> None:
+    """Validate the DynamoDB audit sink's options. Raises ``ConfigurationError``."""
     aws.check(options)
     _parse_table_arn(options)
 

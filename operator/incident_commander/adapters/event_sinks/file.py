@@ -32,14 +32,14 @@ class File:
         """The file's inode and the offset read so far."""
 
     async def append(self, event: AuditEvent) -> str:
-        """See ``ports.EventSink``."""
+        """Store an audit event unless its key exists, and return the stored digest. Raises ``NotDelivered``."""
         try:
             return await asyncio.to_thread(self._append, event)
         except OSError as error:
             raise NotDelivered(f"{self._path}: {error.strerror or error}") from error
 
     async def read(self) -> AsyncIterator[StoredEvent]:
-        """See ``ports.EventSink``."""
+        """Yield each line of the audit file as a stored event. Raises ``NotDelivered``."""
         number = 0
         try:
             with await asyncio.to_thread(self._open) as file:
@@ -57,6 +57,7 @@ class File:
         return self._path.open(encoding=encoding_of(start), errors="replace", newline="\n")
 
     def _append(self, event: AuditEvent) -> str:
+        """Append and sync an event under a file lock unless its key exists, and return the stored digest."""
         new = not self._path.exists()
         with self._path.open("a+b", buffering=0) as file:
             fcntl.flock(file, fcntl.LOCK_EX)  # another coordinator may still be shutting down
@@ -102,6 +103,7 @@ class File:
         return offset
 
     def _store_digest(self, incident: str, number: int, digest: bytes) -> None:
+        """Cache an event's digest by Incident and event number. Zero bytes mark events not yet seen."""
         digests = self._digests.setdefault(incident, bytearray())
         digests.extend(bytes(max(0, number * _DIGEST_BYTES - len(digests))))
         digests[(number - 1) * _DIGEST_BYTES : number * _DIGEST_BYTES] = digest
@@ -117,6 +119,7 @@ def _sync_directory(path: Path) -> None:
 
 
 def _check(options: Options) -> None:
+    """Raise ``ConfigurationError`` unless the audit file's path is absolute and its directory exists."""
     path = Path(require_option(options, "path"))
     if not path.is_absolute() or not path.parent.is_dir():
         raise ConfigurationError(f"path is {str(path)!r}; it must be absolute, and its folder must exist")

@@ -27,7 +27,7 @@ class Stream:
         """The last sequence number by Incident UID."""
 
     async def append(self, event: AuditEvent) -> str:
-        """See ``ports.EventSink``."""
+        """Publish an audit event to Kinesis, ordered within its Incident, and return its digest."""
         stream, region = _parse_stream_arn(self._options)
         previous = self._last.get(event.incident)
         arguments: dict[str, Any] = {"SequenceNumberForOrdering": previous} if previous else {}
@@ -40,7 +40,7 @@ class Stream:
         return event.digest
 
     async def read(self) -> AsyncIterator[StoredEvent]:
-        """See ``ports.EventSink``."""
+        """Raise ``NotDelivered``, because this sink cannot read audit events back from Kinesis."""
         raise NotDelivered(
             "events cannot be read back from Kinesis; verify a copy stored by a consumer, such as a file"
         )
@@ -52,6 +52,7 @@ def _parse_stream_arn(options: Options) -> tuple[str, str]:
 
 
 def _check(options: Options) -> None:
+    """Validate the Kinesis audit sink's options. Raises ``ConfigurationError``."""
     aws.check(options)
     _parse_stream_arn(options)
 

@@ -93,6 +93,7 @@ def _tls_context(parameters: Mapping[str, str], ca_file: str | None) -> ClientTl
 
 
 def _has_default_root() -> bool:
+    """Return True if libpq's default root CA certificate file exists."""
     try:
         return (Path.home() / ".postgresql/root.crt").is_file()
     except (RuntimeError, OSError):  # a container's user may have no home directory

@@ -29,7 +29,7 @@ class Rows:
         self._table = ".".join(f'"{part}"' for part in _table(options).split("."))
 
     async def append(self, event: AuditEvent) -> str:
-        """See ``ports.EventSink``."""
+        """Store an audit event unless its key exists, and return the stored digest. Raises ``NotDelivered``."""
         insert = f"INSERT INTO {self._table} (incident, number, digest, event) VALUES ($1, $2, $3, $4) "  # noqa: S608
         select = f"SELECT digest FROM {self._table} WHERE incident = $1 AND number = $2"  # noqa: S608
         row = (event.incident, event.number, event.digest, event.text)
@@ -38,7 +38,10 @@ class Rows:
             return str(inserted or await connection.fetchval(select, *row[:2]))
 
     async def read(self) -> AsyncIterator[StoredEvent]:
-        """See ``ports.EventSink``. Pages by primary key: a cursor needs a named statement, which breaks PgBouncer."""
+        """Yield all audit events from one database snapshot.
+
+        Pages by primary key: a cursor needs a named statement, which breaks PgBouncer.
+        """
         select = f"SELECT incident, number, event FROM {self._table}"  # noqa: S608
         page = f"ORDER BY incident, number LIMIT {_PAGE_ROWS}"
         async with self._connect() as server, server.transaction(isolation="repeatable_read", readonly=True):
@@ -93,6 +96,7 @@ def _read_url(options: Options) -> str:
 
 
 def _table(options: Options) -> str:
+    """Return the audit table's name, validated for use in SQL. Raises ``ConfigurationError``."""
     name = options.get("table", "incident_events")
     if not _TABLE.fullmatch(name):
         raise ConfigurationError(f"table is {name!r}; it must be a name such as incident_events or audit.events")
@@ -100,6 +104,7 @@ def _table(options: Options) -> str:
 
 
 def _check(options: Options) -> None:
+    """Validate the PostgreSQL audit sink's options, and check that asyncpg is installed."""
     require_installed("asyncpg", "postgresql")
     connect_arguments(_read_url(options), options.get("caFile"), _TIMEOUT_SECONDS)
     _table(options)

@@ -32,7 +32,7 @@ class Bucket:
         self._prefix = options.get("prefix", "incidents/")
 
     async def append(self, event: AuditEvent) -> str:
-        """See ``ports.EventSink``."""
+        """Store an audit event unless its key exists, and return the stored digest. Raises ``NotDelivered``."""
         key = f"{self._prefix}{event.incident}/{event.number:08d}.json"
         for _ in range(_MAX_ATTEMPTS):
             response = await self._call(
@@ -53,7 +53,7 @@ class Bucket:
         raise NotDelivered(f"{key} is being written by another client")
 
     async def read(self) -> AsyncIterator[StoredEvent]:
-        """See ``ports.EventSink``. Keys are listed in their order."""
+        """Yield the audit events under the S3 prefix in key order."""
         continuation: dict[str, Any] = {}
         while True:
             page = await self._call("list_objects_v2", Prefix=self._prefix, **continuation) or {}
@@ -83,11 +83,13 @@ class Bucket:
     async def _call(
         self, operation: str, *, answers: frozenset[str] = frozenset(), **arguments: Any
     ) -> dict[str, Any] | None:
+        """Call an S3 operation on the audit bucket. Return None if the error code is in ``answers``."""
         region, bucket = require_option(self._options, "region"), require_option(self._options, "bucket")
         return await amazon.call(self._options, "s3", region, operation, answers=answers, Bucket=bucket, **arguments)
 
 
 def _check(options: Options) -> None:
+    """Validate the S3 audit sink's options. Raises ``ConfigurationError``."""
     aws.check(options)
     require_option(options, "bucket")
     region, days = require_option(options, "region"), options.get("lockDays", "0")

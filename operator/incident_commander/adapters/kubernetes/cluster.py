@@ -139,11 +139,12 @@ class KubernetesCluster:
     def pages(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str = "", size: int
     ) -> AsyncIterator[_Objects]:
-        """See ``ports.Paged``."""
+        """Iterate over the objects that match the selectors, requesting ``size`` objects per page."""
         query: dict[str, str | int] = {"limit": size} | ({"fieldSelector": fields} if fields else {})
         return self._pages(kind, kind.path(namespace), query | ({"labelSelector": labels} if labels else {}))
 
     async def _pages(self, kind: Kind, path: str, query: Mapping[str, str | int]) -> AsyncIterator[_Objects]:
+        """Yield each page of a list request, filling in the items' ``apiVersion`` and ``kind``."""
         token = ""
         while True:
             page = query if not token else {**query, "continue": token}
@@ -228,6 +229,7 @@ class KubernetesCluster:
         await self._write(POD, "POST", POD.path(namespace, pod, "eviction"), query, body)
 
     async def _write(self, kind: Kind, method: str, path: str, query: Mapping[str, str | int], *body: Any) -> bytes:
+        """Send a write request. Unless it is a dry run, invalidate the kind's cached lists even on failure."""
         try:
             return await self._transport.send(self._identity, method, path, query, *body)
         finally:
@@ -275,6 +277,7 @@ class KubernetesCluster:
         return name in await self._discover(kind, fresh)
 
     async def _discover(self, kind: Kind, fresh: bool) -> frozenset[str]:
+        """Return the resource names served in the kind's API group version. ``fresh`` bypasses the cache."""
         path = f"/apis/{kind.group}/{kind.version}" if kind.group else f"/api/{kind.version}"
         now = asyncio.get_running_loop().time()
         cached = self._discovery_cache.get(path)

@@ -48,6 +48,7 @@ def error_from_answer(
 
 
 def _patch_did_not_apply(api_status: Mapping[str, Any]) -> bool:
+    """Return True if a ``Status`` reports a JSON Patch that could not be applied, such as a failed ``test``."""
     message = str(api_status.get("message", ""))
     return _UNAPPLIED_PATCH in message or ("testing" in message and "failed" in message)
 

@@ -109,6 +109,7 @@ async def _watch(
     parameters: Mapping[str, str],
     on_connection: Callable[[bool], None],
 ) -> AsyncIterator[Object]:
+    """Yield the events of one watch request, after passing ``on_connection`` whether it opened."""
     query: dict[str, str | int] = {"watch": 1, "allowWatchBookmarks": "true", "timeoutSeconds": _WATCH_SECONDS}
     lines = transport.stream(identity, path, {**query, **parameters})
     try:

@@ -33,6 +33,7 @@ class Readiness:
             return self._cached[1]
 
     async def _check(self) -> str:
+        """Return an error message if the API server is unavailable or lacks the Incident CRD, else an empty string."""
         try:
             async with asyncio.timeout(ANSWER_SECONDS):
                 installed = await self._cluster.offers(INCIDENT, fresh=True)

@@ -283,6 +283,7 @@ class Transport:
         return [*headers.items(), *(("Impersonate-Group", group) for group in identity.groups)]
 
     def _session(self) -> aiohttp.ClientSession:
+        """Return the pooled HTTP session for the API server, creating it on first use."""
         if self._connections is None:
             self._connections = aiohttp.ClientSession(
                 connector=aiohttp.TCPConnector(limit=_POOL_SIZE, ssl=self._tls, keepalive_timeout=_IDLE_SECONDS),
@@ -302,6 +303,10 @@ class Transport:
         content_type: str,
         extra_headers: Mapping[str, str] = MappingProxyType({}),
     ) -> tuple[int, Mapping[str, str], bytes]:
+        """Send one API server request, record its latency, and return the status, headers and body.
+
+        Raises ``Unavailable`` on a network error or timeout, but not on an HTTP error status.
+        """
         headers = await self._headers(identity)
         if content_type:
             headers.append(("Content-Type", content_type))
@@ -336,6 +341,7 @@ def _now() -> float:
 
 
 def _tls(configuration: Configuration) -> ClientTls:
+    """Build the TLS context for the API server from the client's CA, certificate and verification settings."""
     context = ClientTls(configuration.ssl_ca_cert, server_name=configuration.tls_server_name)
     if configuration.cert_file:
         context.load_cert_chain(configuration.cert_file, configuration.key_file)

@@ -48,6 +48,7 @@ class BedrockModel(PricedModel):
         super().__init__(options, model, price(options, price_of(model)), default_reasoning_tokens(model))
 
     async def _ask(self, question: Question) -> ProviderResponse:
+        """Send a prompt to the Bedrock Converse API and return the response text and token usage."""
         arguments: dict[str, Any] = {
             "modelId": self.model,
             "system": [{"text": question.system}],
@@ -98,6 +99,7 @@ def _extract_text(content: list[dict[str, Any]]) -> str:
 
 
 def _check(options: Options) -> None:
+    """Validate the Bedrock model's options. Raises ``ConfigurationError``."""
     parse_choice(options, "effort", *_EFFORTS)
     parse_reasoning_tokens(options)
     require_option(options, "model")

@@ -39,6 +39,7 @@ class BedrockAgent(PricedModel):
         super().__init__(options, f"bedrock-agent/{options['agent']}/{options['alias']}", price(options))
 
     async def _ask(self, question: Question) -> ProviderResponse:
+        """Send a prompt to the Bedrock agent in a new session and return the response text and token usage."""
         arguments = {
             "agentId": self._options["agent"],
             "agentAliasId": self._options["alias"],
@@ -66,6 +67,7 @@ def _read_stream(response: dict[str, Any]) -> dict[str, Any]:
 
 
 def _usages(trace: dict[str, Any]) -> Iterator[dict[str, int]]:
+    """Yield the token usage of each model invocation in a Bedrock agent trace."""
     for step in trace.values():  # pre-processing, orchestration and post-processing
         output = step.get("modelInvocationOutput", {}) if isinstance(step, dict) else {}
         if usage := output.get("metadata", {}).get("usage"):
@@ -73,6 +75,7 @@ def _usages(trace: dict[str, Any]) -> Iterator[dict[str, int]]:
 
 
 def _check(options: Options) -> None:
+    """Validate the Bedrock agent's options. Raises ``ConfigurationError``."""
     region(options)
     for name in ("agent", "alias"):
         if _ID.fullmatch(require_option(options, name)) is None:

@@ -54,6 +54,7 @@ class ComparingModel(PricedModel):
     embeds = True
 
     async def _ask(self, question: Question) -> ProviderResponse:
+        """Score the cosine similarity of the first text to each other text in the question's JSON array."""
         texts = json.loads(question.evidence[question.evidence.index("[") : question.evidence.rindex("]") + 1])
         inputs = [text for text in texts if text]
         embeddings = await self.embedded(inputs, question.seconds)
@@ -103,7 +104,7 @@ class Endpoint(ComparingModel):
         super().__init__(options, options["model"], read_input_price(options))
 
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
-        """See ``ComparingModel``. Rejected requests are free, so they are retried with shorter texts."""
+        """Return the texts' embeddings. Rejected requests are free, so they are retried with shorter texts."""
         deadline = time.monotonic() + seconds
         for max_length in _RETRY_LENGTHS:
             try:
@@ -137,11 +138,12 @@ class Titan(ComparingModel):
         super().__init__(options, options["model"], read_input_price(options, price_of(options["model"])))
 
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
-        """See ``ComparingModel``."""
+        """Return the texts' Amazon Titan embeddings in input order, requesting them concurrently."""
         vectors = await asyncio.gather(*(self._vector(text, seconds) for text in texts))
         return Embedded([vector.embedding for vector in vectors], sum(vector.tokens for vector in vectors))
 
     async def _vector(self, text: str, seconds: float) -> _TitanVector:
+        """Request the Amazon Titan embedding of one text. Raises ``NotAnswered``."""
         arguments = {"modelId": self.model, "contentType": "application/json", "body": json.dumps({"inputText": text})}
         response = await invoke_aws(self._options, "bedrock-runtime", "invoke_model", arguments, seconds, _read)
         try:

@@ -33,7 +33,10 @@ class BedrockGuardrail:
         self._options = options
 
     async def objection(self, text: str, *, answer: bool) -> str:
-        """See ``ports.Guardrail``."""
+        """Return why Bedrock Guardrails blocks the text, or an empty string.
+
+        ``answer`` marks model output rather than a prompt. Raises ``NotAnswered`` if the check fails.
+        """
         if not text:
             return ""
         check = self._apply_guardrail if "guardrail" in self._options else self._invoke_checks
@@ -56,6 +59,10 @@ class BedrockGuardrail:
         return f"the guardrail intervened: {', '.join(reasons) or response.get('actionReason', 'no reason is given')}"
 
     async def _invoke_checks(self, text: str, *, answer: bool) -> str:
+        """Return why Bedrock's built-in checks block the text, or an empty string.
+
+        Prompts are checked for attacks, model output (``answer``) for harmful content, and both for secrets.
+        """
         # Only input can carry a prompt attack. Only output is content-filtered, because logs can be offensive.
         filters = {"contentFilter": _CONTENT} if answer else {"promptAttack": _ATTACKS}
         checks = {name: {"categories": [{"category": item} for item in kinds]} for name, kinds in filters.items()}
@@ -88,6 +95,7 @@ def _reasons(assessment: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _check(options: Options) -> None:
+    """Validate the Bedrock guardrail's options. Raises ``ConfigurationError``."""
     region(options)
     try:
         valid = 0 < Decimal(options.get("score", _DEFAULT_SCORE)) <= 1

@@ -82,6 +82,7 @@ class Endpoint(PricedModel):
         super().__init__(options, options["model"], price(options))
 
     async def _ask(self, question: Question) -> ProviderResponse:
+        """Request a chat completion that follows the question's JSON Schema, and return its text and token usage."""
         shape = {"name": question.task, "strict": True, "schema": dict(question.schema)}
         body = {
             "model": self.model,
@@ -151,6 +152,7 @@ def check_server(options: Options) -> None:
 
 
 def _check(options: Options) -> None:
+    """Validate the OpenAI-compatible model's options. Raises ``ConfigurationError``."""
     parse_choice(options, "effort", *_EFFORTS)
     parse_reasoning_tokens(options)
     check_server(options)

@@ -47,7 +47,10 @@ class PricedModel(abc.ABC):
         self.reasoning_tokens = parse_reasoning_tokens(options, reasoning_tokens)
 
     async def ask(self, question: Question) -> Reply:
-        """See ``ports.LanguageModel``."""
+        """Query the language model and return its reply with cost and latency. Raises ``NotAnswered``.
+
+        If the provider reports no usage, the cost is based on the question's input tokens and output limit.
+        """
         began = time.monotonic()
         question = replace(
             question, seconds=self._seconds or question.seconds, max_tokens=question.max_tokens + self.reasoning_tokens

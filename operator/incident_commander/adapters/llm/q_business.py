@@ -35,6 +35,7 @@ class QBusiness(PricedModel):
         super().__init__(options, f"q-business/{options['application']}", price_of_a_question(options))
 
     async def _ask(self, question: Question) -> ProviderResponse:
+        """Send a prompt to Amazon Q Business and return the response text and its cited sources."""
         arguments = {
             "applicationId": self._options["application"],
             "userMessage": build_single_prompt(question),
@@ -47,6 +48,7 @@ class QBusiness(PricedModel):
 
 
 def _check(options: Options) -> None:
+    """Validate the Amazon Q Business application's options. Raises ``ConfigurationError``."""
     region(options)
     if _ID.fullmatch(require_option(options, "application")) is None:
         raise ConfigurationError(f"application is {options['application']!r}; it must be an ID of 36 characters")

@@ -36,7 +36,7 @@ class AgentCoreMemory:
         self._now = now
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
-        """See ``ports.PatternStore``."""
+        """Search for past incidents similar to the text, dropping matches below the minimum score."""
         criteria = {"searchQuery": text[:_MAX_QUERY_LENGTH], "topK": min(most, _MAX_RESULTS)}
         response = await self._call("retrieve_memory_records", namespacePath=_NAMESPACE_PREFIX, searchCriteria=criteria)
         records = _newest(response["memoryRecordSummaries"])
@@ -48,12 +48,12 @@ class AgentCoreMemory:
         ]
 
     async def listed(self) -> Sequence[Pattern]:
-        """See ``ports.PatternStore``."""
+        """Return all past incidents in the store."""
         texts = [record["content"]["text"] for record in _newest(await self._list_records())]
         return [*filter(None, map(parse_pattern, texts))]
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """See ``ports.PatternStore``. A record is deleted only after its replacement has been written."""
+        """Store past incidents by UID. A record is deleted only after its replacement has been written."""
         previous, written = await self._list_ids(), 0
         unique = list({pattern.uid: pattern for pattern in patterns}.values())
         try:
@@ -66,7 +66,7 @@ class AgentCoreMemory:
             raise StoreError(f"{error}; {progress}: repeat the import") from error
 
     async def forget(self, uids: Collection[str]) -> None:
-        """See ``ports.PatternStore``."""
+        """Delete the past incidents with these UIDs from the store."""
         if uids:
             ids = await self._list_ids()
             await self._delete([record for uid in uids for record in ids.pop(_namespace(uid), [])])
@@ -107,6 +107,7 @@ class AgentCoreMemory:
                 raise StoreError(f"{len(failed)} records were not deleted: {failed[0].get('errorMessage', '')}")
 
     async def _call(self, operation: str, **arguments: Any) -> dict[str, Any]:
+        """Call an AgentCore operation on the configured memory. Raises ``StoreError``."""
         options = self._options
         request = {"memoryId": options["memory"], **arguments}
         try:
@@ -145,6 +146,7 @@ def _split_batches(patterns: Sequence[Pattern]) -> Iterator[Sequence[Pattern]]:
 
 
 def _check(options: Options) -> None:
+    """Validate the AgentCore Memory store's options. Raises ``ConfigurationError``."""
     require_option(options, "region")
     require_option(options, "memory")
     parse_min_score(options)

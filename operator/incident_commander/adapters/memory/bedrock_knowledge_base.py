@@ -42,7 +42,7 @@ class KnowledgeBase:
         self._search = _VECTOR
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
-        """See ``ports.PatternStore``."""
+        """Search for past incidents similar to the text, dropping matches below the minimum score."""
         options, hits = self._options, await self._retrieve(text, most)
         scored = ((_parse_hit(hit), float(hit.get("score", 0))) for hit in hits)
         return [
@@ -135,6 +135,7 @@ def _browser_url(address: str) -> str:
 
 
 def _check(options: Options) -> None:
+    """Validate the Bedrock knowledge base's options. Raises ``ConfigurationError``."""
     require_option(options, "region")
     require_option(options, "knowledgeBase")
     parse_min_score(options)

@@ -43,7 +43,7 @@ class EmbeddedStore:
         return len(self._file)
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
-        """See ``PatternStore``."""
+        """Return up to ``most`` past incidents similar to the text, best match first."""
         index = self.index()
         matches = (
             find_similar_texts(text, await self.listed()) if index is None else self._search_index(index, text, most)
@@ -63,16 +63,16 @@ class EmbeddedStore:
         return matches + rescore([number for number, share in nearest[most:] if share > threshold + _ROUNDING])
 
     async def listed(self) -> Sequence[Pattern]:
-        """See ``PatternStore``."""
+        """Return all past incidents in the store."""
         return [*self._file.all()]
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """See ``PatternStore``."""
+        """Insert or replace past incidents by UID, and drop the outdated search indexes."""
         self._file.write([*{pattern.uid: pattern for pattern in patterns}.values()])
         self._drop_indexes()
 
     async def forget(self, uids: Collection[str]) -> None:
-        """See ``PatternStore``."""
+        """Delete the past incidents with these UIDs, and drop the outdated search indexes."""
         self._file.delete(uids)
         self._drop_indexes()
 

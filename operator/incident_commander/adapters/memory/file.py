@@ -93,6 +93,7 @@ class PatternFile:
             yield from self._db.execute("SELECT number, text FROM patterns ORDER BY number")
 
     def _prepare(self) -> None:
+        """Create the tables of a new SQLite database. Raises ``StoreError`` if an existing schema is too new."""
         with self._transaction():
             version = self._db.execute("PRAGMA user_version").fetchone()[0]
             if version > _VERSION:

@@ -42,7 +42,7 @@ class OpenSearch:
         self._options = options
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
-        """See ``ports.PatternStore``."""
+        """Search for past incidents similar to the text, dropping matches below the minimum score."""
         min_score = parse_min_bm25_score(self._options)
         query = {"match": {"text": build_search_query(text)}}
         body = {"size": most, "min_score": min_score, "query": query, "_source": ["pattern"]}
@@ -51,7 +51,10 @@ class OpenSearch:
         return [Similar(hit, normalise_bm25(score, min_score), ()) for hit, score in scored if hit is not None]
 
     async def listed(self) -> Sequence[Pattern]:
-        """See ``ports.PatternStore``. Page by page: .../search-plugins/searching-data/paginate/, ``search_after``."""
+        """Return all past incidents in the index, paginating with ``search_after``.
+
+        See .../search-plugins/searching-data/paginate/ in the OpenSearch documentation.
+        """
         patterns: list[Pattern] = []
         body: dict[str, Any] = {"size": _BATCH_SIZE, "sort": ["_id"], "_source": ["pattern"]}
         while hits := await self._search(body):
@@ -64,7 +67,7 @@ class OpenSearch:
         return [*response["hits"]["hits"]]
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """See ``ports.PatternStore``."""
+        """Store past incidents with their search terms, replacing any with the same UID."""
         await self._bulk(
             line
             for pattern in patterns
@@ -78,7 +81,7 @@ class OpenSearch:
         )
 
     async def forget(self, uids: Collection[str]) -> None:
-        """See ``ports.PatternStore``."""
+        """Delete the past incidents with these UIDs from the store."""
         await self._bulk({"delete": {"_id": uid}} for uid in uids)
 
     async def _bulk(self, lines: Iterable[Mapping[str, Any]]) -> None:
@@ -92,6 +95,10 @@ class OpenSearch:
                 raise StoreError(f"OpenSearch rejected {len(refused)} of {len(results)}: {refused[0]['error']}")
 
     async def _post(self, path: str, body: str, type_: str, missing: dict[str, Any] | None = None) -> dict[str, Any]:
+        """POST to the OpenSearch index and return the JSON response. Raises ``StoreError``.
+
+        ``type_`` is the content type. ``missing``, if given, is returned when the index does not exist.
+        """
         options, url = self._options, address(self._options["url"])
         endpoint = f"{str(url).rstrip('/')}/{options.get('index', 'incidents')}/{path}"
         try:
@@ -129,6 +136,7 @@ def _load_ca(options: Options) -> ClientTls | None:
 
 
 def _check(options: Options) -> None:
+    """Validate the OpenSearch store's options. Raises ``ConfigurationError``."""
     _load_ca(options)
     address(require_option(options, "url"))
     parse_min_bm25_score(options)

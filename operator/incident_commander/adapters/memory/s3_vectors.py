@@ -39,7 +39,7 @@ class VectorIndex:
         self._options = options
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
-        """See ``ports.PatternStore``."""
+        """Search for past incidents similar to the text, dropping matches below the minimum score."""
         query = build_search_query(text)[:_MAX_QUERY_LENGTH]
         if not query:
             return []
@@ -58,12 +58,12 @@ class VectorIndex:
         return matches
 
     async def listed(self) -> Sequence[Pattern]:
-        """See ``ports.PatternStore``."""
+        """Return all past incidents in the store."""
         vectors = await aws.all_pages(partial(self._call, "list_vectors", returnMetadata=True), "vectors")
         return [*filter(None, (parse_pattern(fields.text(vector, "metadata", "pattern")) for vector in vectors))]
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """See ``ports.PatternStore``."""
+        """Store past incidents with their search terms, replacing any with the same UID."""
         vectors = [
             {
                 "key": pattern.uid,
@@ -79,12 +79,13 @@ class VectorIndex:
             await self._call("put_vectors", vectors=vectors[start : start + _BATCH_SIZE])
 
     async def forget(self, uids: Collection[str]) -> None:
-        """See ``ports.PatternStore``."""
+        """Delete the past incidents with these UIDs from the store."""
         keys = [*uids]
         for start in range(0, len(keys), _BATCH_SIZE):
             await self._call("delete_vectors", keys=keys[start : start + _BATCH_SIZE])
 
     async def _call(self, operation: str, **arguments: Any) -> dict[str, Any]:
+        """Call an S3 Vectors operation on the configured index. Raises ``StoreError``."""
         options = self._options
         request = {"vectorBucketName": options["bucket"], "indexName": options["index"], **arguments}
         try:
@@ -103,6 +104,7 @@ class VectorIndex:
 
 
 def _check(options: Options) -> None:
+    """Validate the S3 Vectors store's options. Raises ``ConfigurationError``."""
     for name in ("region", "bucket", "index"):
         require_option(options, name)
     parse_min_bm25_score(options)

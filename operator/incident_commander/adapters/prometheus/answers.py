@@ -64,5 +64,6 @@ def parse_result(data: Mapping[str, Any]) -> list[Series]:
 
 
 def _points(points: list[Any]) -> list[tuple[float, float]]:
+    """Convert Prometheus samples to pairs of timestamp and value, dropping NaN values."""
     parsed = [(float(at), float(value)) for at, value in points]
     return [point for point in parsed if not math.isnan(point[1])]

@@ -71,6 +71,7 @@ class BulkPrometheus:
         return [(dict(labels), np.concatenate(points)) for labels, points in parts.items()]
 
     def _request(self, promql: str, start: int, end: int, step_seconds: int) -> Matrix:
+        """Send one Prometheus range query between two Unix times. Raises ``MetricsUnavailable``."""
         start_time, end_time = datetime.fromtimestamp(start, UTC), datetime.fromtimestamp(end, UTC)
         params = {"timeout": f"{self._timeout}s", **DENY_PARTIAL_RESPONSE}
         try:

@@ -102,4 +102,5 @@ class BreakerGauge:
 
 
 def _unix(at: datetime | None) -> float:
+    """Return the time in Unix seconds, or 0 if it is unset."""
     return at.timestamp() if at is not None else 0.0

@@ -133,51 +133,51 @@ class PrometheusTelemetry(Telemetry):
             self.audited(sink, result, 0)
 
     def audited(self, sink: str, result: str, events: int) -> None:
-        """See ``ports.Telemetry``."""
+        """Count audit events by sink and delivery result."""
         self.of(audit.AUDIT_EVENTS).labels(sink, result).inc(events)
 
     def incident_ended(self, outcome: str, severity: str, cause: str, seconds: float) -> None:
-        """See ``ports.Telemetry``."""
+        """Record a finished Incident's outcome, most likely cause and duration."""
         self.of(incidents.INCIDENTS_ENDED).labels(outcome, severity).inc()
         self.of(incidents.INCIDENT_CAUSES).labels(cause, outcome).inc()
         self.of(incidents.INCIDENT_DURATION).labels(outcome).observe(seconds)
 
     def felt(self, severity: str, minutes: float, cost: float, currency: str) -> None:
-        """See ``ports.Telemetry``."""
+        """Record a finished Incident's impact in minutes and cost. ``currency`` is empty if the cost is unknown."""
         self.of(incidents.IMPACT_MINUTES).labels(severity).inc(minutes)
         if currency:
             self.of(incidents.IMPACT_COST).labels(currency).inc(cost)
 
     def phase_changed(self, from_phase: str, to_phase: str, seconds: float | None) -> None:
-        """See ``ports.Telemetry``."""
+        """Count an Incident's phase transition, and record the time spent in ``from_phase`` if known."""
         self.of(incidents.PHASE_TRANSITIONS).labels(from_phase, to_phase).inc()
         if seconds is not None:
             self.of(incidents.PHASE_DURATION).labels(from_phase).observe(seconds)
 
     def diagnosed(self, causes: Sequence[str], gaps: int) -> None:
-        """See ``ports.Telemetry``."""
+        """Count a diagnosis's causes, given most likely first, and its evidence gaps."""
         for rank, cause in enumerate(causes):
             self.of(consensus.HYPOTHESES).labels(cause, "Other" if rank else "Top").inc()
         self.of(consensus.DIAGNOSIS_GAPS).inc(gaps)
 
     def model_asked(self, task: str, model: str, result: str, seconds: float | None) -> None:
-        """See ``ports.Telemetry``."""
+        """Record a language model request and its latency. ``seconds`` is None if there was no response."""
         self.of(models.MODEL_CALLS).labels(task, model, result).inc()
         if seconds is not None:
             self.of(models.MODEL_LATENCY).labels(task, model).observe(seconds)
 
     def model_paid(self, task: str, model: str, dollars: float) -> None:
-        """See ``ports.Telemetry``."""
+        """Record the cost of a language model request."""
         self.of(models.MODEL_COST).labels(task, model).inc(dollars)
 
     def model_read(self, task: str, model: str, read: int, wrote: int, *, saved: float) -> None:
-        """See ``ports.Telemetry``."""
+        """Record input and output tokens, and the US dollars saved compared with the most expensive model."""
         self.of(models.MODEL_TOKENS).labels(task, model, "Read").inc(read)
         self.of(models.MODEL_TOKENS).labels(task, model, "Written").inc(wrote)
         self.of(models.MODEL_SAVED).labels(task).inc(saved)
 
     def claims_dropped(self, task: str, model: str, number: int) -> None:
-        """See ``ports.Telemetry``."""
+        """Count language model claims dropped for lack of evidence."""
         self.of(models.CLAIMS_DROPPED).labels(task, model).inc(number)
 
     def requested(self, component: str, verb: str, status: int, seconds: float) -> None:

@@ -58,6 +58,7 @@ def console(
 
 
 async def _serve(settings: Settings, host: str, port: int, *, demo: bool) -> None:
+    """Serve the web console for the cluster, or for simulated Incidents if ``demo`` is set."""
     from incident_commander.gateway.rest.pages import MISSING_PAGES, MISSING_PAGES_ADVICE, STATIC_DIRECTORY
     from incident_commander.gateway.rest.recordings import ShippedRecordings
     from incident_commander.gateway.rest.server import open_listener

@@ -148,6 +148,7 @@ def _load_settings(options: Mapping[str, Any]) -> Settings:
 
 
 def _serve(parts: Parts, settings: Settings) -> None:
+    """Connect to the API server and run the operator components in ``parts`` until the process stops."""
     import asyncio
 
     from incident_commander.adapters.kubernetes.transport import Transport

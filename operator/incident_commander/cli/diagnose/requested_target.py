@@ -122,6 +122,7 @@ def remove_placeholders(diagnosis: Diagnosis, bundle: Bundle) -> Diagnosis:
     events = [event for event in bundle.objects(kinds.EVENT) if fields.text(event, "type") == "Warning"]
 
     def was_pasted(citation: Citation) -> bool:
+        """Return False if the citation refers to a null field, or to an inferred object or field."""
         refs = {
             citation.ref,
             f"{citation.ref} {(citation.path or '').partition('[')[0]}",
@@ -129,6 +130,7 @@ def remove_placeholders(diagnosis: Diagnosis, bundle: Bundle) -> Diagnosis:
         return citation.kind is not CitationKind.OBJECT or (implied.isdisjoint(refs) and citation.value != "null")
 
     def filter_citations(evidence: Sequence[Citation]) -> list[Citation]:
+        """Return the citations of pasted data or, if there are none, cite the same objects' Events."""
         pasted = [citation for citation in evidence if was_pasted(citation)]
         missing = {citation.ref for citation in evidence} if not pasted else set()
         return (
@@ -139,6 +141,7 @@ def remove_placeholders(diagnosis: Diagnosis, bundle: Bundle) -> Diagnosis:
         )
 
     def clean_hypothesis(event_citation: Hypothesis) -> Hypothesis:
+        """Return a copy of a hypothesis without placeholder names and citations of inferred data."""
         return event_citation.model_copy(
             update={
                 "object": event_citation.object

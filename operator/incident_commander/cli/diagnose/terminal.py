@@ -194,5 +194,6 @@ def _render_footer(report: Report) -> Iterator[RenderableType]:
 
 
 def _parse_gap(gap: str) -> Iterator[tuple[str, str]]:
+    """Split a missing-evidence message (``NAME, NAME: REASON``) into pairs of short name and reason."""
     names, colon, reason = gap.removeprefix(CAPTURE_PREFIX).partition(": ")
     yield from ((name.split(".", 1)[0], reason) for name in names.split(", ") if colon)

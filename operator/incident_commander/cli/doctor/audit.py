@@ -66,6 +66,7 @@ def check_audit_sinks(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_sink(sink: Sink, now: datetime) -> Finding:
+    """Check one audit sink, warning if deliveries are failing or finished Incidents are overdue."""
     late = [at for at in sink.lacks if now - at > _MAX_DELIVERY_DELAY]
     if sink.failed is not None and (sink.took is None or sink.took < sink.failed):
         return warn(

@@ -104,6 +104,7 @@ async def _identify_caller(cluster: Cluster) -> tuple[str | Unread, datetime | N
 
 
 async def _review_access(cluster: Cluster, slots: asyncio.Semaphore, permission: Permission) -> bool | Unread:
+    """Check a ServiceAccount's or the caller's RBAC permission. Return ``Unread`` if the review fails."""
     resource, _, subresource = permission.resource.partition("/")
     plural, _, group = resource.partition(".")
     attributes = {"verb": permission.verb, "group": group, "resource": plural, "subresource": subresource}

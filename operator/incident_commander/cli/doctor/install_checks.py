@@ -283,4 +283,5 @@ def _service_account_name(user: str) -> str:
 
 
 def _format_overflow(items: Sequence[str]) -> str:
+    """Return the "and N more" suffix for a list cut to four items, or an empty string."""
     return f" and {len(items) - 4} more" if len(items) > 4 else ""

@@ -178,6 +178,7 @@ def alertmanager(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_route(config: Mapping[str, Any], receivers: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
+    """Check that Alertmanager routes firing and resolved alerts to the gateway without bypassing on-call."""
     gateway_routes = routes.leading_to(receivers, config.get("route") or {})
     if not gateway_routes:
         receiver = next(iter(receivers))

@@ -83,6 +83,7 @@ def service_account(namespace: str, name: str) -> str:
 
 
 def _expand_permissions(namespace: str, table: dict[str, tuple[tuple[str, str], ...]]) -> list[Permission]:
+    """Expand each component's verb and resource pairs into permissions for its ServiceAccounts."""
     names: Sequence[tuple[str, str]] = [(name, name) for name in ("gateway", "coordinator", "executor")]
     names = [*names, *((f"agent-{role}", "agent") for role in ROLES)]
     return [

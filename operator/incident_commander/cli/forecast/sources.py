@@ -78,6 +78,7 @@ def read_prometheus(
 
 
 def _choose_step(seconds: int) -> int:
+    """Choose a range query step that covers ``seconds`` of history within the point limit."""
     return next(step for step in _STEPS_SECONDS if seconds <= step * _MAX_POINTS)
 
 

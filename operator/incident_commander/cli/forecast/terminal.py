@@ -102,11 +102,13 @@ def _print_table(out: Console, table: Table, total: int) -> None:
 
 
 def _print_absent(out: Console, dataset: Dataset) -> None:
+    """Print the resources that were not forecast because they have no metrics."""
     if dataset.absent:
         out.print(f"Not checked (no metrics): {', '.join(dataset.absent)}.")
 
 
 def _stack(headline: str, detail: str) -> Text:
+    """Render a table cell with a headline above a dimmed detail line."""
     return Text("\n").join([styled(headline), styled(detail, "dim")])
 
 

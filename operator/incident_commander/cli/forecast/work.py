@@ -93,6 +93,7 @@ def print_backtest(dataset: Dataset, horizon_seconds: int, output: PageOutput) -
 
 
 def _identify(usage: Usage) -> tuple[str, frozenset[tuple[str, str]]]:
+    """Return a hashable key for a usage series: its resource name and labels."""
     return usage.resource.name, frozenset(usage.labels.items())
 
 

@@ -170,6 +170,7 @@ def _render_certificate(recording: Recording, incident: Incident, plan: Plan, ce
 
 
 def _corrupt_signature(envelope: str) -> str:
+    """Change one character of a certificate's last signature, so that the demo can show its rejection."""
     index = envelope.rindex('"sig"') + 12
     replacement = "A" if envelope[index] != "A" else "B"
     return envelope[:index] + replacement + envelope[index + 1 :]

@@ -92,6 +92,7 @@ _RESTORED, _ALREADY_PRESENT, _WOULD_RESTORE = "restored", "already present", "wo
 
 
 async def _preview_restore(desk: CommandContext, ended: Ended) -> str:
+    """Describe what restoring a finished Incident from the audit log would do, without writing it."""
     namespace, _, name = ended.key.partition("/")
     try:
         existing = await desk.cluster.get(kinds.INCIDENT, namespace, name)

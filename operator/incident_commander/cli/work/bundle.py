@@ -85,6 +85,7 @@ async def _capture(
     incident: Object | None,
     addresses: Addresses,
 ) -> Record:
+    """Collect the namespaces' objects, logs, metrics, alerts and change history for a bundle."""
     cluster = RecordingCluster(desk.cluster)
     active = await alerts_of(addresses, *namespaces)
     async with prometheus(addresses) as client:

@@ -79,6 +79,10 @@ def differences(crd: Object, stored: Object) -> str:
 
 
 def _first_difference(expected: Any, actual: Any, path: str, *, exact: bool) -> str:
+    """Describe the first path at which two JSON values differ, or return an empty string.
+
+    Extra keys in ``actual`` are differences only if ``exact`` is set or they are below a ``schema`` key.
+    """
     if isinstance(expected, dict) and isinstance(actual, dict):
         for key, value in expected.items():
             if key not in actual:

@@ -110,6 +110,7 @@ def report_file(
 
 
 async def _report_saved(incident: Incident, addresses: Addresses, writer: ReportWriter, session: Session) -> None:
+    """Write the report for an exported Incident, with metrics if Prometheus is configured."""
     async with prometheus(addresses) as metrics:
         context = await read_report_context(incident, now=session.now(), metrics=metrics)
     writer.write(incident_report(incident, context, session.now()))

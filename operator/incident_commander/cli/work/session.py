@@ -248,6 +248,7 @@ async def whoami(cluster: Cluster) -> Whoami:
 async def _run_connected(
     session: Session, where: ConnectionOptions, work: Callable[[CommandContext], Awaitable[ExitCode | None]]
 ) -> ExitCode:
+    """Run a command's ``work``, connecting to the cluster if needed. Print any error and return the exit code."""
     try:
         connection = await session.connect(where) if where.connected else None
     except IncidentCommanderError as error:

@@ -175,6 +175,7 @@ def _find_exported_policy(
 
 
 def _merge_exported_policies(documents: Sequence[Object], path: Path, effective: str) -> ConsensusPolicy:
+    """Return the strictest consensus rules of the exported RemediationPolicies named in ``effective``."""
     policies = []
     for name in names_of(effective) or [effective]:
         matching = [

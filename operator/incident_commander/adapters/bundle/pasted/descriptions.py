@@ -102,6 +102,7 @@ def _parse_data_object(root: Node, lines: Sequence[str]) -> Object | None:
 
 
 def _parse_built_in(root: Node, requested: Kind | None) -> Object | None:
+    """Parse ``kubectl describe`` output for a built-in kind, or return None if the kind is unsupported."""
     kind = _detect_kind(root) or requested
     if kind is None or kind not in _READERS:
         return None
@@ -194,6 +195,7 @@ def _parse_metadata(root: Node) -> Object:
 
 
 def _owner(reference: str) -> Object:
+    """Convert ``Kind/name`` to a controller owner reference."""
     kind, _, name = reference.partition("/")
     known = next((candidate for candidate in kinds.ALL if candidate.kind == kind), None)
     return {"apiVersion": known.api_version if known else "", "kind": kind, "name": name, "controller": True}
@@ -206,6 +208,7 @@ def _pairs(node: Node, key: str) -> dict[str, str]:
 
 
 def _pod_spec(node: Node) -> Object:
+    """Build a pod spec from the ``kubectl describe`` output of a pod or pod template."""
     spec: Object = {"containers": [container(child) for child in node.under("Containers")]}
     if "Init Containers" in node:
         spec["initContainers"] = [container(child) for child in node.under("Init Containers")]
@@ -230,6 +233,7 @@ def _parse_toleration(text: str) -> Object:
 
 
 def _conditions(node: Node) -> list[Object]:
+    """Parse the Conditions table of ``kubectl describe`` output."""
     rows = (_ROW.match(child.line.strip()) for child in node.under("Conditions"))
     return [{key: value for key, value in row.groupdict().items() if value} for row in rows if row is not None]
 
@@ -267,11 +271,13 @@ _POD_STATUS = {"reason": "Reason", "message": "Message", "podIP": "IP"}
 
 
 def _template(root: Node) -> Object:
+    """Parse the Pod Template section of ``kubectl describe`` output."""
     node = root.at("Pod Template") or Node("", "", "")
     return {"metadata": {"labels": _pairs(node, "Labels")}, "spec": _pod_spec(node)}
 
 
 def _workload(root: Node) -> Object:
+    """Parse a workload's selector and pod template from ``kubectl describe`` output."""
     return {"selector": {"matchLabels": _pairs(root, "Selector")}, "template": _template(root)}
 
 
@@ -453,6 +459,7 @@ _REPLICA_BOUNDS = {"minReplicas": "Min replicas", "maxReplicas": "Max replicas"}
 
 
 def _quota_rows(root: Node) -> Sequence[Mapping[str, str]]:
+    """Parse the Resource, Used and Hard columns of ``kubectl describe resourcequota`` output."""
     lines = [child.line for child in root.below]
     start = next((n for n, line in enumerate(lines) if line.split() == ["Resource", "Used", "Hard"]), len(lines))
     return table(lines[start:])

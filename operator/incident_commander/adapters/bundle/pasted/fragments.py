@@ -160,4 +160,5 @@ def _infer_command(lines: Sequence[str], rest: Sequence[str]) -> Command:
 
 
 def _describe_unnamed(kind: Kind) -> Command:
+    """Build a ``kubectl describe`` command with a placeholder name, for output that names no object."""
     return Command("describe", kind.resource, UNNAMED, narrowed=True)

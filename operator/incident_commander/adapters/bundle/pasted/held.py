@@ -19,26 +19,27 @@ class MemoryFolder(Folder):
         self.refused = refused
 
     def files(self, under: str, depth: int = 1, *, beside: Container[str] = ()) -> Iterator[str]:
-        """See ``Folder``."""
+        """Yield the sorted paths of the in-memory files ``depth`` levels below a directory."""
         start = f"{under}/" if under else ""
         yield from (
             p for p in sorted(self._contents) if p.startswith(start) and p[len(start) :].count("/") == depth - 1
         )
 
     def exists(self, path: str) -> bool:
-        """See ``Folder``."""
+        """Return True if an in-memory file has this path."""
         return path in self._contents
 
     def modified(self, path: str) -> float | None:
         """Return None, because in-memory files have no mtime."""
 
     def open(self, path: str) -> BinaryIO:
-        """See ``Folder``."""
+        """Open an in-memory file for reading. Raises ``BundleFileError`` if it is missing."""
         if path not in self._contents:
             raise BundleFileError(f"{path}: not in the pasted text")
         return BytesIO(self._contents[path])
 
     def _take(self, path: str, most: int, *, from_end: bool) -> tuple[bytes, int]:
+        """Return up to ``most`` bytes from the start or end of a file, and its total size."""
         with self.open(path) as file:
             content = file.read()
         return (content[-most:] if from_end else content[:most]) if most > 0 else b"", len(content)

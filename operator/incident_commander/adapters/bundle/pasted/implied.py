@@ -79,6 +79,7 @@ def _add_start_error(status: Object, events: Iterable[Object]) -> None:
 
 
 def _infer_status(event: Object) -> Object | None:
+    """Return the pod status implied by a scheduling, eviction or container failure event, otherwise None."""
     reason, message = fields.text(event, "reason"), fields.text(event, "message")
     if reason in ("FailedScheduling", "NotTriggerScaleUp"):
         unscheduled = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}

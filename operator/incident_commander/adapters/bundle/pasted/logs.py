@@ -40,6 +40,7 @@ def is_log(lines: Sequence[str]) -> bool:
 
 
 def _is_record(head: Head) -> bool:
+    """Return True if a parsed log line has a log level, or reports a panic or an exception."""
     return head.level is not Level.UNKNOWN or head.panics or head.kind is Kind.THROWN
 
 

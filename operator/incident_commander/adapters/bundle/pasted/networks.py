@@ -123,6 +123,7 @@ def _parse_policy_rule(nodes: Sequence[Node], peers: str) -> Object:
 
 
 def _port(text: str) -> Object:
+    """Parse a NetworkPolicy port such as ``80/TCP``, ``http/TCP`` or ``8000-9000/UDP``."""
     port, _, protocol = text.partition("/")
     first, _, last = port.partition("-") if re.fullmatch(r"\d+-\d+", port) else (port, "", "")
     entry: Object = {"port": int(first) if first.isdecimal() else first, "protocol": protocol or "TCP"}

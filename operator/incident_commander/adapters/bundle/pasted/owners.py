@@ -110,6 +110,10 @@ def _date_rollouts(sets: Iterable[tuple[Object, list[Object]]]) -> None:
 
 
 def _infer_owners(pod: Object) -> Iterator[tuple[Kind, Object]]:
+    """Yield placeholders for a pod's controllers, inferred from its owner reference or its name.
+
+    An ownerless pod that is named like a Deployment's pod also gets a reference to its ReplicaSet.
+    """
     owner = controller(pod)
     pattern = _EDITED if pods.phase(pod) == "Failed" else _DEPLOYMENT_POD
     if owner is None and (match := pattern.fullmatch(fields.name(pod))) is not None:
@@ -162,6 +166,7 @@ def infer_owners_from_events(events: Iterable[Object]) -> Iterator[tuple[Kind, O
 
 
 def _build_owner_chain(pod: Object, replicas: str, deployment: str) -> Iterator[tuple[Kind, Object]]:
+    """Yield placeholders for the ReplicaSet named ``replicas`` and, if known, its Deployment."""
     owner = _reference(kinds.DEPLOYMENT, deployment) if deployment and deployment != replicas else None
     yield kinds.REPLICA_SET, _build_placeholder(kinds.REPLICA_SET, pod, replicas, *([owner] if owner else []))
     if owner:
@@ -169,6 +174,7 @@ def _build_owner_chain(pod: Object, replicas: str, deployment: str) -> Iterator[
 
 
 def _build_placeholder(kind: Kind, pod: Object, name: str, *owners: Any) -> Object:
+    """Build an owner object with no spec or status in the pod's namespace."""
     metadata = {"name": name, "namespace": fields.namespace(pod), "ownerReferences": list(owners)}
     return {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata}
 

@@ -96,17 +96,20 @@ class _ParsedObjects:
     """Fields inferred from events, as ``Kind/namespace/name status.conditions``."""
 
     def leave(self, piece: Piece, *, understood: bool = False) -> None:
+        """Set aside pasted text that produced no objects, and report an evidence gap unless ``understood``."""
         self.left.append(piece)
         if not understood:
             self.gaps[f"not enough detail, use `kubectl describe`: {_first_line(piece)}"] = None
 
     def add(self, kind: Kind, objects: Iterable[Object], *, whole: bool) -> None:
+        """Add objects, merging those already parsed. ``whole`` means that they come from an unfiltered list."""
         self.asked[kind] = self.asked.get(kind, False) or whole
         for obj in objects:
             known = self.objects.setdefault((kind, fields.namespace(obj), fields.name(obj)), obj)
             complete(known, obj)
 
     def of(self, kind: Kind) -> list[Object]:
+        """Return the parsed objects of a kind."""
         return [obj for (obj_kind, _, _), obj in self.objects.items() if obj_kind is kind]
 
 
@@ -149,6 +152,7 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
 def _collect_logs(
     log_pieces: Sequence[Piece], visited: Sequence[Command], parsed: _ParsedObjects, namespace: str
 ) -> dict[LogRef, list[str]]:
+    """Group pasted log lines by container, and record in ``parsed`` the workloads that their commands name."""
     logs: dict[LogRef, list[str]] = {}
     pods, services = parsed.of(kinds.POD), parsed.of(kinds.SERVICE)
     for piece in log_pieces:
@@ -327,6 +331,7 @@ def _get_last_restart(pod: Object) -> datetime | None:
 
 
 def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _ParsedObjects:
+    """Parse pasted tables, descriptions and manifests into objects, and infer fields that kubectl omits."""
     parsed = _ParsedObjects()
     for piece in sorted((p for p in sections if p.form in _ORDER), key=lambda p: _ORDER.index(p.form)):
         command = piece.command
@@ -411,6 +416,7 @@ def _add_manifests(piece: Piece, parsed: _ParsedObjects, namespace: str) -> None
 def _build_files(
     parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], at: datetime, guessed: Sequence[str]
 ) -> dict[str, bytes]:
+    """Serialise pasted objects and logs, with a manifest, as bundle file contents by path."""
     manifest = {
         "version": VERSION,
         "capturedAt": stamp(at),

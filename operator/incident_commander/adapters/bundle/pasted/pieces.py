@@ -71,6 +71,7 @@ def pieces(lines: Sequence[str]) -> Iterator[Piece]:
 
 
 def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
+    """Split pasted text at commands, code fences and format changes, pairing output with its command."""
     above: Command | None = None
     current = Piece(Form.TEXT, None)
     for index, raw_line in enumerate(lines):

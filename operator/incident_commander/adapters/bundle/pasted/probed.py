@@ -35,6 +35,7 @@ def failing_probe(events: Sequence[Object]) -> Object | None:
 
 
 def _infer_handler(message: str) -> Object:
+    """Infer a probe's ``httpGet``, ``tcpSocket`` or ``exec`` handler from the kubelet's failure message."""
     url, dialled = _PROBE_URL.search(message), _DIALLED.search(message)
     if url is not None:
         port = int(url["port"] or (443 if url["scheme"] == "https" else 80))

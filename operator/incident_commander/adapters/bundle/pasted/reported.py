@@ -85,11 +85,13 @@ def _infer_state(kind: Kind, newest_first: Iterable[Object]) -> Object | None:
 
 
 def _condition(event: Object, type_: str, status: str) -> Object:
+    """Build a status condition with an event's reason, message and first timestamp."""
     details = {"reason": event["reason"], "message": event["message"], "lastTransitionTime": event["firstTimestamp"]}
     return {"type": type_, "status": status, **details}
 
 
 def _infer_autoscaler(reason: str, event: Object) -> Object | None:
+    """Infer an HPA's failing condition and scale target from a Warning event; return None for other events."""
     if event["type"] != "Warning":
         return None
     type_ = "AbleToScale" if reason in ("FailedGetScale", "FailedRescale", "FailedUpdateStatus") else "ScalingActive"
@@ -101,6 +103,7 @@ def _infer_autoscaler(reason: str, event: Object) -> Object | None:
 
 
 def _infer_claim(reason: str, event: Object) -> Object | None:
+    """Infer a Pending PersistentVolumeClaim from a provisioning or binding event; return None for others."""
     if reason not in ("ProvisioningFailed", "FailedBinding", "ExternalProvisioning", "ClaimMisbound", "VolumeMismatch"):
         return None
     missing = _STORAGE_CLASS.search(event["message"])
@@ -109,12 +112,14 @@ def _infer_claim(reason: str, event: Object) -> Object | None:
 
 
 def _infer_job(reason: str, event: Object) -> Object | None:
+    """Infer a Job's status from a failure event; return None for other events."""
     if reason in ("BackoffLimitExceeded", "DeadlineExceeded", "PodFailurePolicy", "FailedIndexes"):
         return {"status": {"conditions": [_condition(event, "Failed", "True")]}}
     return {"status": {"active": 0}} if reason == "FailedCreate" else None
 
 
 def _infer_node(reason: str, event: Object) -> Object | None:
+    """Infer a node's NotReady or pressure condition from an event, or return None if it implies neither."""
     if reason == "NodeNotReady":
         return {"status": {"conditions": [_condition(event, "Ready", "False")]}}
     reclaimed = _RECLAIMS.search(event["message"]) if reason == "EvictionThresholdMet" else None
@@ -133,11 +138,13 @@ def _infer_workload(reason: str, event: Object) -> Object | None:
 
 
 def _infer_daemon_set(reason: str, _: Object) -> Object | None:
+    """Infer a DaemonSet with one missing pod from a pod failure event; return None for other events."""
     counts = {"desiredNumberScheduled": 1, "currentNumberScheduled": 0, "numberReady": 0}
     return {"status": counts} if reason in ("FailedCreate", "FailedDaemonPod", "FailedPlacement") else None
 
 
 def _infer_service(reason: str, event: Object) -> Object | None:
+    """Infer a LoadBalancer Service without an address from a provisioning warning, otherwise return None."""
     refused = "LoadBalancer" in reason or reason in ("FailedBuildModel", "FailedDeployModel", "AllocationFailed")
     if event["type"] != "Warning" or not refused:
         return None

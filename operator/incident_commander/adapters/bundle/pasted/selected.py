@@ -92,6 +92,7 @@ def _match_template(text: str, template: str) -> Iterator[tuple[str, str]]:
 
 
 def _build_object(values: Iterable[tuple[str, str]]) -> Object:
+    """Build a partial Kubernetes object from pairs of a JSONPath and the value that kubectl printed for it."""
     obj: Object = {}
     for path, text in values:
         if _PATH.fullmatch(path) and text.strip() not in _NOTHING:
@@ -101,6 +102,7 @@ def _build_object(values: Iterable[tuple[str, str]]) -> Object:
 
 
 def _set_path(into: Object, steps: Sequence[str], value: Any) -> None:
+    """Set a nested field, creating its parents. A ``[0]`` step makes the preceding key a one-item list."""
     key, *below = steps
     listed = below[:1] == ["[0]"]
     below = below[listed:]

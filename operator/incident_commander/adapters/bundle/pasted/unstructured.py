@@ -61,6 +61,7 @@ def _parse_value(node: Node) -> Any:
 
 
 def _split_list_items(nodes: Sequence[Node]) -> Iterator[list[Node]]:
+    """Split described fields into list items, starting a new item wherever the alphabetical order restarts."""
     part: list[Node] = []
     for node in nodes:
         if part and _to_field_name(node.key) <= _to_field_name(part[-1].key):

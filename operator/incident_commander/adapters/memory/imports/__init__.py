@@ -180,6 +180,8 @@ def _select_parser(entry: Any) -> Callable[[], Pattern]:
 
 
 def _reject_with(why: str) -> Callable[[], Pattern]:
+    """Return a parser for an invalid import entry, which raises ``Unusable`` with the reason when called."""
+
     def refuse() -> Pattern:
         raise Unusable(why)
 

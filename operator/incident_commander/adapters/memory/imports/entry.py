@@ -77,6 +77,7 @@ def find_ambiguous_date(text: str) -> str:
 
 
 def _readings(match: re.Match[str]) -> set[datetime]:
+    """Return the valid month-first and day-first interpretations of a date such as 01/02/2026."""
     readings = set()
     for month, day in ((match[1], match[3]), (match[3], match[1])):
         with suppress(ValueError):
@@ -85,6 +86,7 @@ def _readings(match: re.Match[str]) -> set[datetime]:
 
 
 def _locate_times(text: str) -> Iterator[tuple[int, datetime]]:
+    """Yield the character offset and UTC time of each unambiguous date in the text, grouped by format."""
     for match in _TIME.finditer(text):
         year, month, day, clock, zone = match.groups()
         offset = "+00:00" if zone in (None, "Z", "UTC") else zone

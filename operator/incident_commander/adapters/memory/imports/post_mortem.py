@@ -201,6 +201,7 @@ def _sections(body: str) -> tuple[str, Mapping[str, str], str]:
 
 
 def _level(heading: re.Match[str]) -> int:
+    """Return a Markdown heading's level from its ``#`` marks or its underline."""
     if heading["marked"]:
         return len(heading[0]) - len(heading[0].lstrip("#"))
     return 1 if heading[0].rstrip().endswith("=") else 2
