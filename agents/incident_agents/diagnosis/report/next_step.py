@@ -12,12 +12,12 @@ from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Hypothesis
+from incident_commander.api.stored_text import COMMAND_SEPARATOR
 from incident_commander.errors import Refusal
 from incident_commander.planning.template import ROLLBACK_ADVICE, can_recommend_rollback, expand, references, values_of
 
 _ROLL_BACK_ONE = "Roll back one revision: kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
 _FIX_SELECTOR = "Make the Service selector match the pod labels: the selector is ${facts.selector}; ${facts.near}."
-_COMMAND_SEPARATOR = ": kubectl "
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,7 @@ def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextSte
     """
     values = values_of(Incident(), hypothesis) | _describe_near_match(hypothesis)
     for template in _iter_templates(hypothesis):
-        instruction, colon, command = template.partition(_COMMAND_SEPARATOR)
+        instruction, colon, command = template.partition(COMMAND_SEPARATOR)
         try:
             advice = expand(instruction, values)
             if template in (ROLLBACK_ADVICE, _ROLL_BACK_ONE):
@@ -63,7 +63,7 @@ def _build_remedy(finding: Finding, template: str, text: str) -> Remedy:
 def _format_permanent_fix(hypothesis: Hypothesis, values: dict[str, str]) -> str:
     """Return the permanent fix to append to rollback advice, or an empty string if none is known."""
     for template in ("${facts.lasting}", *hypothesis.cause.record.next_steps):
-        if _COMMAND_SEPARATOR in template:
+        if COMMAND_SEPARATOR in template:
             continue
         try:
             fix = expand(template, values)
