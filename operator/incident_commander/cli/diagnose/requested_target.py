@@ -140,22 +140,18 @@ def remove_placeholders(diagnosis: Diagnosis, bundle: Bundle) -> Diagnosis:
             ]
         )
 
-    def clean_hypothesis(event_citation: Hypothesis) -> Hypothesis:
+    def clean_hypothesis(hypothesis: Hypothesis) -> Hypothesis:
         """Return a copy of a hypothesis without placeholder names and citations of inferred data."""
-        return event_citation.model_copy(
+        return hypothesis.model_copy(
             update={
-                "object": event_citation.object
-                if event_citation.object is None or event_citation.object.name != UNNAMED
-                else None,
-                "summary": _PLACEHOLDER_NAME.sub(_replace_placeholder, event_citation.summary).replace(
-                    ", 0 restarts", ""
-                ),
+                "object": hypothesis.object if hypothesis.object is None or hypothesis.object.name != UNNAMED else None,
+                "summary": _PLACEHOLDER_NAME.sub(_replace_placeholder, hypothesis.summary).replace(", 0 restarts", ""),
                 "facts": {
                     fact: _PLACEHOLDER_NAME.sub(_replace_placeholder, value)
-                    for fact, value in event_citation.facts.items()
+                    for fact, value in hypothesis.facts.items()
                     if _is_usable_without_name(value)
                 },
-                "evidence": filter_citations(event_citation.evidence),
+                "evidence": filter_citations(hypothesis.evidence),
             }
         )
 
