@@ -216,6 +216,39 @@ spec:
                 predicted:
                   description: True if the Incident comes from a forecast and no alert is firing yet.
                   type: boolean
+                prediction:
+                  description: >-
+                    The series that is expected to reach its limit. Agents query it and compute their own forecast.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [resource]
+                  properties:
+                    resource:
+                      description: Name of a built-in resource, such as memory or volume, or of a user-defined series.
+                      type: string
+                      maxLength: 256
+                    labels:
+                      description: Labels that select the series.
+                      type: object
+                      maxProperties: 16
+                      additionalProperties: {type: string, maxLength: 256}
+                    horizonSeconds:
+                      description: Exhaustion within this many seconds is a risk.
+                      type: integer
+                      minimum: 60
+                      maximum: 7776000
+                      default: 21600
+                    usage:
+                      description: >-
+                        PromQL for the usage of a user-defined series. Such a series is reported but never acted on.
+                      type: string
+                      maxLength: 1024
+                    limit:
+                      description: >-
+                        PromQL or a number for the limit of a user-defined series. If omitted, usage is an expiry in Unix
+                        seconds.
+                      type: string
+                      maxLength: 1024
                 storm:
                   description: True if the Incident represents an alert storm in its namespace.
                   type: boolean
@@ -639,6 +672,10 @@ spec:
                     exhaustionHighSeconds:
                       description: Upper end of the interval, in seconds.
                       type: integer
+                    at:
+                      description: Time from which the seconds are counted. Set for the series in spec.prediction.
+                      type: string
+                      format: date-time
                     message:
                       description: Human-readable details.
                       type: string

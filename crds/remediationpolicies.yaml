@@ -135,6 +135,12 @@ spec:
                     enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                       UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume, DeleteJob,
                       RunJob, LimitTraffic, RevertChange, GitOpsProposal, Escalate]
+                prevention:
+                  description: >-
+                    Mode for plans that act on a forecast, before anything has failed. The stricter of this and mode applies.
+                  type: string
+                  enum: [Observe, Approve, Auto]
+                  default: Observe
                 minConfidence:
                   description: >-
                     Minimum diagnosis confidence for any action, in percent. The built-in thresholds always apply as well.

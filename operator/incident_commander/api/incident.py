@@ -31,6 +31,7 @@ from incident_commander.api.meta import (
 from incident_commander.api.names import API_VERSION, LABEL_RESTORED
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.plan import MAX_STEPS, ActionName, FieldValue, Operation, Plan, Verb
+from incident_commander.api.prediction import PredictedSeries
 from incident_commander.api.statement import (
     MAX_REJECTED_PLANS,
     Assessment,
@@ -166,6 +167,7 @@ class IncidentSpec(Model):
     """Alertmanager's group key."""
     predicted: bool = False
     """True if the Incident comes from a forecast and no alert is firing yet."""
+    prediction: Annotated[PredictedSeries | None, Whole()] = None
     storm: bool = False
     """True if the Incident represents an alert storm in its namespace."""
     approval: Annotated[Approval | None, Whole()] = None

@@ -210,6 +210,8 @@ class RemediationPolicySpec(Model):
     match: PolicyMatch = PolicyMatch()
     actions: Annotated[list[ActionName], Field(max_length=32)] = []
     """Allowed actions. If empty, only Escalate is allowed."""
+    prevention: Mode = Mode.OBSERVE
+    """Mode for plans that act on a forecast, before anything has failed. The stricter of this and mode applies."""
     min_confidence: Percent = 0
     """Minimum diagnosis confidence for any action, in percent. The built-in thresholds always apply as well."""
     limits: Limits = Limits()

@@ -144,6 +144,8 @@ class Forecast(Model):
     """Lower end of the interval, in seconds."""
     exhaustion_high_seconds: int | None = None
     """Upper end of the interval, in seconds."""
+    at: Timestamp | None = None
+    """Time from which the seconds are counted. Set for the series in spec.prediction."""
     message: Message = ""
     evidence: Annotated[list[Citation], Field(max_length=12)] = []
     """Supporting evidence."""

@@ -144,6 +144,7 @@ def bounds_of(policy: RemediationPolicy | None) -> Bounds:
 def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> RemediationPolicySpec:
     return RemediationPolicySpec(
         mode=min(left.mode, right.mode, key=_STRICTEST_FIRST.index),
+        prevention=min(left.prevention, right.prevention, key=_STRICTEST_FIRST.index),
         actions=[name for name in ActionName if name in left.actions and name in right.actions],
         min_confidence=max(left.min_confidence, right.min_confidence),
         limits=_merge_limits(left.limits, right.limits),
