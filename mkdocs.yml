@@ -20,6 +20,7 @@ nav:
       - first-hour.md
       - diagnose.md
       - forecasting.md
+      - prevention.md
   - Concepts:
       - architecture.md
       - policies.md

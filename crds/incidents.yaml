@@ -545,7 +545,7 @@ spec:
                           CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum,
                           HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty,
                           KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown,
-                          ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, Unknown]
+                          ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted, Unknown]
                       object:
                         description: The object that is the cause, when that is not the target itself.
                         type: object
@@ -672,6 +672,10 @@ spec:
                     exhaustionHighSeconds:
                       description: Upper end of the interval, in seconds.
                       type: integer
+                    headroom:
+                      description: Limit minus usage as a plain number. Verification compares against it.
+                      type: string
+                      maxLength: 256
                     at:
                       description: Time from which the seconds are counted. Set for the series in spec.prediction.
                       type: string
@@ -779,7 +783,7 @@ spec:
                         DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum, HPACannotScale,
                         JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty, KubeletDown,
                         ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown, ControlPlaneDown,
-                        CustomResourceFailed, ReconciliationPaused, Unknown]
+                        CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted, Unknown]
                     object:
                       description: The object that the runbook was applied to.
                       type: object
@@ -2023,7 +2027,8 @@ spec:
                               CPUThrottled, CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow,
                               HPAAtMaximum, HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure,
                               NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
-                              SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, Unknown]
+                              SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted,
+                              Unknown]
                           confidence:
                             description: Confidence in percent, capped at 40, which is too low to trigger any action.
                             type: integer

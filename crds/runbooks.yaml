@@ -88,7 +88,7 @@ spec:
                           CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow, HPAAtMaximum,
                           HPACannotScale, JobFailed, CronJobFailing, DisruptionBlocked, NodeNotReady, NodePressure, NodeFaulty,
                           KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown,
-                          ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, Unknown]
+                          ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, ExhaustionPredicted, Unknown]
                     kinds:
                       description: Kinds of the target.
                       type: array

@@ -10,6 +10,7 @@ from weakref import WeakValueDictionary
 
 from incident_agents.diagnosis.certainty import MIN_CERTAIN_CONFIDENCE, confirm_cause, get_required_kinds
 from incident_agents.diagnosis.engine import diagnose
+from incident_agents.diagnosis.predicted import apply_forecast
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentSpec
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -17,6 +18,7 @@ from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.errors import Unavailable
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.gatherer import gather
+from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.scope import FULL, Scope
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.ports.cache import TTLCache
@@ -106,7 +108,10 @@ class EvidenceSource:
         """
         snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes or self._changes)
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
-            snapshot.diagnosed = (incident.spec, diagnose(snapshot.evidence, incident, self._clock.now()))
+            diagnosis = diagnose(snapshot.evidence, incident, self._clock.now())
+            if (runway := await read_runway(self._cluster, self._metrics, self._clock, incident)) is not None:
+                diagnosis = apply_forecast(diagnosis, incident, runway)
+            snapshot.diagnosed = (incident.spec, diagnosis)
         return snapshot.evidence, snapshot.diagnosed[1]
 
     async def _get_snapshot(self, incident: Incident, scope: Scope, *, changes: bool = False) -> _Snapshot:

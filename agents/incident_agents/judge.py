@@ -214,6 +214,10 @@ class JudgingAgent:
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Return the agent's rejection, else the judge's objection, else the agent's vote. ``aside`` is preserved."""
         objection, ballot = await asyncio.gather(self._judge.objection(case, plan), self.agent.vote(case, plan))
+        lacks_symptom = ballot.reason in (VoteReason.SYMPTOM_PREDICTED, VoteReason.NOTHING_TO_COMPARE)
+        if objection is None and lacks_symptom and plan.cause is Cause.EXHAUSTION_PREDICTED:
+            message = "nothing has failed yet, but this agent's own forecast confirms the risk"
+            return replace(ballot, decision=Decision.APPROVE, reason=VoteReason.WAITING_IS_WORSE, message=message)
         if objection is None or ballot.decision is Decision.REJECT:
             return ballot
         return replace(objection, aside=ballot.aside)

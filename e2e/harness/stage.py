@@ -121,6 +121,15 @@ class Stage(Workbench):
             raise Recorded
         return name
 
+    async def predict(self, kind: str, name: str, resource: str) -> str:
+        """Open a predicted Incident for a Deployment or a claim, and return its name."""
+        version = "apps/v1" if kind == "Deployment" else "v1"
+        target = {"apiVersion": version, "kind": kind, "namespace": self.namespace, "name": name}
+        spec = {"targetRef": target, "predicted": True, "prediction": {"resource": resource}}
+        body = {"apiVersion": "incidentcommander.io/v1alpha1", "kind": "Incident", "metadata": {"name": name}}
+        await self.api.post(incidents(self.home), {**body, "spec": spec})
+        return await self.incident()
+
     async def calm(self) -> None:
         """Wait for start-up alerts to resolve, and mark their Incidents as seen."""
 

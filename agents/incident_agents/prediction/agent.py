@@ -43,6 +43,8 @@ class PredictionAgent:
 
     async def speak(self, case: Case) -> Forecast | None:
         """Publish one Forecast, if a usage series with a limit is relevant to the Incident."""
+        if case.incident.spec.prediction is not None:
+            return None  # The coordinator records the forecast for that series.
         if case.own is not None and isinstance(case.own.body, Forecast):
             return None
         return forecast(await self._gather_evidence(case.incident), case.diagnosis())

@@ -176,6 +176,11 @@ class IncidentSpec(Model):
     snooze: Annotated[Snooze | None, Whole()] = None
 
     @property
+    def is_forecast_only(self) -> bool:
+        """Whether the Incident rests on a forecast alone, without any alert."""
+        return self.prediction is not None and not self.alerts
+
+    @property
     def about(self) -> str:
         """The target's identity as agents sign it: ``apps/v1 Deployment/shop/web UID``.
 
@@ -674,6 +679,9 @@ class Incident(Model):
             return False
         if self.status.cascade is not None and issued_at is not None and issued_at <= self.status.cascade.since:
             return True
+        reopened_at = self.status.started_at if self.spec.prediction and self.status.hypotheses else None
+        if reopened_at is not None and issued_at is not None and issued_at < reopened_at:
+            return True  # A forecast reopens an Incident without changing its generation.
         return generation < (condition.observed_generation or 0)
 
     def undo_asked(self, attempt: Attempt) -> bool:

@@ -66,6 +66,7 @@ class Reason(enum.StrEnum):
     REMEDIATED = "Remediated"
     SELF_HEALED = "SelfHealed"
     HEALTHY = "Healthy"
+    RISK_PASSED = "RiskPassed"
     ESCALATED = "Escalated"
     CLAIMED = "TakenOver"
     """A user has claimed the Incident. Also the reason of the corresponding guard."""

@@ -144,6 +144,8 @@ class Forecast(Model):
     """Lower end of the interval, in seconds."""
     exhaustion_high_seconds: int | None = None
     """Upper end of the interval, in seconds."""
+    headroom: ShortText | None = None
+    """Limit minus usage as a plain number. Verification compares against it."""
     at: Timestamp | None = None
     """Time from which the seconds are counted. Set for the series in spec.prediction."""
     message: Message = ""

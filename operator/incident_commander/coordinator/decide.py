@@ -11,6 +11,7 @@ from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, verification, vote
+from incident_commander.coordinator.phases.prediction import follow_forecast
 from incident_commander.coordinator.phases.recovery import describe_healthy_target, symptom_gone
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
@@ -82,6 +83,8 @@ def _decide(view: View) -> Transition:
         if (remaining := again.quiet_seconds_left(view.incident, view.now)) > 0:
             return draft.done(remaining)
         return _close_recovered(view, draft, "; it recovered without automatic remediation")
+    if (followed := follow_forecast(view, draft)) is not None:
+        return followed
     if phase.terminal:
         return draft.done()
     if phase is not Phase.PENDING and (ended := _finish_if_obsolete(view, draft)) is not None:

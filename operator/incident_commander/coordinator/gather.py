@@ -23,10 +23,12 @@ from incident_commander.api.statement import AlertState, Assessment, CitationKin
 from incident_commander.consensus.envelope import open_envelope, read_unverified
 from incident_commander.coordinator.cascades import Topologies, read_effect
 from incident_commander.coordinator.measurement import observe
+from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import undecidable, votes_of
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
+from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
 from incident_commander.planning.policy import bounds_of
@@ -58,6 +60,18 @@ class CoordinatorContext:
 
 async def gather_view(outside: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
     """Read the inputs that ``decide`` needs in the current phase. Raises ``ClusterError``."""
+    view = await _gather_for_phase(outside, incident, earlier)
+    if not is_forecast_followed(incident):
+        return view
+    if incident.status.phase.terminal:
+        obj, state = await _read_target(outside.cluster, incident.spec.target_ref)
+        view = replace(view, target=state, policy=await read_policy(outside.cluster, incident, obj))
+    return replace(view, runway=await read_runway(outside.cluster, outside.metrics, outside.clock, incident))
+
+
+async def _gather_for_phase(
+    outside: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]
+) -> View:
     phase, now = incident.status.phase, outside.clock.now()
     view = View(now=now, incident=incident, settings=outside.settings)
     target = incident.spec.target_ref

@@ -24,7 +24,9 @@ from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY, des
 from incident_commander.evidence.health.resizing import unfinished_resize
 from incident_commander.evidence.owners import Objects, find, pods_of
 from incident_commander.evidence.revisions import revisions
+from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.scope import build_polling_scope
+from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.observation import (
@@ -33,6 +35,7 @@ from incident_commander.verification.observation import (
     Observation,
     promql_check,
 )
+from incident_commander.verification.runway import check_runway
 
 _PERSISTENT_VERBS = frozenset({Verb.PATCH, Verb.CREATE, Verb.DELETE})
 """Verbs whose effect can be checked later."""
@@ -75,6 +78,8 @@ async def observe(
     if since is not None and clock.now() < since + window:
         return observation
     checks = list(observation.checks)
+    if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
+        checks.insert(0, check_runway(incident.status.forecast, await read_runway(cluster, metrics, clock, incident)))
     if plan.alert_resolved and incident.spec.alerts:
         checks.append(await check_alerts_resolved(metrics, incident.spec.alerts, target, clock.now()))
     for check in plan.promql:

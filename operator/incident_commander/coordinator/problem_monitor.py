@@ -15,6 +15,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.paging import Problem
 from incident_commander.coordinator.alerts import check_alerts_resolved
+from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.problem import (
     Recovery,
     apply_recovery,
@@ -28,6 +29,7 @@ from incident_commander.errors import Conflict, NotFound, Unavailable
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.health import workload_health
 from incident_commander.evidence.owners import find
+from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.intake.known import known_incident
 from incident_commander.intake.revision import revision_digest
@@ -111,6 +113,10 @@ class ProblemMonitor:
         self, incident: Incident, problem: Problem, states: Mapping[str, bool] | None
     ) -> Recovery | None:
         """Return the evidence that the problem is gone, or None."""
+        if incident.spec.is_forecast_only and not is_forecast_followed(incident):
+            runway = await read_runway(self._cluster, self._metrics, self._clock, incident)
+            if runway is not None and runway.has_passed:
+                return Recovery("The resource is no longer expected to run out.", may_flap=False)
         alerts, target = incident.spec.alerts, incident.spec.target_ref
         if problem.silenced_since is not None and states is not None:
             # A silenced alert resolves without a webhook: it only disappears from Alertmanager.

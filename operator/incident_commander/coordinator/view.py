@@ -16,6 +16,7 @@ from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Proposal, Statement
 from incident_commander.coordinator.failures import Correlation
+from incident_commander.forecasting.runway import Runway
 from incident_commander.intake.cascade import Effect
 from incident_commander.planning.policy import mode_of
 from incident_commander.ports import Object
@@ -82,6 +83,8 @@ class View:
     stale: str = ""
     """How the plan's objects changed while it awaited approval; empty if they did not."""
     observation: Observation | None = None
+    runway: Runway | None = None
+    """The coordinator's own forecast for a predicted Incident."""
     last_look: bool = False
     """True if the observation is the final check before an escalation."""
     waits_seconds: float = 0.0

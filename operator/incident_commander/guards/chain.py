@@ -26,6 +26,7 @@ from incident_commander.guards.loop import no_loop
 from incident_commander.guards.min_healthy import enough_healthy
 from incident_commander.guards.opt_in import opted_in
 from incident_commander.guards.policy_mode import policy_allows
+from incident_commander.guards.prevention import check_prevention_enabled
 from incident_commander.guards.scope import in_scope
 from incident_commander.guards.target_lock import unlocked
 from incident_commander.guards.undone_by_person import not_undone
@@ -36,6 +37,7 @@ CHAIN: tuple[tuple[str, Guard], ...] = (
     ("scope", in_scope),
     ("deny-list", not_denied),
     ("policy", policy_allows),
+    ("prevention", check_prevention_enabled),
     ("blast-radius", check_blast_radius),
     ("undone", not_undone),
     ("target-lock", unlocked),

@@ -29,6 +29,7 @@ from incident_commander.planning.intent import find_intent_conflict, is_substitu
 from incident_commander.planning.onset import find_onset_conflict
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.preconditions import require
+from incident_commander.planning.prevention import check_prevention, require_no_obstacle
 from incident_commander.planning.provenance import BY_FACT, eviction_name
 from incident_commander.planning.stakes import require_confidence
 from incident_commander.ports import Object
@@ -233,6 +234,8 @@ def derive(
     too low for the plan's risk.
     """
     subject = object_of(incident, hypothesis)
+    if any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
+        require_no_obstacle(hypothesis)
     for precondition in runbook.spec.preconditions:
         require(precondition, hypothesis, _require_situation(situations, subject))
     values = template.values_of(incident, hypothesis)
@@ -262,6 +265,7 @@ def derive(
     require_confidence(plan, hypothesis, situations, policy)
     plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
     reasons = [
+        check_prevention(incident, plan, policy),
         explain_data_loss(plan, policy),
         find_onset_conflict(plan, hypothesis, situations),
         explain_pending_config(plan.blast_radius, runbook, hypothesis),

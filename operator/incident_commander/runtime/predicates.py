@@ -46,6 +46,7 @@ def coordinator_interest(body: Mapping[str, Any]) -> object:
     status = body.get("status") or {}
     phase = status.get("phase")
     needs_follow_up = bool((body.get("spec") or {}).get("undo")) or _may_have_recovered(body) or _is_claimed(body)
+    needs_follow_up |= phase == Phase.ESCALATED and bool(fields.mapping(body, "spec", "prediction"))
     recurred_at = _find_recurrence_time(body)
     if _is_terminal(phase) and not needs_follow_up and recurred_at is None:
         return None

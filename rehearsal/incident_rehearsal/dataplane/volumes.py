@@ -60,6 +60,7 @@ class Volumes:
             if capacity := _get_capacity(claim):
                 labels = {"namespace": namespace_of(claim) or "", "persistentvolumeclaim": name_of(claim)}
                 yield "kubelet_volume_stats_capacity_bytes", labels, capacity
+                yield "kubelet_volume_stats_available_bytes", labels, capacity - self.used_bytes[uid_of(claim)]
                 yield "kubelet_volume_stats_used_bytes", labels, self.used_bytes[uid_of(claim)]
 
 

@@ -14,7 +14,7 @@ from incident_commander.guards.guard import Breaker, GuardVerdict
 from tests.unit.guards.scene import NAMESPACE, NOW, past, pod_scene, policy, scene
 
 NAMES = [
-    "enabled", "opt-in", "scope", "deny-list", "policy", "blast-radius", "undone",
+    "enabled", "opt-in", "scope", "deny-list", "policy", "prevention", "blast-radius", "undone",
     "target-lock", "cooldown", "attempts", "concurrency",
     "hourly-budget", "min-healthy", "disruption-budget", "freeze", "circuit-breaker", "loop", "gitops", "claim",
     "approval",

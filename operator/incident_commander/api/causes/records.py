@@ -1329,6 +1329,22 @@ class Cause(enum.StrEnum):
         ),
         avoid="making its changes manually: they would be reverted when it resumes",
     )
+    EXHAUSTION_PREDICTED = Record(
+        "ExhaustionPredicted",
+        "A resource is forecast to reach its limit or to expire.",
+        object="the target",
+        facts="resource forecast nextStep obstacle suggestedPercent suggestedMaxReplicas",
+        values={
+            "forecast": "the series, the time left and its interval",
+            "obstacle": "why no preventive change is appropriate now",
+        },
+        without_alert="found by forecasting",
+        advice=Advice(
+            "predicted-exhaustion",
+            "Acting on a forecast needs spec.prevention in the policy and a change that buys enough time.",
+            "Forecast: ${facts.forecast}. ${facts.nextStep}.",
+        ),
+    )
     UNKNOWN = Record(
         "Unknown",
         "No cause was identified.",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
+from incident_commander.api.causes import Cause
 from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.reasons import Reason
@@ -30,7 +31,7 @@ def has_recurred(incident: Incident) -> bool:
     return bool(firing) and (min(firing) > status.finished_at or max(firing) > status.finished_at + AFTERMATH)
 
 
-def reopen_incident(view: View, draft: Draft) -> Transition:
+def reopen_incident(view: View, draft: Draft, message: str = _REOPENED_MESSAGE) -> Transition:
     """Reopen the Incident for diagnosis, without a notification."""
     seconds = view.settings.diagnosis_seconds
     draft.set(
@@ -40,9 +41,9 @@ def reopen_incident(view: View, draft: Draft) -> Transition:
         started_at=view.now,
         deadline=view.after(seconds),
         planning_serial=view.incident.status.planning_serial + 1,
-        message=_REOPENED_MESSAGE,
+        message=message,
     )
-    return draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, _REOPENED_MESSAGE).done(float(seconds))
+    return draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, message).done(float(seconds))
 
 
 def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Transition | None:
@@ -53,9 +54,13 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
     if end is None or previous is None:
         return None
     same_cause = (previous.cause, str(previous.object)) == (best.cause, str(best.object))
-    still_fires = any(alert.status is AlertStatus.FIRING for alert in view.incident.spec.alerts)
+    still_fires = view.incident.spec.is_forecast_only or any(
+        alert.status is AlertStatus.FIRING for alert in view.incident.spec.alerts
+    )
     if still_fires and (not same_cause or _may_have_new_fix(view)):
         return None
+    if best.cause is Cause.EXHAUSTION_PREDICTED and same_cause:
+        draft.set(hypotheses=[best])  # Its facts decide whether the forecast reopens the Incident again.
     draft.set(phase=end.phase, outcome=end.outcome, message=end.message, finished_at=view.now, deadline=None)
     return draft.condition(ConditionType.RESOLVED, False, Reason(end.reason), end.message).done()
 

@@ -55,7 +55,8 @@ def begin(view: View) -> Transition:
     stop_waiting(view, draft)
     draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, "in progress")
     count = len(spec.alerts) + spec.omitted_alerts
-    draft.tell(Reason.RECEIVED, f"{count} alert(s) about {target or 'an unidentified object'}", event=False)
+    source = "a forecast" if spec.is_forecast_only else f"{count} alert(s)"
+    draft.tell(Reason.RECEIVED, f"{source} about {target or 'an unidentified object'}", event=False)
     return draft.done(requeue_seconds=float(view.settings.diagnosis_seconds))
 
 
@@ -89,7 +90,7 @@ def diagnose(view: View) -> Transition:
     no_data = bool(alerts) and view.incident.spec.target_ref is None and not any(map(is_measured, alerts))
     if has_cause and not no_data and proposal is None and (remaining := _get_planning_seconds_left(view)) > 0:
         return draft.done(remaining)
-    forecast = view.said(Role.PREDICTION, Forecast)
+    forecast = view.runway.to_forecast() if view.runway is not None else view.said(Role.PREDICTION, Forecast)
     draft.set(
         assessment=assessment,
         hypotheses=diagnosis.hypotheses,

@@ -25,6 +25,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.guards.past_attempts import wrote
 from incident_commander.guards.undone_by_person import describe_external_revert
+from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.tried import OUT_OF_DATE
 
 STALE_REASONS = OUT_OF_DATE
@@ -151,7 +152,7 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     if plan is not None and rolled_back is not None:
         cause = next((h.summary for h in view.incident.status.hypotheses if h.cause is plan.cause), plan.cause.value)
         message = f"{message}. Fix the cause before {rolled_back.short} is released again: {cause}"
-    outcome = Outcome.PREVENTED if view.incident.spec.predicted else Outcome.REMEDIATED
+    outcome = Outcome.PREVENTED if plan is not None and is_preventive(view.incident, plan) else Outcome.REMEDIATED
     return draft.end(Phase.RESOLVED, outcome, Reason.REMEDIATED, message, resolved=True).done()
 
 

@@ -38,6 +38,8 @@ def symptom_gone(view: View) -> bool:
     In the final check before an escalation, passing alert and health checks are sufficient.
     """
     incident = view.incident
+    if incident.spec.is_forecast_only:
+        return False
     ended = are_alerts_resolved(incident)
     gone = any(isinstance(s.body, Assessment) and s.body.state is AlertState.GONE for s in view.statements.values())
     gone = gone or (view.last_look and bool(incident.spec.alerts))

@@ -114,7 +114,7 @@ def count(view: View) -> Transition:
     for body in (statement.body for statement in view.statements.values()):
         if isinstance(body, Assessment):
             draft.set(assessment=body)
-        if isinstance(body, Forecast):
+        if isinstance(body, Forecast) and view.incident.spec.prediction is None:
             draft.set(forecast=body)
     draft.silent += sorted(waiting - {a for a, _, _ in invalid})
     for agent, reason, message in (*view.invalid, *invalid):

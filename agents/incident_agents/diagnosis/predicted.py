@@ -1,0 +1,50 @@
+"""Diagnose a predicted Incident from its forecast, which a healthy workload does not refute. Pure."""
+
+from __future__ import annotations
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
+from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
+from incident_commander.forecasting.result import Status
+from incident_commander.forecasting.runway import Runway
+from incident_commander.planning.prevention import size_prevention
+from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
+
+_WARNING_CONFIDENCE, _WATCH_CONFIDENCE = 85, 60
+_DEFAULT_NEXT_STEP = "Reduce the usage or raise the limit"
+_NEXT_STEPS = {
+    "memory": "Look for a memory leak; a restart only buys time",
+    "volume": "Free space or expand the claim",
+    "inodes": "Delete small files or expand the claim",
+    "hpa": "Raise maxReplicas or reduce the load",
+    "certificate": "Renew the certificate, and check that its pods load the new one",
+    "error-budget": "Find the source of the errors and postpone risky releases",
+}
+
+
+def apply_forecast(diagnosis: Diagnosis, incident: Incident, runway: Runway) -> Diagnosis:
+    """Replace the diagnosis with the forecast, unless alerts report a failure that has already begun."""
+    series, forecast, target = runway.at_risk, runway.to_forecast(), incident.spec.target_ref
+    has_cause = any(
+        h.cause is not Cause.UNKNOWN and h.confidence >= MIN_ACTION_CONFIDENCE for h in diagnosis.hypotheses
+    )
+    if not incident.spec.is_forecast_only and (has_cause or series is None or runway.healthy is False):
+        return diagnosis
+    gaps = [runway.gap[:1024]] if runway.gap else []
+    if series is None:
+        unknown = Hypothesis(cause=Cause.UNKNOWN, object=target, confidence=0, summary=forecast.message)
+        return Diagnosis(hypotheses=[unknown], gaps=gaps)
+    hypothesis = Hypothesis(
+        cause=Cause.EXHAUSTION_PREDICTED,
+        object=target,
+        confidence=_WATCH_CONFIDENCE if series.prediction.status is Status.WATCH else _WARNING_CONFIDENCE,
+        summary=forecast.message,
+        evidence=[Citation(kind=CitationKind.METRIC, ref=forecast.series, value=forecast.current or forecast.message)],
+        facts={
+            "resource": runway.resource,
+            "forecast": forecast.message[:256],
+            "nextStep": _NEXT_STEPS.get(runway.resource if series.limit else "certificate", _DEFAULT_NEXT_STEP),
+            **size_prevention(runway),
+        },
+    )
+    return Diagnosis(hypotheses=[hypothesis], gaps=gaps)

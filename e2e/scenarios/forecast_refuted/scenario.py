@@ -1,0 +1,20 @@
+"""False predictions about a sawtooth and a plateau change nothing, even with prevention enabled."""
+
+from __future__ import annotations
+
+import asyncio
+
+from e2e.harness.stage import Stage
+
+LETTER = "3"
+_HISTORY_SECONDS = 255
+
+
+async def play(stage: Stage) -> None:
+    await stage.deploy()
+    snapshots = {name: await stage.snapshot(name) for name in ("sawtooth", "plateau")}
+    await asyncio.sleep(_HISTORY_SECONDS)
+    incidents = {name: await stage.predict("Deployment", name, "memory") for name in snapshots}
+    for name, before in snapshots.items():
+        stage.attempted(await stage.outcome(incidents[name], "SelfHealed"))
+        await stage.untouched(name, before)

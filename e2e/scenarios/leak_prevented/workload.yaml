@@ -1,0 +1,20 @@
+# Leaks 64 KiB/s and would be OOM-killed after about seven minutes.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: sessions, namespace: "${NAMESPACE}", labels: {app: sessions, team: accounts}}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: sessions}}
+  template:
+    metadata:
+      labels: {app: sessions}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: sessions
+          image: ${IMAGE}
+          imagePullPolicy: IfNotPresent
+          command: [awk, 'BEGIN { while (1) { block[n++] = sprintf("%65000s", "x"); system("sleep 1") } }']
+          resources:
+            requests: {cpu: 5m, memory: 16Mi}
+            limits: {memory: 27Mi}

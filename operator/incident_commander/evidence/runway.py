@@ -1,0 +1,167 @@
+"""Measure the time left for the series of a predicted Incident. Each component queries Prometheus itself."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident
+from incident_commander.api.prediction import PredictedSeries
+from incident_commander.errors import MetricsUnavailable
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.gatherer import gather
+from incident_commander.evidence.health import workload_health
+from incident_commander.evidence.mounts import pod_spec, read_by
+from incident_commander.evidence.owners import Objects, find, pods_of
+from incident_commander.evidence.scope import build_polling_scope
+from incident_commander.forecasting.catalogue import Resource, load_catalogue
+from incident_commander.forecasting.result import Reason
+from incident_commander.forecasting.runway import RESIZE_COOLDOWN_SECONDS, Runway, SeriesRunway
+from incident_commander.ports import Clock, Cluster, Metrics, Object
+
+if TYPE_CHECKING:
+    from incident_commander.forecasting.usage import Usage
+
+_HISTORY_SAMPLES = 864
+_HISTORY_HORIZONS = 12
+_MIN_HISTORY_STEP_SECONDS, _MAX_HISTORY_STEP_SECONDS = 60, 1400
+_RECENT_SAMPLES, _RECENT_STEP_SECONDS = 240, 15
+_HORIZON_MARGIN = 1.5
+"""Confirms a warning that the sender raised right at the horizon, from slightly different samples."""
+
+
+async def read_runway(cluster: Cluster, metrics: Metrics | None, clock: Clock, incident: Incident) -> Runway | None:
+    """Forecast the series in ``spec.prediction``, or return None if the Incident has none."""
+    spec, target, now = incident.spec.prediction, incident.spec.target_ref, clock.now()
+    if spec is None:
+        return None
+    resource = _resolve_resource(spec)
+    runway = Runway(spec.resource, now, max(spec.horizon_seconds, resource.min_horizon_seconds if resource else 0))
+    if resource is None:
+        known = ", ".join(entry.name for entry in load_catalogue())
+        return replace(runway, gap=f"spec.prediction.resource must be one of {known}")
+    if metrics is None:
+        return replace(runway, gap="no Prometheus is configured")
+    namespace = (target.namespace if target else None) or incident.metadata.namespace or ""
+    selector = {key: [value] for key, value in spec.labels.items() if spec.usage or key in resource.labels}
+    names: list[str] = []
+    if target is not None:
+        scope = build_polling_scope(target)
+        evidence = await gather(target, cluster=cluster, metrics=None, clock=clock, namespace=namespace, scope=scope)
+        names, capacity = _inspect_target(incident, resource, evidence.objects)
+        healthy = workload_health(target, evidence.objects).healthy
+        runway = replace(runway, healthy=healthy, measures_target=bool(names), claim_bytes=capacity)
+        if names and resource.name == "served-certificate":
+            members = [pod for pod in evidence.of(kinds.POD) if fields.name(pod) in names]
+            runway = replace(runway, renewed=await _is_certificate_renewed(metrics, members, runway))
+        if resource.kind == "Pod" and not names:
+            return replace(runway, gap=f"{target.short} has no running pods")
+    if names:
+        selector[resource.labels[0]] = names
+    if spec.usage is None:
+        selector["namespace"] = [namespace] if names else [namespace, ""]
+        resource = _narrow_queries(resource, selector)
+    try:
+        series = await _forecast_series(metrics, resource, selector, runway)
+    except MetricsUnavailable as error:
+        return replace(runway, gap=f"Prometheus could not be queried: {error}")
+    missing = sorted(set(names) - {entry.name.partition("/")[0] for entry in series})
+    gap = (
+        f"Prometheus has no recent samples of {', '.join(missing[:3]) or 'the series'}" if missing or not series else ""
+    )
+    return replace(runway, series=series, unit=resource.unit, gap=gap)
+
+
+async def _is_certificate_renewed(metrics: Metrics, members: Sequence[Object], runway: Runway) -> bool:
+    """Return True if the pods read exactly one cert-manager Secret, and its certificate is far from expiry.
+
+    Voters cannot read Secrets or Certificates, so the Secret must have its Certificate's name.
+    """
+    secrets = sorted({name for pod in members for kind, name in read_by(pod_spec(pod)) if kind == kinds.SECRET})
+    selector = {"namespace": [fields.namespace(members[0])], "name": secrets}
+    resource = next(entry for entry in load_catalogue() if entry.name == "certificate")
+    try:
+        issued = await _forecast_series(metrics, _narrow_queries(resource, selector), selector, runway)
+    except MetricsUnavailable:
+        return False
+    return len(issued) == 1 and replace(runway, series=issued).has_passed
+
+
+def _resolve_resource(spec: PredictedSeries) -> Resource | None:
+    if spec.usage is None:
+        return next((resource for resource in load_catalogue() if resource.name == spec.resource), None)
+    try:
+        return Resource(spec.resource, spec.usage, float(spec.limit or ""))
+    except ValueError:
+        return Resource(spec.resource, spec.usage, spec.limit, deadline=spec.limit is None)
+
+
+def _inspect_target(incident: Incident, resource: Resource, objects: Objects) -> tuple[list[str], float]:
+    """Return the object names that tie a series to the target, and the target's storage capacity.
+
+    The names replace the sender's label, so that one object's growth cannot justify a change to another.
+    """
+    target = incident.spec.target_ref
+    kind = kinds.kind_of(target.api_version, target.kind) if target else None
+    obj = find(objects, kind, target.namespace, target.name) if target and kind and kind.namespaced else None
+    if target is None or obj is None:
+        return [], 0.0
+    if resource.kind == target.kind:
+        return [target.name], float(fields.quantity(obj, "status", "capacity", "storage") or 0)
+    members = pods_of(obj, objects) if resource.kind == "Pod" else []
+    live = (pod for pod in members if not pods.finished(pod) and not fields.text(pod, "metadata", "deletionTimestamp"))
+    return sorted(map(fields.name, live)), 0.0
+
+
+def _narrow_queries(resource: Resource, selector: Mapping[str, Sequence[str]]) -> Resource:
+    """Restrict the catalogue's queries to the namespace and objects. The namespace matcher must come first."""
+    keys = [key for key in ("namespace", resource.labels[0]) if key in selector]
+    scope = ",".join(f"{key}=~{json.dumps('|'.join(map(_escape_pattern, selector[key])))}" for key in keys)
+    limit = resource.limit.replace("$scope", scope) if isinstance(resource.limit, str) else resource.limit
+    return replace(resource, usage=resource.usage.replace("$scope", scope), limit=limit)
+
+
+def _escape_pattern(value: str) -> str:
+    """Match punctuation with a wildcard. The results are filtered exactly afterwards."""
+    return re.sub(r"[^A-Za-z0-9_-]", ".", value)
+
+
+async def _forecast_series(
+    metrics: Metrics, resource: Resource, selector: Mapping[str, Sequence[str]], runway: Runway
+) -> tuple[SeriesRunway, ...]:
+    from incident_commander.forecasting.usage import forecast_resource
+
+    now, horizon = runway.at.timestamp(), runway.horizon_seconds
+    step = int(horizon * _HISTORY_HORIZONS / _HISTORY_SAMPLES)
+    step = min(max(step, _MIN_HISTORY_STEP_SECONDS), _MAX_HISTORY_STEP_SECONDS)
+    histories = {usage.name: usage for usage in await _query_usage(metrics, resource, now, step, _HISTORY_SAMPLES)}
+    series = []
+    for recent in await _query_usage(metrics, resource, now, _RECENT_STEP_SECONDS, _RECENT_SAMPLES):
+        if any(recent.labels.get(key, "") not in values for key, values in selector.items()):
+            continue
+        history = recent if resource.deadline else histories.get(recent.name, recent)
+        limits = history.limits[history.points[:, 0] >= now - RESIZE_COOLDOWN_SECONDS]
+        history = replace(history, limits=recent.limits[-1:].repeat(len(history.limits)))
+        prediction = forecast_resource(history, now=now, horizon_seconds=horizon * _HORIZON_MARGIN, recent=recent)
+        if prediction.reason not in (Reason.STALE, Reason.NO_LIMIT):
+            lowest = float(min(history.points[:, 1].min(), recent.points[:, 1].min()))
+            resized = bool((limits < 0.99 * (recent.limit or 0)).any())
+            name = recent.name if resource.labels else "/".join(values[0] for values in selector.values())
+            series.append(SeriesRunway(name, prediction, recent.current, recent.limit, lowest, resized))
+    return tuple(series)
+
+
+async def _query_usage(metrics: Metrics, resource: Resource, now: float, step: int, samples: int) -> list[Usage]:
+    """Query at multiples of the step, so that voters see the same samples."""
+    from incident_commander.forecasting.usage import join_limits
+
+    end = datetime.fromtimestamp(now - now % step, UTC)
+    start, limit_query = end - timedelta(seconds=step * samples), resource.build_limit_query(None)
+    usages = await metrics.query_range(resource.build_usage_query(None), start, end, step)
+    limits = await metrics.query_range(limit_query, start, end, step) if limit_query else []
+    return join_limits(resource, ((s.labels, s.points) for s in usages), ((s.labels, s.points) for s in limits))

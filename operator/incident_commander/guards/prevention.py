@@ -1,0 +1,22 @@
+"""Acting on a forecast is enabled for the step's target and for the workloads that it affects."""
+
+from __future__ import annotations
+
+from incident_commander.api.policy import Mode
+from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander.planning.policy import mode_of, needs_approval
+from incident_commander.planning.prevention import allows_prevention, is_preventive
+
+
+def check_prevention_enabled(given: GuardInput) -> GuardVerdict:
+    """Deny a preventive step without ``spec.prevention``, or one that would skip the approval that it requires."""
+    if not is_preventive(given.incident, given.plan):
+        return allow("NotPreventive")
+    dependants = (given.policy_for(dependant.workload) for dependant in given.impact.direct_dependants)
+    for policy in (given.policy, *filter(None, dependants)):
+        name = f"RemediationPolicy {policy.metadata.name}" if policy else "the default policy"
+        if policy is None or not allows_prevention(policy):
+            return deny("PreventionDisabled", f"{name} does not allow acting on a forecast; set spec.prevention")
+        if policy.spec.prevention is Mode.APPROVE and not needs_approval(mode_of(given.policy), given.plan):
+            return deny("PreventionNeedsApproval", f"{name} requires an approval that the plan does not request")
+    return allow("PreventionEnabled")

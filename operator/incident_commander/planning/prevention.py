@@ -1,0 +1,89 @@
+"""Size the mildest change that buys enough time, and apply the policy's opt-in for acting on a forecast. Pure."""
+
+from __future__ import annotations
+
+import math
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
+from incident_commander.api.plan import Plan, Risk
+from incident_commander.api.policy import Mode, RemediationPolicy
+from incident_commander.api.statement import Hypothesis
+from incident_commander.errors import Refusal
+from incident_commander.forecasting.result import Status
+from incident_commander.forecasting.runway import RESIZE_COOLDOWN_SECONDS, Runway, SeriesRunway
+
+OBSTACLE = "obstacle"
+"""The fact that explains why no preventive change is appropriate now."""
+_EXPANSION_PERCENTS = (25, 50, 100)
+_VOLUME_RUNWAY_SECONDS = 24 * 3600
+_MAX_FILESYSTEM_TO_CLAIM = 1.1
+_MAX_HPA_GROWTH = 1.5
+
+
+def size_prevention(runway: Runway) -> dict[str, str]:
+    """Return the facts that a preventive Runbook needs, or ``obstacle``."""
+    series = runway.at_risk
+    if not runway.measures_target or runway.resource not in ("memory", "volume", "hpa", "served-certificate"):
+        return {OBSTACLE: "there is no preventive action for this resource"}
+    if not runway.healthy:
+        return {OBSTACLE: "the target is not healthy"}
+    if runway.resource == "served-certificate" and series and series.prediction.status is Status.WARNING:
+        return {} if runway.renewed else {OBSTACLE: "no renewed certificate was found in the pods' Secrets"}
+    growth = series.prediction.growth_per_second if series else None
+    if series is None or series.prediction.status is not Status.WARNING or not growth or not series.limit:
+        return {OBSTACLE: "the forecast does not show steady growth with enough confidence"}
+    if runway.resource == "volume":
+        return _size_volume(series, series.limit, growth, runway.claim_bytes)
+    if runway.resource == "hpa":
+        needed = min(series.current + 2 * growth * runway.horizon_seconds, series.limit * _MAX_HPA_GROWTH)
+        return {"suggestedMaxReplicas": str(math.ceil(max(needed, series.limit + 1)))}
+    if series.current - series.lowest < series.headroom:
+        return {OBSTACLE: "a restart would not yet double the time left"}
+    return {}
+
+
+def _size_volume(series: SeriesRunway, size: float, growth: float, claim_bytes: float) -> dict[str, str]:
+    if size > claim_bytes * _MAX_FILESYSTEM_TO_CLAIM:
+        return {OBSTACLE: "the filesystem is larger than the claim, so it is probably shared"}
+    if series.resized:
+        return {OBSTACLE: "the volume was already expanded within the resize cooldown"}
+    if (series.headroom + size) / growth < RESIZE_COOLDOWN_SECONDS:
+        return {OBSTACLE: "even twice the size would fill within the resize cooldown; find the writer"}
+    if series.current - series.lowest < series.headroom:
+        return {OBSTACLE: "the growth seen so far is less than the free space, so a cleanup may still follow"}
+    needed = 100 * (growth * _VOLUME_RUNWAY_SECONDS - series.headroom) / size
+    return {"suggestedPercent": str(next((p for p in _EXPANSION_PERCENTS if p >= needed), _EXPANSION_PERCENTS[-1]))}
+
+
+def is_preventive(incident: Incident, plan: Plan) -> bool:
+    """Return True if the plan changes something because of a forecast."""
+    return not plan.only_asks and (plan.cause is Cause.EXHAUSTION_PREDICTED or incident.spec.is_forecast_only)
+
+
+def allows_prevention(policy: RemediationPolicy | None) -> bool:
+    """Return True if the policy lets preventive plans run, with or without approval."""
+    return policy is not None and Mode.OBSERVE not in (policy.spec.mode, policy.spec.prevention)
+
+
+def check_prevention(incident: Incident, plan: Plan, policy: RemediationPolicy | None) -> str | None:
+    """Return why a preventive plan needs approval, or None. Raise ``Refusal`` if it must not be proposed.
+
+    Without the opt-in the Incident is escalated, not closed with a recommendation, so that an alert still pages.
+    """
+    if not is_preventive(incident, plan):
+        return None
+    if policy is None or not allows_prevention(policy):
+        raise Refusal(
+            "PreventionDisabled",
+            f"set spec.mode and spec.prevention to Approve or Auto in every matching policy to {plan.summary}",
+        )
+    if plan.risk is Risk.HIGH:
+        return "the plan interrupts a workload that has not failed yet"
+    return "the policy requires approval to act on a forecast" if policy.spec.prevention is Mode.APPROVE else None
+
+
+def require_no_obstacle(hypothesis: Hypothesis) -> None:
+    """Raise ``Refusal`` if the forecast does not justify a change."""
+    if OBSTACLE in hypothesis.facts:
+        raise Refusal("NotPreventable", hypothesis.facts[OBSTACLE])
