@@ -148,3 +148,9 @@ async def test_an_alert_keeps_its_fix_or_escalation_without_the_opt_in(age: int,
     status = read_status(trial)
     assert (status.cause, len(foreign_writes(trial.system))) == (cause, writes)
     assert status.phase is (Phase.VERIFYING if writes else Phase.ESCALATED)
+
+
+async def test_a_reported_forecast_does_not_block_the_fix_for_a_later_alert() -> None:
+    trial = Trial("leak", 1, 900, prevention=Mode.OBSERVE)
+    assert not await trial.run()
+    assert [i.status.cause for i in trial.system.incidents() if i.status.execution.attempts] == [Cause.MEMORY_LEAK]

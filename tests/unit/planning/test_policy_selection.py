@@ -129,6 +129,7 @@ EVERY_FIELD = RemediationPolicySpec(
     ),
     actions=[ActionName.RESTART_ROLLOUT],
     min_confidence=80,
+    prevention=Mode.APPROVE,
     limits=Limits(
         max_attempts=4,
         cooldown_seconds=7,
