@@ -193,6 +193,26 @@ executor:
   # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
 
+scanner:
+  # -- Open Incidents for resources that are forecast to run out. Requires prometheus.url.
+  enabled: false
+  # -- Shell globs for the namespaces to scan. Empty scans all namespaces and the nodes.
+  namespaces: []
+  # -- Built-in resources to skip, such as hpa.
+  exclude: []
+  # -- User-defined series, each with name, usage, limit and labels. See docs/forecasting.md.
+  series: []
+  # -- Open an Incident if exhaustion is likely within this many seconds.
+  horizonSeconds: 14400
+  # -- Maximum Prometheus queries per minute.
+  queriesPerMinute: 60
+  # -- Resource requests and limits.
+  resources:
+    requests: {cpu: 50m, memory: 192Mi}
+    limits: {memory: 384Mi}
+  # -- ServiceAccount annotations.
+  serviceAccountAnnotations: {}
+
 agents:
   # -- Number of replicas per agent, with leader election. The quorum is four of the six agents, so voting tolerates an unavailable agent.
   replicas: 1

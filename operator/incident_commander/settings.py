@@ -158,6 +158,14 @@ class Settings:
 
     The coordinator reads it at startup. If unset, the audit trail exists only in the Incidents.
     """
+    scanner_file: Path | None = field(default=None, kw_only=True)
+    """SCANNER_FILE: YAML file with the scanner's namespaces, series, horizon and query budget."""
+    scanner_gateway_url: str | None = field(default=None, kw_only=True)
+    """SCANNER_GATEWAY_URL: The gateway to which the scanner submits predictions."""
+    scanner_token_file: Path | None = field(default=None, kw_only=True)
+    """SCANNER_TOKEN_FILE: File with the token of the scanner's ServiceAccount."""
+    scanner_ca_file: Path | None = field(default=None, kw_only=True)
+    """SCANNER_CA_FILE: The gateway's certificate or its CA (PEM). Defaults to the public CAs."""
     health_bind: Address = Address("0.0.0.0", 8081)
     """HEALTH_BIND: Listen address for ``/healthz``, ``/readyz`` and ``/metrics`` in every process except the gateway.
 

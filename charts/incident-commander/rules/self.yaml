@@ -279,3 +279,11 @@ groups:
           description: >-
             Audit events have been undelivered for {{ $value | humanizeDuration }}. They are retained in the cluster for up
             to 7 days after the Incident finishes.
+      - alert: IncidentCommanderScannerFailing
+        expr: max(incident_commander_scanner_errors) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          runbook_url: docs/runbooks/alerts/IncidentCommanderScannerFailing.md
+          summary: The scanner cannot complete its scans.
+          description: Resources may run out without a prediction. Check the scanner's log.

@@ -79,6 +79,29 @@ spec:
             matchLabels:
               {{- include "incident-commander.selector" $ | nindent 14 }}
       {{- end }}
+{{- if ($.Values.scanner).enabled }}
+---
+# The scanner submits predictions to the gateway.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: scanner
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" $ | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "incident-commander.selector" $ | nindent 6 }}
+      app.kubernetes.io/component: scanner
+  policyTypes: [Egress]
+  egress:
+    - ports: [{port: 8080, protocol: TCP}]
+      to:
+        - podSelector:
+            matchLabels:
+              {{- include "incident-commander.selector" $ | nindent 14 }}
+{{- end }}
 {{- if ($.Values.console).enabled }}
 ---
 # Ingress to the console, and its egress to the OIDC provider.

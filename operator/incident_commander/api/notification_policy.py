@@ -64,6 +64,8 @@ class NotificationMatch(Model):
     """Kinds of the target."""
     outcomes: Annotated[list[Outcome], Field(max_length=16)] = []
     """Outcomes of the Incident. Does not filter notifications sent while the Incident is open."""
+    predicted: bool | None = None
+    """If true, the policy selects only predictions without alerts. Otherwise it never selects them."""
 
 
 @Rule(

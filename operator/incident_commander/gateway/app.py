@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 from fastapi import FastAPI
 from prometheus_client import CONTENT_TYPE_LATEST, CollectorRegistry, generate_latest
+from pydantic import ValidationError
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import PlainTextResponse, Response
@@ -20,6 +21,7 @@ from starlette.types import Receive, Scope, Send
 from incident_commander import errors
 from incident_commander.adapters.kubernetes.readiness import Readiness
 from incident_commander.api.incident import Alert
+from incident_commander.api.prediction import PredictedSeries
 from incident_commander.gateway.alerts.body import Body, read_body
 from incident_commander.gateway.alerts.load_limit import Admission
 from incident_commander.gateway.alerts.receiver import Receipt, Receiver
@@ -28,11 +30,13 @@ from incident_commander.gateway.authentication import ClusterReviewer, User
 from incident_commander.gateway.http_error import HttpRefusal
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.gateway.openapi import ALERTS_PATH, describe
+from incident_commander.gateway.predictions import PREDICTIONS_PATH, PredictionReceiver
 from incident_commander.gateway.settings import Authentication, GatewaySettings
 from incident_commander.intake.payload import Notification, parse_notification
 from incident_commander.ports import Clock, Cluster
 
 _MAX_TOKEN_LENGTH = 16384
+_MAX_PREDICTION_BYTES = 32768
 _MAX_PATH_LENGTH = 128
 _RETRY_DELAY_SECONDS = (0.5, 1.5)
 _T = TypeVar("_T")
@@ -55,6 +59,7 @@ class Gateway:
         self._reviewer = reviewer
         self._settings = settings
         self._receiver = Receiver(cluster, clock, settings, metrics, reviewer)
+        self._predictions = PredictionReceiver(cluster, clock, settings)
         self._admission = Admission(settings.requests_in_flight, settings.bytes_in_flight)
         self._readiness = Readiness(cluster, clock)
         self.refusals = RefusalLog(clock)
@@ -75,6 +80,26 @@ class Gateway:
             response = await self._handle_alerts(request)
         self._metrics.requests.labels(str(response.status_code)).inc()
         return response
+
+    async def predictions(self, request: Request) -> Response:
+        """Receive a prediction. Only the scanner may send one, because agents run its PromQL."""
+        scanner = f"system:serviceaccount:{self._settings.operator_namespace}:scanner"
+        try:
+            with self._admission.enter() as hold:
+                async with asyncio.timeout(self._settings.deadline_seconds):
+                    user = await self._authenticate(request)
+                    if user is not None and user.name != scanner:
+                        raise HttpRefusal(403, f"only {scanner} may submit predictions", close=True)
+                    body = await read_body(
+                        request, hold, limit=_MAX_PREDICTION_BYTES, seconds=self._settings.body_seconds
+                    )
+                    incident = await self._predictions.receive(PredictedSeries.model_validate_json(body.data))
+                    return _build_json_response({"incident": incident}, 200, {})
+        except ValidationError as error:
+            first = error.errors()[0]
+            return self._build_error_response(HttpRefusal(400, first["msg"], field=".".join(map(str, first["loc"]))))
+        except (HttpRefusal, errors.ClusterError, TimeoutError) as error:
+            return self._build_error_response(self._to_http_error(error))
 
     async def healthz(self) -> Response:
         """Report that the process is alive."""
@@ -216,6 +241,7 @@ def create_app(
 
     # POST bypasses the router; this route gives other methods a 405.
     app.add_route(ALERTS_PATH, gateway.alerts, methods=["POST"])
+    app.add_route(PREDICTIONS_PATH, gateway.predictions, methods=["POST"])
     for path, endpoint in (("/healthz", gateway.healthz), ("/readyz", gateway.readyz), ("/metrics", gateway.metrics)):
         app.add_api_route(path, endpoint, description=endpoint.__doc__, response_class=PlainTextResponse)
     app.add_exception_handler(HTTPException, gateway.elsewhere)

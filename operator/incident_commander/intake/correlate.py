@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import Any
 
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.draft import Draft, incident_of, patch_of
+from incident_commander.intake.early_warning import parse_early_warning
 from incident_commander.intake.fingerprint import firing_key
 from incident_commander.intake.known import StoredIncident, home_of
 from incident_commander.intake.naming import STORM_PREFIX, incident_names
@@ -109,6 +110,7 @@ def decide(
 
     Any other firing alert opens a new Incident. An ongoing storm therefore opens one every five minutes.
     """
+    knowns = [_exclude_from_outage(known, arrivals) for known in knowns]
     stored = [Draft.of(known, lane) for known in knowns]
     home = home_of(knowns, lane.hash)
     fresh = Draft.of(None, lane)
@@ -148,6 +150,14 @@ def decide(
             decision.settled.update({index: (fate, draft.base.key) for index, fate in draft_fates.items()})
     decision.settled.update({index: (fate, "") for index, (fate, owner) in fates.items() if owner is None})
     return decision
+
+
+def _exclude_from_outage(known: StoredIncident, arrivals: Mapping[int, Arrival]) -> StoredIncident:
+    """Stop an early warning's Incident from taking new alerts if one of them reports an actual failure."""
+    firing = (arrival.alert for arrival in arrivals.values() if arrival.alert.status is AlertStatus.FIRING)
+    if known.is_forecast and any(parse_early_warning(alert, known.namespace) is None for alert in firing):
+        return replace(known, open=False, handed_over=False, goes_on=False)
+    return known
 
 
 def _is_known(alert: Alert, drafts: Sequence[Draft]) -> bool:

@@ -14,6 +14,7 @@ from incident_commander.api.names import LABEL_STORM, LABEL_TARGET_HASH
 from incident_commander.api.statement import Severity
 from incident_commander.intake.bounds import TEXT_LIMIT, estimate_size, sanitize_text
 from incident_commander.intake.correlation_key import Lane
+from incident_commander.intake.early_warning import parse_early_warning
 from incident_commander.intake.fingerprint import firing_key
 from incident_commander.intake.known import StoredAlert, StoredIncident
 from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
@@ -168,6 +169,7 @@ def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
     alerts = list(draft.added.values())
     labels = {LABEL_TARGET_HASH: lane.hash} | ({LABEL_STORM: "true"} if lane.storm else {})
     revision = {ANNOTATION_TARGET_REVISION: lane.revision} if lane.revision else {}
+    warnings = [parse_early_warning(alert, lane.namespace) for alert in alerts if not lane.storm]
     spec = IncidentSpec(
         alerts=alerts,
         omitted_alerts=draft.omitted.total,
@@ -175,6 +177,7 @@ def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
         target_ref=lane.target,
         description=_build_description(alerts, lane),
         group_key=sanitize_text(group_key, TEXT_LIMIT),
+        prediction=warnings[0] if warnings and all(warnings) else None,
         storm=lane.storm,
     )
     return INCIDENT.body(

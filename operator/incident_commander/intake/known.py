@@ -85,6 +85,8 @@ class StoredIncident:
     finished_at: datetime | None = None
     revision: str = ""
     """Digest of the target revision that the Incident is about; empty if unknown."""
+    is_forecast: bool = False
+    """Diagnosed as a failure that has not happened yet."""
 
     def covers_revision(self, revision: str) -> bool:
         """Return False if the Incident has ended and its target is known to run another revision now."""
@@ -131,6 +133,7 @@ def known_incident(obj: Object) -> StoredIncident:
             str(annotations.get(ANNOTATION_OMITTED, "{}")), _parse_count(spec.get("omittedAlerts"))
         ),
         annotated=isinstance(meta.get("annotations"), dict),
+        is_forecast=fields.text(obj, "status", "cause") == Cause.EXHAUSTION_PREDICTED,
         finished_at=fields.moment(obj, "status", "finishedAt"),
         revision="" if _has_template_fix(obj) else fields.text(annotations, ANNOTATION_TARGET_REVISION),
     )

@@ -11,6 +11,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from incident_commander.api.incident import AlertStatus, DestinationStatus, Incident, Outcome, Phase, TimelineEntry
+from incident_commander.api.names import LABEL_MUTED
 from incident_commander.api.notification_policy import (
     Digest,
     NotificationMatch,
@@ -78,7 +79,13 @@ class Rules:
     otherwise: NotificationPolicy
 
     def of(self, incident: Incident) -> Sequence[NotificationPolicy]:
-        """Return the policies that match the Incident, or else the default."""
+        """Return the policies that match the Incident, or else the default.
+
+        A prediction needs a policy that asks for it, unless a preventive change went wrong.
+        """
+        if _is_quiet_prediction(incident):
+            is_muted = LABEL_MUTED in (incident.metadata.labels or {})
+            return [] if is_muted else [p for p in self.policies if matches(p.spec.match, incident)]
         return [p for p in self.policies if matches(p.spec.match, incident)] or [self.otherwise]
 
     def repeats(self, destination: str) -> bool:
@@ -200,11 +207,20 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
     """Return True if a policy selects the Incident. ``outcomes`` is evaluated separately for each notification."""
     spec, namespace = incident.spec, incident.metadata.namespace or ""
     return (
-        (not match.namespaces or any(fnmatchcase(namespace, pattern) for pattern in match.namespaces))
+        bool(match.predicted) == _is_quiet_prediction(incident)
+        and (not match.namespaces or any(fnmatchcase(namespace, pattern) for pattern in match.namespaces))
         and (not match.severities or spec.severity in match.severities)
         and (not match.kinds or (spec.target_ref is not None and spec.target_ref.kind in match.kinds))
         and (not match.labels or any(match.labels.items() <= alert.labels.items() for alert in spec.alerts))
     )
+
+
+def _is_quiet_prediction(incident: Incident) -> bool:
+    if not incident.spec.predicted or incident.spec.prediction is None or incident.spec.alerts:
+        return False
+    timeline = incident.status.timeline
+    started = next((index for index, entry in enumerate(timeline) if entry.phase is Phase.EXECUTING), len(timeline))
+    return not any(Event.ESCALATED in list_entry_events(entry) for entry in timeline[started:])
 
 
 def _route_policy(

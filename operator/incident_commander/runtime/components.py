@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from incident_commander.adapters.telemetry.gauges import AgentGauges, BreakerGauge
+from incident_commander.adapters.telemetry.instruments.predictions import PREDICTIONS
 from incident_commander.api.kinds import AGENT, REMEDIATION_POLICY
 from incident_commander.api.names import ANNOTATION_KEY_ID
 from incident_commander.api.role import Role
@@ -18,6 +19,7 @@ from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import ConfigurationError
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import ChangeHistory, Cluster
+from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.monitors import watch_agents, watch_breaker
 from incident_commander.runtime.predicates import (
     agent_interest,
@@ -33,6 +35,7 @@ if TYPE_CHECKING:
     from incident_agents.evidence_source import EvidenceSource
     from incident_commander.gateway.tls import Certificate
 
+_PREDICTION_REVIEW_SECONDS = 120.0
 _BACKLOG = 2048
 _LIST_CACHE_SECONDS = 1.0
 """The list cache TTL for the coordinator and agents. The executor always reads live data before writing."""
@@ -73,6 +76,7 @@ def add_coordinator(process: Process) -> None:
     coordinator.wake = lambda namespace, name: queue.add(Key(namespace, name))
     notifying.begin(lease)
     process.repeat("experience", experience.count, lease)
+    _add_prediction_review(process, cluster, lease)
     add_decisions(process, cluster, lease)
     accounts = ImpactRecorder(cluster, process.metrics, process.clock, process.settings.namespace, process.telemetry)
     process.add("accounts", accounts.reconcile, accounts.interest, lease)
@@ -98,6 +102,20 @@ def add_coordinator(process: Process) -> None:
         urgent=process.is_occupied,
     )
     process.repeat("retention", retention.sweep, lease)
+
+
+def _add_prediction_review(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
+    from incident_commander.coordinator.prediction_results import review_predictions
+
+    gauge = PREDICTIONS.make(process.registry)
+
+    async def review() -> float:
+        counts = await review_predictions(cluster, process.clock)
+        for result in PREDICTIONS.labels["result"]:
+            gauge.labels(result).set(counts[result])
+        return _PREDICTION_REVIEW_SECONDS
+
+    process.repeat("predictions", review, lease)
 
 
 def add_executor(process: Process) -> None:

@@ -99,7 +99,9 @@ def build_statistics(data: MonthData) -> StatisticsView:
     totals, comparison = _build_totals(data.month, current), compare_with_baselines(current, data.records)
     return StatisticsView(
         totals=totals,
-        prevented_note="" if totals.prevented else "Not measured: the operator does not open Incidents from forecasts",
+        prevented_note=""
+        if totals.prevented
+        else "Requires the scanner or early-warning alerts, and a policy that allows prevention",
         avoided_minutes=comparison.total.total_seconds() / 60 if comparison.found else None,
         trend=[_build_totals(month, records) for month, records in sorted(by_month.items())],
         learning=LearningView(

@@ -79,6 +79,13 @@ def gateway() -> Parts:
     return Parts(add_gateway)
 
 
+def scanner() -> Parts:
+    """Run the scanner, which predicts exhaustion."""
+    from incident_commander.runtime.scanning import add_scanner
+
+    return Parts(add_scanner)
+
+
 def agent(
     role: Annotated[Role, typer.Argument(help="Role of the agent.")],
     name: Annotated[
@@ -171,4 +178,5 @@ app.command()(_as_process_command(run))
 app.command()(_as_process_command(coordinator, "gateway_bind", "no_token"))
 app.command()(_as_process_command(executor, "prometheus_url", "gateway_bind", "no_token"))
 app.command()(_as_process_command(gateway, "prometheus_url", "health_bind"))
+app.command()(_as_process_command(scanner, "gateway_bind", "no_token"))
 app.command()(_as_process_command(agent, "gateway_bind", "no_token"))

@@ -12,6 +12,7 @@ from incident_commander.adapters.telemetry.instruments import (
     gateway,
     incidents,
     models,
+    predictions,
     process,
 )
 from incident_commander.adapters.telemetry.instruments.instrument import Instrument
@@ -26,6 +27,7 @@ CHAPTERS: dict[str, tuple[Instrument[Any], ...]] = {
     "Incidents and remediation": list_instruments(incidents),
     "Agents and consensus": list_instruments(consensus),
     "Change journal": list_instruments(changes),
+    "Predictions": list_instruments(predictions),
     "Language models": list_instruments(models),
     "Audit events": list_instruments(audit),
     "The gateway": list_instruments(gateway),

@@ -41,6 +41,7 @@ class Source(enum.StrEnum):
     COORDINATOR = "coordinator"
     EXECUTOR = "executor"
     GATEWAY = "gateway"
+    SCANNER = "scanner"
     AGENTS = "agents"
     DECIDING = "coordinator and executor"
     ALL = "all"

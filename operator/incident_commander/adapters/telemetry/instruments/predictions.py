@@ -1,0 +1,18 @@
+"""Scanner and prediction metrics."""
+
+from __future__ import annotations
+
+from incident_commander.adapters.telemetry.instruments.instrument import Source, counter, gauge
+from incident_commander.forecasting.result import Status
+
+SCANNER_SERIES = gauge(
+    "scanner_series", Source.SCANNER, "Scanned series by their latest forecast.", status=tuple(s.value for s in Status)
+)
+SCANNER_QUERIES = counter("scanner_queries_total", Source.SCANNER, "Queries charged to the scanner's budget.")
+SCANNER_ERRORS = gauge("scanner_errors", Source.SCANNER, "Query and submission problems in the latest scan.")
+PREDICTIONS = gauge(
+    "predictions",
+    Source.COORDINATOR,
+    "Retained Incidents from the scanner, by what followed.",
+    result=("Open", "Outage", "Passed", "Prevented"),
+)

@@ -1,0 +1,57 @@
+"""Storage of the scanner's predictions. It shares no queue or rate limit with alerts, so it cannot delay them."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from dataclasses import replace
+
+from incident_commander.api.kinds import INCIDENT
+from incident_commander.api.names import FIELD_MANAGER_GATEWAY, LABEL_PREDICTED_TARGET, LABEL_TARGET_HASH
+from incident_commander.api.prediction import PredictedSeries
+from incident_commander.errors import AlreadyExists
+from incident_commander.evidence import fields
+from incident_commander.gateway.alerts.targets import TargetFinder
+from incident_commander.gateway.http_error import HttpRefusal
+from incident_commander.gateway.settings import GatewaySettings
+from incident_commander.intake.predictions import (
+    MAX_OPEN_PER_NAMESPACE,
+    build_predicted_incident,
+    hash_resource,
+    is_current,
+)
+from incident_commander.intake.storm import StormControl
+from incident_commander.intake.target import candidates
+from incident_commander.ports import Clock, Cluster
+
+PREDICTIONS_PATH = "/api/v1/predictions"
+
+
+class PredictionReceiver:
+    """The writer of predicted Incidents."""
+
+    def __init__(self, cluster: Cluster, clock: Clock, settings: GatewaySettings) -> None:
+        self._cluster = cluster
+        self._clock = clock
+        self._targets = TargetFinder(cluster, clock, StormControl(settings.storm), asyncio.Semaphore(1), settings)
+
+    async def receive(self, series: PredictedSeries) -> str:
+        """Return the resource's Incident as ``namespace/name``, creating it if needed.
+
+        Raises ``ClusterError``, or ``HttpRefusal`` if the namespace has too many predictions.
+        """
+        # These are series labels, so a container named like an exporter is still the subject.
+        labels = {key: value for key, value in series.labels.items() if key != "container"}
+        lane = await self._targets.lane(replace(candidates(labels), suggested=()), series.labels)
+        now = self._clock.now()
+        selector = f"{LABEL_TARGET_HASH} in ({hash_resource(series, lane)},{lane.hash})"
+        for incident in await self._cluster.list(INCIDENT, lane.namespace, labels=selector):
+            if fields.text(incident, "spec", "prediction", "resource") == series.resource and is_current(incident, now):
+                return f"{lane.namespace}/{fields.name(incident)}"
+        others = await self._cluster.list(INCIDENT, lane.namespace, labels=LABEL_PREDICTED_TARGET)
+        if lane.storm or sum(is_current(other, now) for other in others) >= MAX_OPEN_PER_NAMESPACE:
+            raise HttpRefusal(429, f"namespace {lane.namespace} has too many predictions; resolve the open ones")
+        body = build_predicted_incident(series, await self._targets.present(lane), others, now)
+        with contextlib.suppress(AlreadyExists):
+            await self._cluster.create(INCIDENT, lane.namespace, body, field_manager=FIELD_MANAGER_GATEWAY)
+        return f"{lane.namespace}/{fields.name(body)}"

@@ -1,0 +1,72 @@
+"""Read the forecast series from the expression in an early-warning alert's generatorURL."""
+
+from __future__ import annotations
+
+import math
+import re
+from urllib.parse import parse_qs
+
+from incident_commander.api.incident import Alert
+from incident_commander.api.prediction import PredictedSeries
+from incident_commander.errors import QueryRefused
+from incident_commander.evidence.promql import inject_label_matchers
+from incident_commander.forecasting.catalogue import load_catalogue
+
+_MAX_EXPRESSION_LENGTH = 2048
+_MAX_HORIZON_SECONDS = 7776000
+_NUMBER = r"\d+(?:\.\d+)?(?:e\+?\d+)?"
+_PRODUCT = rf"{_NUMBER}(?: ?\* ?{_NUMBER})*"
+_SELECTOR = r"(?P<selector>(?P<metric>[a-zA-Z_:][\w:]*)(?:\{[^{}]*\})?)"
+_TREND = re.compile(rf"predict_linear\( ?{_SELECTOR}\[\w+\], ?(?P<horizon>{_PRODUCT}) ?\)")
+_UPPER_LIMIT = re.compile(rf" ?>=? ?(?:(?P<number>{_PRODUCT})|{_SELECTOR})")
+_EXPIRY = re.compile(
+    rf"\(?{_SELECTOR} ?- ?time\(\)\)?(?: ?/ ?(?P<unit>{_NUMBER}))? ?<=? ?\(?(?P<horizon>{_PRODUCT})\)?$"
+)
+_RESOURCES = {
+    "container_memory_working_set_bytes": "memory",
+    "kubelet_volume_stats_available_bytes": "volume",
+    "kubelet_volume_stats_used_bytes": "volume",
+    "kubelet_volume_stats_inodes_free": "inodes",
+    "kubelet_volume_stats_inodes_used": "inodes",
+    "node_filesystem_avail_bytes": "node-disk",
+    "certmanager_certificate_expiration_timestamp_seconds": "certificate",
+}
+_SERIES_LABELS = ("pod", "container", "instance", "datname", "queue", "topic", "name", "secret_name")
+"""Labels that come from the series. Rules and Prometheus add others, which would match nothing."""
+
+
+def parse_early_warning(alert: Alert, namespace: str) -> PredictedSeries | None:
+    """Return the alert's series, confined to the Incident's namespace, or None for any other kind of alert."""
+    if "predict_linear" not in alert.generator_url and "time" not in alert.generator_url:
+        return None
+    expression = parse_qs(alert.generator_url.partition("?")[2]).get("g0.expr", [""])[0].strip()
+    # Expanding $scope inside a string would change the expression after it was confined.
+    if len(expression) > _MAX_EXPRESSION_LENGTH or "$scope" in expression:
+        return None
+    match = _TREND.search(expression) or _EXPIRY.match(expression)
+    try:
+        return _build_series(match, alert, namespace) if match else None
+    except (QueryRefused, ValueError):
+        return None
+
+
+def _build_series(match: re.Match[str], alert: Alert, namespace: str) -> PredictedSeries | None:
+    horizon = int(min(_multiply(match["horizon"]) * float(match.groupdict().get("unit") or 1), _MAX_HORIZON_SECONDS))
+    resource = next((entry for entry in load_catalogue() if entry.name == _RESOURCES.get(match["metric"])), None)
+    if resource is not None and resource.labels[0] in alert.labels:
+        labels = {key: alert.labels[key] for key in resource.labels if key in alert.labels and key != "namespace"}
+        return PredictedSeries(resource=resource.name, labels=labels, horizon_seconds=horizon)
+    if alert.labels.get("namespace") != namespace or match.start():
+        return None
+    scope, limit = {"namespace": namespace}, None
+    if match.re is _TREND:
+        if (bound := _UPPER_LIMIT.fullmatch(match.string, match.end())) is None:
+            return None
+        limit = str(_multiply(bound["number"])) if bound["number"] else inject_label_matchers(bound["selector"], scope)
+    labels = {key: alert.labels[key] for key in _SERIES_LABELS if key in alert.labels}
+    usage = inject_label_matchers(match["selector"], scope)
+    return PredictedSeries(resource=match["metric"], labels=labels, horizon_seconds=horizon, usage=usage, limit=limit)
+
+
+def _multiply(product: str) -> float:
+    return math.prod(map(float, product.split("*")))

@@ -1,0 +1,64 @@
+"""Deduplicate the scanner's predictions. Each resource has its own lane, which alerts never join."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from incident_commander.api import names
+from incident_commander.api.incident import IncidentSpec, Outcome, Phase
+from incident_commander.api.kinds import INCIDENT
+from incident_commander.api.prediction import PredictedSeries
+from incident_commander.evidence import fields
+from incident_commander.intake.correlation_key import Lane
+from incident_commander.intake.naming import incident_names, labels_hash
+from incident_commander.ports import Object
+
+MAX_OPEN_PER_NAMESPACE = 20
+MAX_NOTIFIED_PER_DAY = 5
+_COOLDOWN = timedelta(minutes=10)
+_DAY = timedelta(days=1)
+_UNFIXED = (Outcome.RECOMMENDED, Outcome.REJECTED, Outcome.ROLLED_BACK)
+
+
+def find_risk_end(incident: Object) -> datetime | None:
+    """Return when a prediction stops applying, or None while it is monitored."""
+    status = fields.mapping(incident, "status")
+    phase, finished = status.get("phase"), fields.moment(status, "finishedAt")
+    if phase == Phase.RESOLVED or (phase == Phase.CLOSED and status.get("outcome") not in _UNFIXED):
+        return finished
+    is_archived = names.LABEL_ARCHIVED in fields.strings(incident, "metadata", "labels")
+    return fields.moment(status, "problem", "recoveredAt") or (finished + _DAY if finished and is_archived else None)
+
+
+def is_current(incident: Object, now: datetime) -> bool:
+    """Return True if the Incident still stands for its resource."""
+    return now - (find_risk_end(incident) or now) < _COOLDOWN
+
+
+def hash_resource(series: PredictedSeries, lane: Lane) -> str:
+    """Return the correlation hash of a resource. A workload's pods share it."""
+    labels = {key: value for key, value in series.labels.items() if key != "pod" or lane.target is None}
+    return labels_hash(f"{lane.hash}/{series.resource}", labels)
+
+
+def build_predicted_incident(series: PredictedSeries, lane: Lane, others: Sequence[Object], now: datetime) -> Object:
+    """Build an Incident. ``lane`` is that of the target's alerts; ``others`` are the namespace's predictions."""
+    key, taken = hash_resource(series, lane), {fields.name(other) for other in others}
+    # Replicas choose the same name, so only one of them creates the Incident.
+    candidates = incident_names(
+        f"predicted-{series.resource}", key, "", now.replace(minute=0, second=0, microsecond=0), ""
+    )
+    notified = sum(
+        names.LABEL_MUTED not in fields.strings(other, "metadata", "labels")
+        and now - (fields.moment(other, "metadata", "creationTimestamp") or now) < _DAY
+        for other in others
+    )
+    labels = {names.LABEL_TARGET_HASH: key, names.LABEL_PREDICTED_TARGET: lane.hash}
+    if notified >= MAX_NOTIFIED_PER_DAY:
+        labels[names.LABEL_MUTED] = "true"
+    subject = lane.target.short if lane.target else "/".join(series.labels.values())
+    description = f"{series.resource} of {subject} is forecast to run out."
+    spec = IncidentSpec(target_ref=lane.target, predicted=True, prediction=series, description=description)
+    name = next(name for name in candidates if name not in taken)
+    return INCIDENT.body(metadata={"name": name, "namespace": lane.namespace, "labels": labels}, spec=spec.to_json())

@@ -1,0 +1,89 @@
+"""The scanner process: its loop, probes, metrics and gateway client."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+from functools import partial
+
+import aiohttp
+import structlog
+
+from incident_commander.adapters.telemetry.instruments.predictions import (
+    SCANNER_ERRORS,
+    SCANNER_QUERIES,
+    SCANNER_SERIES,
+)
+from incident_commander.api.prediction import PredictedSeries
+from incident_commander.errors import ConfigurationError, NotDelivered
+from incident_commander.forecasting.result import Status
+from incident_commander.gateway.health import HealthServer
+from incident_commander.gateway.predictions import PREDICTIONS_PATH
+from incident_commander.runtime.process import Process
+from incident_commander.scanner.config import load_config
+from incident_commander.scanner.sampling import SCAN_SECONDS
+from incident_commander.scanner.scan import Scanner
+from incident_commander.settings import PREFIX, Settings
+
+_TIMEOUT = aiohttp.ClientTimeout(total=10)
+_log = structlog.get_logger("incident_commander.scanner")
+
+
+def add_scanner(process: Process) -> None:
+    """Add the scanner. It needs no Lease, because the gateway deduplicates predictions."""
+    settings = process.settings
+    if process.metrics is None or not settings.scanner_gateway_url:
+        raise ConfigurationError(f"the scanner needs {PREFIX}PROMETHEUS_URL and {PREFIX}SCANNER_GATEWAY_URL; set both")
+    scanner = Scanner(
+        process.metrics, process.clock, partial(submit_prediction, settings), load_config(settings.scanner_file)
+    )
+
+    async def check_readiness() -> str:
+        return "the process is shutting down" if process.stop.is_set() else ""
+
+    async def serve() -> None:
+        health = HealthServer(settings.health_bind, process.registry, lambda: "", check_readiness)
+        await health.start()
+        try:
+            async with asyncio.TaskGroup() as tasks:
+                scanning = tasks.create_task(_scan_forever(scanner, process))
+                await process.stop.wait()
+                scanning.cancel()
+        finally:
+            await health.stop()
+
+    process.serve(serve)
+
+
+async def _scan_forever(scanner: Scanner, process: Process) -> None:
+    series, errors = SCANNER_SERIES.make(process.registry), SCANNER_ERRORS.make(process.registry)
+    queries = SCANNER_QUERIES.make(process.registry)
+    while True:
+        report = await scanner.scan()
+        queries.inc(report.queries)
+        errors.set(len(report.errors))
+        for status in Status:
+            series.labels(status.value).set(report.statuses[status])
+        if report.errors:
+            _log.warning("Scan incomplete", problems=report.errors)
+        await process.clock.sleep(SCAN_SECONDS)
+
+
+async def submit_prediction(settings: Settings, series: PredictedSeries) -> None:
+    """Post a prediction, rereading the token and certificate because they rotate. Raises ``NotDelivered``."""
+    url, token = (settings.scanner_gateway_url or "").rstrip("/") + PREDICTIONS_PATH, settings.scanner_token_file
+    try:
+        headers = {"Authorization": f"Bearer {token.read_text().strip()}"} if token else {}
+        tls = None
+        if settings.scanner_ca_file:
+            tls = ssl.create_default_context(cafile=settings.scanner_ca_file)
+            tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+        async with (
+            aiohttp.ClientSession(timeout=_TIMEOUT, headers=headers) as session,
+            session.post(url, json=series.to_json(), ssl=tls or True, allow_redirects=False) as response,
+        ):
+            if response.status != 200:
+                detail = (await response.content.read(512)).decode(errors="replace")
+                raise NotDelivered(f"the gateway responded with {response.status}: {detail}")
+    except (aiohttp.ClientError, OSError) as error:
+        raise NotDelivered(f"cannot submit to the gateway: {type(error).__name__}: {error}") from error

@@ -1,0 +1,1 @@
+"""The scanner, which finds resources that will run out and submits them to the gateway."""

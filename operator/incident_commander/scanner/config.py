@@ -1,0 +1,67 @@
+"""The scanner's configuration file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Annotated, Self
+
+import yaml
+from pydantic import ConfigDict, Field, ValidationError, model_validator
+
+from incident_commander.api.meta import Model
+from incident_commander.errors import ConfigurationError
+from incident_commander.forecasting.catalogue import Resource, load_catalogue
+
+_Expression = Annotated[str, Field(min_length=1, max_length=640)]
+_LabelName = Annotated[str, Field(pattern=r"^[a-zA-Z_][a-zA-Z0-9_]{0,39}$")]
+
+
+class CustomSeries(Model):
+    """A user-defined resource. ``labels`` identify one series of it."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    name: Annotated[str, Field(pattern=r"^[a-z][a-z0-9-]{0,29}$")]
+    usage: _Expression
+    limit: Annotated[Annotated[float, Field(gt=0)] | _Expression, Field(union_mode="left_to_right")]
+    labels: Annotated[list[_LabelName], Field(min_length=1, max_length=8)]
+
+
+class ScannerConfig(Model):
+    """The series to scan. Empty ``namespaces`` (shell globs) select everything, including nodes."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    namespaces: list[str] = []
+    exclude: list[str] = []
+    series: list[CustomSeries] = []
+    horizon_seconds: Annotated[int, Field(ge=60, le=7776000)] = 14400
+    queries_per_minute: int = 60
+
+    def list_resources(self) -> list[Resource]:
+        """Return the enabled built-in resources and the user-defined ones."""
+        custom = (Resource(entry.name, entry.usage, entry.limit, labels=tuple(entry.labels)) for entry in self.series)
+        return [*(resource for resource in load_catalogue() if resource.name not in self.exclude), *custom]
+
+    @model_validator(mode="after")
+    def _check_resources(self) -> Self:
+        builtin = [resource.name for resource in load_catalogue()]
+        if unknown := sorted({*self.exclude} - {*builtin}):
+            raise ValueError(f"exclude names {', '.join(unknown)}; resources are {', '.join(builtin)}")
+        names = [*builtin, *(entry.name for entry in self.series)]
+        if duplicate := next((name for name in names if names.count(name) > 1), None):
+            raise ValueError(f"series name {duplicate} is already in use; choose another")
+        if self.queries_per_minute < (needed := 2 * len(self.list_resources()) + 2):
+            raise ValueError(f"queriesPerMinute must be at least {needed} for these resources")
+        return self
+
+
+def load_config(path: Path | None) -> ScannerConfig:
+    """Read the file, or return the defaults if there is none. Raises ``ConfigurationError``."""
+    try:
+        return ScannerConfig.model_validate((yaml.safe_load(path.read_bytes()) if path else None) or {})
+    except ValidationError as error:
+        first = error.errors()[0]
+        raise ConfigurationError(f"{path}: {'.'.join(map(str, first['loc'])) or 'scanner'}: {first['msg']}") from error
+    except (OSError, yaml.YAMLError) as error:
+        raise ConfigurationError(f"cannot read the scanner configuration {path}: {error}") from error

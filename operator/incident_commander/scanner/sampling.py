@@ -1,0 +1,78 @@
+"""Choose the series to forecast next, and build queries that return only those. Pure."""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from incident_commander.forecasting.catalogue import Resource
+from incident_commander.forecasting.result import Status
+from incident_commander.ports import Query
+
+SCAN_SECONDS = 60
+_MAX_INTERVAL_SECONDS = 3600
+_REPORTED_INTERVAL_SECONDS = 300
+_FORECASTS_PER_RUNWAY = 20
+_BATCH_SIZE = 20
+
+
+@dataclass(slots=True)
+class TrackedSeries:
+    """A series' latest sample and forecast. ``baseline`` is its value at ``checked_at``."""
+
+    resource: Resource
+    labels: Mapping[str, str]
+    current: float
+    limit: float
+    baseline: float
+    checked_at: float
+    status: Status | None = None
+    exhausted_at: float = math.inf
+    is_reported: bool = False
+
+    def compute_urgency(self, now: float) -> float:
+        """Return the age of the forecast in sampling intervals. At 1 the series is due."""
+        elapsed, headroom = now - self.checked_at, self.limit - self.current
+        growth = self.current - self.baseline
+        runway = min(self.exhausted_at - now, headroom * elapsed / growth if growth > 0 else math.inf)
+        interval = max(SCAN_SECONDS, min(runway / _FORECASTS_PER_RUNWAY, _MAX_INTERVAL_SECONDS * headroom / self.limit))
+        if self.is_reported or headroom <= 0:
+            interval = _REPORTED_INTERVAL_SECONDS
+        interval = min(interval, _MAX_INTERVAL_SECONDS)
+        return 1 + (elapsed + SCAN_SECONDS) / interval if self.status is None else elapsed / interval
+
+
+def select_batches(tracked: Iterable[TrackedSeries], now: float, max_batches: int) -> list[list[TrackedSeries]]:
+    """Group the due series by resource, most urgent first. Urgency grows with age, so none starves."""
+    batches: list[list[TrackedSeries]] = []
+    filling: dict[str, list[TrackedSeries]] = {}
+    due = (series for series in tracked if series.compute_urgency(now) >= 1)
+    for series in sorted(due, key=lambda series: -series.compute_urgency(now)):
+        batch = filling.get(series.resource.name)
+        if batch is not None and len(batch) < _BATCH_SIZE:
+            batch.append(series)
+        elif len(batches) < max_batches:
+            batches.append([series])
+            filling[series.resource.name] = batches[-1]
+    return batches
+
+
+def build_batch_query(batch: Sequence[TrackedSeries]) -> Query:
+    """Build a usage query for the batch. It may also return other series with the same names."""
+    resource = batch[0].resource
+    label = resource.labels[0]
+    names, namespaces = (sorted({series.labels.get(key, "") for series in batch}) for key in (label, "namespace"))
+    if "$scope" in resource.usage:
+        scope = f'namespace=~"{_build_pattern(namespaces)}",{label}=~"{_build_pattern(names)}"'
+        return replace(resource, usage=resource.usage.replace("$scope", scope)).build_usage_query(None)
+    literals = (json.dumps(name.replace("$", "$$"), ensure_ascii=False) for name in names)
+    wanted = " or ".join(f'label_replace(vector(1), "{label}", {literal}, "", "")' for literal in literals)
+    query = resource.build_usage_query(None)
+    return replace(query, promql=f"{query.promql} and on ({label}) ({wanted})")
+
+
+def _build_pattern(values: Sequence[str]) -> str:
+    return "|".join(re.sub(r"[^A-Za-z0-9_-]", ".", value) for value in values)
