@@ -69,6 +69,7 @@ nav:
           - runbooks/alerts/IncidentCommanderAlertsRejected.md
           - runbooks/alerts/IncidentCommanderApprovalWaiting.md
           - runbooks/alerts/IncidentCommanderAuditSinkAway.md
+          - runbooks/alerts/IncidentCommanderScannerFailing.md
           - runbooks/alerts/IncidentCommanderBadSignatures.md
           - runbooks/alerts/IncidentCommanderBelowQuorum.md
           - runbooks/alerts/IncidentCommanderCircuitBreakerTripped.md

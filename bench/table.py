@@ -8,7 +8,20 @@ from typing import Any
 from rich.console import Console
 from rich.table import Table
 
-from bench import changes, correlation, incidents, kept, logs, memory, models, remembered, series, storm, stream
+from bench import (
+    changes,
+    correlation,
+    incidents,
+    kept,
+    logs,
+    memory,
+    models,
+    remembered,
+    scanner,
+    series,
+    storm,
+    stream,
+)
 from bench.messages import GOAL_P95_SECONDS
 
 COLUMNS = 80
@@ -23,6 +36,7 @@ def rows(result: Mapping[str, Any]) -> list[dict[str, Any]]:
         ("idle_kopf_rss_mib", _of_idle_operators),
         ("storm", _of_storms),
         ("stream", _build_stream_rows),
+        ("scanner", _build_scanner_rows),
         ("logs", _of_logs),
         ("series", _of_series),
         ("correlation", _of_correlation),
@@ -68,6 +82,13 @@ def _of_incidents(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     yield _row("  and dry-runs", found["dry_runs_max"])
     for name, mib in found["idle_rss_mib"].items():
         yield _row(f"idle RSS {name}", f"{mib} MiB", "≤ 120 MiB", mib <= memory.GOAL_MIB)
+
+
+def _build_scanner_rows(result: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+    cpu, mib = result["cpu_percent"], result["rss_mib"]
+    yield _row("scanner, 10,000 series: CPU", f"{cpu} %", "≤ 10 %", cpu <= scanner.GOAL_CPU_PERCENT)
+    yield _row("  peak RSS", f"{mib} MiB", "≤ 256 MiB", mib <= scanner.GOAL_MIB)
+    yield _row("  missed leaks / false warnings", "{missed} / {false}".format_map(result))
 
 
 def _of_models(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:

@@ -125,3 +125,7 @@
   fires: ['incident_commander_audit_waiting_seconds{sink="archive"} 0+60x60', 'incident_commander_audit_waiting_seconds{sink="stream"} 0x60']
   # People change ended Incidents: each is recorded again, at most every 5 minutes.
   quiet: ['incident_commander_audit_waiting_seconds{sink="archive"} 300x60']
+- alert: IncidentCommanderScannerFailing
+  labels: {}
+  fires: ['incident_commander_scanner_errors 1x60']
+  quiet: ['incident_commander_scanner_errors 0x60']

@@ -29,6 +29,7 @@ QUESTIONS: Mapping[str, str] = {
     "reachable": "vector(1)",
     "kube-state-metrics": "count(kube_pod_info)",
     "cAdvisor": 'count(container_memory_working_set_bytes{container!=""})',
+    "scanner errors": "max(incident_commander_scanner_errors)",
     "own metrics": 'count(count by (__name__) ({__name__=~"incident_commander_.+"}))',
 }
 """PromQL queries that each return at most one sample."""

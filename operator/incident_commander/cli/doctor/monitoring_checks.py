@@ -255,4 +255,18 @@ def _find_gateway_receivers(config: Mapping[str, Any]) -> Iterator[tuple[str, Ma
                 yield name, hook
 
 
-CHECKS = (gateway, token, prometheus, alertmanager)
+def check_scanner(facts: Facts) -> Iterator[Finding]:
+    """Check that the scanner, if installed, completes its scans."""
+    deployments, errors = facts.of(kinds.DEPLOYMENT), facts.metrics.get("scanner errors")
+    if isinstance(deployments, Unread) or "scanner" not in map(fields.name, deployments):
+        return
+    advice = f"check the logs: kubectl logs deployment/scanner -n {facts.namespace}"
+    if errors is None or isinstance(errors, Unread):
+        yield unknown("Scanner", "its metrics are unavailable", advice)
+    elif errors:
+        yield warn("Scanner", "the latest scan was incomplete, so predictions may be missing", advice)
+    else:
+        yield ok("Scanner", "the latest scan had no errors")
+
+
+CHECKS = (gateway, token, prometheus, check_scanner, alertmanager)

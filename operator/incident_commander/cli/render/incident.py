@@ -29,6 +29,7 @@ from incident_commander.cli.render.details import details
 from incident_commander.cli.render.text import duration, moment, safe, styled, wrap_text
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.logs.gist import gist
+from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.plans import Row, describe_verification, plan_rows
 from incident_commander.history.words.seen_before import seen_before
 from incident_commander.history.words.story import opened_at
@@ -185,6 +186,7 @@ def _build_status_rows(incident: Incident, now: datetime, effects: Sequence[Inci
     alert = f"{spec.alerts[0].name} ({_alert_state(incident)})" if spec.alerts else spec.description.split("\n", 1)[0]
     more = f" and {alerts - 1} more" if alerts > 1 else ""
     yield "Alert", f"{alert or 'none'}{more}, target {spec.target_ref or 'not identified from the labels'}"
+    yield from build_forecast_rows(incident)
     if status.mode:
         default_reason = ", no policy matches" if spec.target_ref else ", because there is no target"
         yield "Mode", f"{status.mode}" + (f" by policy {status.policy}" if status.policy else default_reason)

@@ -64,6 +64,7 @@ from incident_commander.history.reports.verdicts import (
 )
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.commands import commands
+from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import build_step_diff, describe_step, describe_votes
 from incident_commander.history.words.seen_before import seen_before
@@ -157,6 +158,7 @@ def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tupl
         yield "Detected by", f"alert {source}" if alerts else source
     top = status.hypotheses[0] if status.hypotheses else None
     yield "Cause", f"{top.summary} ({top.confidence}% confidence)" if top is not None else "unknown"
+    yield from build_forecast_rows(incident)
     if done := [describe_step(step) for step in _list_executed_steps(incident)]:
         is_applied = get_applied_attempt(incident) is not None
         yield "Applied" if is_applied else "Applied, then undone", "; ".join(done)

@@ -1,0 +1,20 @@
+"""Summary rows for a predicted Incident."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import timedelta
+
+from incident_commander.api.incident import Incident
+from incident_commander.api.names import ANNOTATION_OUTAGE
+
+
+def build_forecast_rows(incident: Incident) -> Iterator[tuple[str, str]]:
+    """Yield the forecast in absolute times, which stay true later, and the outage that followed."""
+    forecast = incident.status.forecast
+    if forecast is not None and forecast.at is not None and forecast.exhaustion_seconds is not None:
+        offsets = (forecast.exhaustion_seconds, forecast.exhaustion_low_seconds, forecast.exhaustion_high_seconds)
+        expected, low, high = (f"{forecast.at + timedelta(seconds=offset or 0):%Y-%m-%d %H:%M}" for offset in offsets)
+        yield "Forecast", f"runs out at {expected} UTC" + (f" (80% interval: {low} to {high})" if low < high else "")
+    if outage := incident.metadata.annotations.get(ANNOTATION_OUTAGE):
+        yield "Outage", f"followed as Incident {outage}"
