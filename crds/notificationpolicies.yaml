@@ -107,6 +107,10 @@ spec:
                         type: string
                         enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired,
                           Escalated]
+                    predicted:
+                      description: >-
+                        If true, the policy selects only predictions without alerts. Otherwise it never selects them.
+                      type: boolean
                 notify:
                   description: Destinations to notify immediately.
                   type: array

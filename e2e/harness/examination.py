@@ -59,6 +59,7 @@ async def _check_dashboards(suite: Suite, results: Sequence[Result]) -> str:
         dashboards.FROM_CADVISOR: suite.operator.in_pods,
         dashboards.ABOUT_MESSAGES: suite.channels is not None,
         dashboards.FROM_MODELS: False,
+        dashboards.FROM_SCANNER: False,
         dashboards.FROM_SINKS: False,
     }
     asked = dashboards.queries(without=[series for series, there in had.items() if not there])

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from e2e.harness.commands import run
 from e2e.harness.identities import Identities
-from e2e.harness.manifests import ROOT
+from e2e.harness.manifests import OUT
 from e2e.harness.operator import PROGRAMS
 from e2e.harness.ports import free_port
 from e2e.harness.processes import Program
@@ -39,7 +39,7 @@ async def run_scanner(stage: Stage) -> AsyncIterator[None]:
             "SCANNER_TOKEN_FILE": folder / "token",
         }
         environment = {PREFIX + name: str(value) for name, value in settings.items()}
-        log = ROOT / "out/e2e/logs" / f"scanner-{stage.namespace}.log"
+        log = OUT / "logs" / f"scanner-{stage.namespace}.log"
         program = Program("scanner", [str(PROGRAMS / "incident-commander"), "scanner"], environment, log)
         await program.start()
         try:

@@ -18,6 +18,7 @@ class Unit(enum.StrEnum):
     SECONDS = "s"
     MINUTES = "m"
     DOLLARS = "currencyUSD"
+    RATIO = "percentunit"
     BYTES = "bytes"
     PER_SECOND = "ops"
     REQUESTS = "reqps"

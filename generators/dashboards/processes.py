@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from generators.dashboards.panel import Panel, Row, Target, Unit
 from generators.dashboards.promql import most, or_zero, quantile, rate, recent, select
-from incident_commander.adapters.telemetry.instruments import changes, consensus, process
+from incident_commander.adapters.telemetry.instruments import changes, consensus, predictions, process
 
-_PODS = 'namespace=~"$namespace", container!="", pod=~".*(gateway|coordinator|executor|agent-|all-in-one).*"'
+_PODS = 'namespace=~"$namespace", container!="", pod=~".*(gateway|coordinator|executor|scanner|agent-|all-in-one).*"'
 _ERRORS = 'code=~"4..|5..|0", code!="404", code!="409"'
+_HITS = most(predictions.PREDICTIONS, (), 'result="Outage"')
+_MISSES = most(predictions.PREDICTIONS, (), 'result="Passed"')
 _WRITES = 'verb!="GET"'
 
 
@@ -184,6 +186,42 @@ PROCESSES: tuple[Row, ...] = (
                 Unit.SHORT,
                 [Target(most(changes.CHANGES_WATCHED, ("role",)), "{{role}}")],
                 width=8,
+            ),
+        ),
+    ),
+    Row(
+        "Predictions",
+        (
+            Panel(
+                "Predictions by result",
+                "Retained Incidents from the scanner.",
+                Unit.SHORT,
+                [Target(most(predictions.PREDICTIONS, ("result",)), "{{result}}")],
+                width=12,
+            ),
+            Panel(
+                "Hit rate",
+                "Decided, unprevented predictions that an alert on the same target followed.",
+                Unit.RATIO,
+                [Target(f"{_HITS} / ({_HITS} + {_MISSES} > 0)", "hit rate")],
+                width=12,
+            ),
+            Panel(
+                "Series by forecast",
+                "Empty unless the scanner is enabled.",
+                Unit.SHORT,
+                [Target(most(predictions.SCANNER_SERIES, ("status",)), "{{status}}")],
+                width=12,
+            ),
+            Panel(
+                "Scanner queries and errors",
+                "Queries per interval, and problems in the latest scan.",
+                Unit.SHORT,
+                [
+                    Target(recent(predictions.SCANNER_QUERIES), "queries"),
+                    Target(most(predictions.SCANNER_ERRORS), "errors"),
+                ],
+                width=12,
             ),
         ),
     ),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from e2e.harness.scanner import run_scanner
 from e2e.harness.stage import Stage
 
 LETTER = "3"
@@ -16,7 +17,12 @@ async def play(stage: Stage) -> None:
     await asyncio.sleep(_HISTORY_SECONDS)
     restarts = [c["restartCount"] for pod in await stage.pods("sessions") for c in pod["status"]["containerStatuses"]]
     stage.check(not any(restarts), "no container was killed", str(restarts))
-    incident = await stage.outcome(await stage.predict("Deployment", "sessions", "memory"), "Prevented")
+    if stage.operator.in_pods:
+        name = await stage.predict("Deployment", "sessions", "memory")
+    else:
+        async with run_scanner(stage):
+            name = await stage.incident()
+    incident = await stage.outcome(name, "Prevented")
     stage.diagnosed(incident, "ExhaustionPredicted")
     stage.attempted(incident, "RestartRollout")
     await stage.verified_offline(incident)

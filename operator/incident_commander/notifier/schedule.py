@@ -216,7 +216,7 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
 
 
 def _is_quiet_prediction(incident: Incident) -> bool:
-    if not incident.spec.predicted or incident.spec.prediction is None or incident.spec.alerts:
+    if not incident.spec.is_forecast_only:
         return False
     timeline = incident.status.timeline
     started = next((index for index, entry in enumerate(timeline) if entry.phase is Phase.EXECUTING), len(timeline))

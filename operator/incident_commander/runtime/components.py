@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from incident_commander.adapters.telemetry.gauges import AgentGauges, BreakerGauge
-from incident_commander.adapters.telemetry.instruments.predictions import PREDICTIONS
+from incident_commander.adapters.telemetry.predictions import PredictionGauge
 from incident_commander.api.kinds import AGENT, REMEDIATION_POLICY
 from incident_commander.api.names import ANNOTATION_KEY_ID
 from incident_commander.api.role import Role
@@ -107,12 +107,10 @@ def add_coordinator(process: Process) -> None:
 def _add_prediction_review(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
     from incident_commander.coordinator.prediction_results import review_predictions
 
-    gauge = PREDICTIONS.make(process.registry)
+    gauge = PredictionGauge(process.registry)
 
     async def review() -> float:
-        counts = await review_predictions(cluster, process.clock)
-        for result in PREDICTIONS.labels["result"]:
-            gauge.labels(result).set(counts[result])
+        gauge.record(await review_predictions(cluster, process.clock))
         return _PREDICTION_REVIEW_SECONDS
 
     process.repeat("predictions", review, lease)

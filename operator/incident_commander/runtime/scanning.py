@@ -9,14 +9,9 @@ from functools import partial
 import aiohttp
 import structlog
 
-from incident_commander.adapters.telemetry.instruments.predictions import (
-    SCANNER_ERRORS,
-    SCANNER_QUERIES,
-    SCANNER_SERIES,
-)
+from incident_commander.adapters.telemetry.predictions import ScannerMetrics
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import ConfigurationError, NotDelivered
-from incident_commander.forecasting.result import Status
 from incident_commander.gateway.health import HealthServer
 from incident_commander.gateway.predictions import PREDICTIONS_PATH
 from incident_commander.runtime.process import Process
@@ -56,14 +51,10 @@ def add_scanner(process: Process) -> None:
 
 
 async def _scan_forever(scanner: Scanner, process: Process) -> None:
-    series, errors = SCANNER_SERIES.make(process.registry), SCANNER_ERRORS.make(process.registry)
-    queries = SCANNER_QUERIES.make(process.registry)
+    metrics = ScannerMetrics(process.registry)
     while True:
         report = await scanner.scan()
-        queries.inc(report.queries)
-        errors.set(len(report.errors))
-        for status in Status:
-            series.labels(status.value).set(report.statuses[status])
+        metrics.record(report.statuses, report.queries, len(report.errors))
         if report.errors:
             _log.warning("Scan incomplete", problems=report.errors)
         await process.clock.sleep(SCAN_SECONDS)

@@ -20,7 +20,17 @@ from prometheus_api_client import PrometheusConnect
 
 from charts.helm import CHART
 from e2e.cluster.parts import layout
-from e2e.harness.dashboards import ABOUT_MESSAGES, FROM_CADVISOR, FROM_MODELS, FROM_SINKS, Viewer, ask, queries, report
+from e2e.harness.dashboards import (
+    ABOUT_MESSAGES,
+    FROM_CADVISOR,
+    FROM_MODELS,
+    FROM_SCANNER,
+    FROM_SINKS,
+    Viewer,
+    ask,
+    queries,
+    report,
+)
 from incident_commander.api.kinds import CONFIG_MAP, INCIDENT
 from incident_commander.history.records import NAMES
 from tests.controlplane.stub_prometheus import StubPrometheus
@@ -28,7 +38,7 @@ from tests.functional.house import House
 from tests.functional.operator.case import ENDED, Case
 
 SCRAPE_SECONDS = 2
-NOT_HERE = (FROM_CADVISOR, ABOUT_MESSAGES, FROM_MODELS, FROM_SINKS)
+NOT_HERE = (FROM_CADVISOR, ABOUT_MESSAGES, FROM_MODELS, FROM_SCANNER, FROM_SINKS)
 VIEWER = Viewer(namespace="incident-commander", release="incident-commander", range="10m", step="20s")
 
 

@@ -255,6 +255,12 @@ class TestReporting:
         body["metadata"] |= metadata
         return client.request("POST", f"{scene.collection}?dryRun=All", body)
 
+    def test_a_tenant_cannot_supply_promql(self, scene: Scene, reporter: Client) -> None:
+        custom = {"resource": "queue", "usage": "up"}
+        self.post(reporter, scene, {}, prediction={"resource": "memory"})
+        scene.create(scene.ours("gateway"), prediction=custom)
+        assert "spec.prediction" in refusal(self.post, reporter, scene, {}, prediction=custom)
+
     def test_an_incident_with_labels_and_notes_is_taken(self, scene: Scene, reporter: Client) -> None:
         noted = {"labels": {"team": "sre"}, "annotations": {"example.com/vote": "no vote of an agent"}}
         self.post(reporter, scene, noted)

@@ -14,6 +14,7 @@ from incident_commander.adapters.telemetry.gauges import AgentGauges, AgentState
 from incident_commander.adapters.telemetry.instruments.catalogue import CATALOGUE, CHAPTERS
 from incident_commander.adapters.telemetry.instruments.instrument import Instrument
 from incident_commander.adapters.telemetry.instruments.reference import page
+from incident_commander.adapters.telemetry.predictions import PredictionGauge, ScannerMetrics
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander.gateway.metrics import GatewayMetrics
 
@@ -30,6 +31,8 @@ def everything() -> CollectorRegistry:
     IncidentGauges(registry)
     AgentGauges(registry)
     BreakerGauge(registry)
+    PredictionGauge(registry)
+    ScannerMetrics(registry)
     GatewayMetrics(registry)
     return registry
 

@@ -11,7 +11,7 @@ SCANNER_SERIES = gauge(
 SCANNER_QUERIES = counter("scanner_queries_total", Source.SCANNER, "Queries charged to the scanner's budget.")
 SCANNER_ERRORS = gauge("scanner_errors", Source.SCANNER, "Query and submission problems in the latest scan.")
 PREDICTIONS = gauge(
-    "predictions",
+    "scanner_predictions",
     Source.COORDINATOR,
     "Retained Incidents from the scanner, by what followed.",
     result=("Open", "Outage", "Passed", "Prevented"),

@@ -1,0 +1,38 @@
+"""Collectors for the scanner and for the results of its predictions."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from prometheus_client import CollectorRegistry
+
+from incident_commander.adapters.telemetry.instruments import predictions
+from incident_commander.forecasting.result import Status
+
+
+class ScannerMetrics:
+    """The scanner's metrics."""
+
+    def __init__(self, registry: CollectorRegistry) -> None:
+        self._series = predictions.SCANNER_SERIES.make(registry)
+        self._queries = predictions.SCANNER_QUERIES.make(registry)
+        self._errors = predictions.SCANNER_ERRORS.make(registry)
+
+    def record(self, statuses: Counter[Status], queries: int, errors: int) -> None:
+        """Record one scan."""
+        self._queries.inc(queries)
+        self._errors.set(errors)
+        for status in Status:
+            self._series.labels(status.value).set(statuses[status])
+
+
+class PredictionGauge:
+    """The coordinator's count of predictions by result."""
+
+    def __init__(self, registry: CollectorRegistry) -> None:
+        self._gauge = predictions.PREDICTIONS.make(registry)
+
+    def record(self, counts: Counter[str]) -> None:
+        """Replace the counts."""
+        for result in predictions.PREDICTIONS.labels["result"]:
+            self._gauge.labels(result).set(counts[result])
