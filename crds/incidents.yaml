@@ -633,6 +633,14 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   items: {type: string, maxLength: 1024}
+                outage:
+                  description: 'For a prediction: the Incident that an alert later opened for the same target.'
+                  type: string
+                  maxLength: 256
+                hitRate:
+                  description: 'For a prediction: the namespace''s record for the same resource, as hits/decided.'
+                  type: string
+                  maxLength: 256
                 forecast:
                   description: The prediction agent's forecast.
                   type: object

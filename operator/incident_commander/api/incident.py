@@ -613,6 +613,10 @@ class IncidentStatus(Model):
     """The diagnosis agent's hypotheses, most likely first."""
     gaps: Annotated[list[Text], Field(max_length=16)] = []
     """Evidence that could not be read."""
+    outage: ShortText | None = None
+    """For a prediction: the Incident that an alert later opened for the same target."""
+    hit_rate: ShortText | None = None
+    """For a prediction: the namespace's record for the same resource, as hits/decided."""
     forecast: Forecast | None = None
     """The prediction agent's forecast."""
     story: LongText = ""

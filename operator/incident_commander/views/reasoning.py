@@ -10,6 +10,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Citation, Decision
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.history.audience import redact_for_audience
+from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.members import list_members
 from incident_commander.llm.models import Result
 from incident_commander.views.base import View
@@ -95,7 +96,8 @@ def _get_statement(incident: Incident, role: str) -> tuple[str, list[Citation]]:
         case Role.DIAGNOSIS if status.hypotheses:
             return status.hypotheses[0].summary, status.hypotheses[0].evidence
         case Role.PREDICTION if status.forecast:
-            return status.forecast.message, status.forecast.evidence
+            rows = (f"{label}: {text}" for label, text in build_forecast_rows(incident))
+            return ". ".join((status.forecast.message, *rows)), status.forecast.evidence
         case Role.RESOLUTION if status.plan:
             return status.plan.summary, []
         case Role.COMMUNICATION:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 from pathlib import Path
 from typing import Any
 from unittest.mock import AsyncMock
@@ -23,7 +24,8 @@ from incident_commander.notifier.schedule import Rules
 from incident_commander.scanner.config import ScannerConfig, load_config
 from incident_commander.scanner.scan import Scanner
 from incident_rehearsal.clock import VirtualClock
-from tests.unit.gateway.harness import Bench, Reviews, alert, client, fates, post
+from incident_rehearsal.identities import service_account
+from tests.unit.gateway.harness import Bench, NoLogs, Reviews, Yielding, alert, client, fates, post
 
 SCANNER = "system:serviceaccount:incident-commander:scanner"
 PAGER = build_default_policy(["pager"])
@@ -100,10 +102,13 @@ async def test_pods_share_one_incident_until_the_risk_has_passed() -> None:
 async def test_an_outage_gets_its_own_incident_and_is_linked() -> None:
     bench = Bench()
     await submit(bench)
-    assert await review_predictions(bench.cluster(), bench.clock) == {"Open": 1}
+    bench.set_phase("Escalated")
+    cluster = Yielding(bench.api, NoLogs(), bench.audit, bench.faults, random.Random(1), service_account("coordinator"))
+    assert await review_predictions(cluster, bench.clock) == {"Open": 1}
     assert fates(await post(bench.app(), alert())) == ["Created"]
-    assert await review_predictions(bench.cluster(), bench.clock) == {"Outage": 1}
+    assert await review_predictions(cluster, bench.clock) == {"Outage": 1}
     outage, prediction = bench.incidents()
+    assert "1/1" in dict(build_forecast_rows(prediction))["Hit rate"]
     assert outage.metadata.name in dict(build_forecast_rows(prediction))["Outage"]
 
 

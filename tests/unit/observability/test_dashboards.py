@@ -17,7 +17,19 @@ from incident_commander.adapters.telemetry.instruments.instrument import Source
 Json = dict[str, Any]
 NAMES = tuple(DASHBOARDS)
 KINDS = {"row", "text", "stat", "timeseries", "bargauge", "table"}
-GRAFANA_UNITS = {"none", "short", "locale", "bool_yes_no", "s", "m", "bytes", "ops", "reqps", "currencyUSD"}
+GRAFANA_UNITS = {
+    "none",
+    "short",
+    "locale",
+    "bool_yes_no",
+    "s",
+    "m",
+    "bytes",
+    "ops",
+    "reqps",
+    "currencyUSD",
+    "percentunit",
+}
 """Of the identifiers in @grafana/data's valueFormats/categories.ts, those that are used here."""
 OF_OTHERS = {
     "process_cpu_seconds_total",

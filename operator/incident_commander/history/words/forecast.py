@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from incident_commander.api.incident import Incident
-from incident_commander.api.names import ANNOTATION_OUTAGE
 
 
 def build_forecast_rows(incident: Incident) -> Iterator[tuple[str, str]]:
@@ -16,5 +15,7 @@ def build_forecast_rows(incident: Incident) -> Iterator[tuple[str, str]]:
         offsets = (forecast.exhaustion_seconds, forecast.exhaustion_low_seconds, forecast.exhaustion_high_seconds)
         expected, low, high = (f"{forecast.at + timedelta(seconds=offset or 0):%Y-%m-%d %H:%M}" for offset in offsets)
         yield "Forecast", f"runs out at {expected} UTC" + (f" (80% interval: {low} to {high})" if low < high else "")
-    if outage := incident.metadata.annotations.get(ANNOTATION_OUTAGE):
+    if rate := incident.status.hit_rate:
+        yield "Hit rate", f"an alert followed {rate} of such predictions in this namespace"
+    if outage := incident.status.outage:
         yield "Outage", f"followed as Incident {outage}"
