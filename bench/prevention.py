@@ -12,7 +12,7 @@ from typing import Any
 import structlog
 
 from incident_commander.api import kinds
-from incident_commander.api.incident import Incident, IncidentSpec
+from incident_commander.api.incident import Incident, IncidentSpec, Phase
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.policy import Limits, Mode
 from incident_commander.api.prediction import PredictedSeries
@@ -110,7 +110,7 @@ FAILURES: Mapping[str, Callable[[World, float], Subject]] = {
     "hpa": _prepare_hpa,
 }
 CONTROLS: Mapping[str, Callable[[World, float], Subject]] = {
-    "plateau": lambda world, seconds: _prepare_memory(world, seconds, world.rng.uniform(0.35, 0.55)),
+    "plateau": lambda world, seconds: _prepare_memory(world, seconds, world.rng.uniform(0.7, 0.78)),
     "sawtooth": lambda world, seconds: _prepare_volume(world, seconds, rotated=True),
 }
 
@@ -135,19 +135,29 @@ class Trial:
         body = {"metadata": {"name": "predicted"}, "spec": self.warning.spec.to_json() | spec}
         self.world.apply(kinds.INCIDENT, self.warning.metadata.namespace, body)
 
-    async def run(self, *, predict: bool = True) -> bool:
+    async def run(self, *, predict: bool = True, approve: bool = False) -> bool:
         """Open an Incident at the forecaster's first warning, and return True if the subject fails."""
         world = self.world
         for _ in range(int(self.seconds * _OBSERVED_LIFETIMES / _SCAN_SECONDS)):
             await self.system.engine.run(seconds=_SCAN_SECONDS)
             if self.subject.has_failed():
                 return True
+            if approve:
+                self._approve_plans()
             if predict:
                 runway = await read_runway(world.cluster(), world.metrics(), world.clock, self.warning)
                 if runway and any(s.prediction.status is Status.WARNING for s in runway.series):
                     self.open_incident()
                     predict = False
         return False
+
+    def _approve_plans(self) -> None:
+        for incident in self.system.incidents():
+            if incident.spec.prediction and incident.status.phase is Phase.AWAITING_APPROVAL:
+                digest = incident.status.consensus.plan_digest
+                approval = {"planDigest": digest, "decision": "Approve", "approver": "alice"}
+                spec = incident.spec.to_json() | {"approval": approval}
+                self.world.edit(kinds.INCIDENT, incident.metadata.namespace, "predicted", spec=spec)
 
     def count_attempts(self) -> int:
         """Count the executor's attempts in all Incidents."""
@@ -158,8 +168,8 @@ async def _measure(seeds: range) -> bool:
     failed = prevented = actions = 0
     for case in FAILURES:
         without = sum([await Trial(case, seed).run(predict=False) for seed in seeds])
-        remaining = sum([await Trial(case, seed).run() for seed in seeds])
-        print(f"{case}: {without} of {len(seeds)} fail without prediction, {remaining} with it", flush=True)
+        remaining = sum([await Trial(case, seed).run(approve=True) for seed in seeds])
+        print(f"{case}: {without} of {len(seeds)} fail without prediction, {remaining} with approved plans", flush=True)
         failed, prevented = failed + without, prevented + without - remaining
     for case in CONTROLS:
         for seed in seeds:

@@ -21,7 +21,7 @@ def read_status(trial: Trial) -> IncidentStatus:
 
 
 async def warn(trial: Trial, **spec: Any) -> IncidentStatus:
-    await trial.system.engine.run(seconds=trial.seconds * 0.6)
+    await trial.system.engine.run(seconds=trial.seconds * 0.77)
     trial.open_incident(**spec)
     await trial.system.engine.run(seconds=90)
     return read_status(trial)
@@ -30,7 +30,7 @@ async def warn(trial: Trial, **spec: Any) -> IncidentStatus:
 @pytest.mark.parametrize(("case", "seconds"), [("leak", 900), ("volume", 1800), ("hpa", 1200)])
 async def test_a_gradual_failure_is_prevented(case: str, seconds: int) -> None:
     trial = Trial(case, 1, seconds)
-    failed = await trial.run()
+    failed = await trial.run(approve=case != "leak")
     status = read_status(trial)
     assert (failed, status.outcome) == (False, Outcome.PREVENTED), "\n".join(e.message for e in status.timeline)
     assert status.votes == "6/6"
@@ -55,7 +55,7 @@ async def test_one_policy_without_the_opt_in_leaves_only_a_report() -> None:
     assert (status.phase, status.cause) == (Phase.ESCALATED, Cause.EXHAUSTION_PREDICTED)
     assert [plan.reason for plan in status.rejected_plans or ()] == ["PreventionDisabled"]
     assert status.forecast is not None
-    assert status.forecast.exhaustion_seconds == pytest.approx(240, abs=30)
+    assert status.forecast.exhaustion_seconds == pytest.approx(138, abs=30)
 
 
 async def test_the_executor_refuses_an_approved_plan_after_the_opt_in_is_withdrawn() -> None:
@@ -118,6 +118,16 @@ async def test_a_restart_with_downtime_is_not_automatic() -> None:
     meta, spec = trial.subject.target["metadata"], trial.subject.target["spec"] | {"replicas": 1}
     trial.world.edit(kinds.DEPLOYMENT, meta["namespace"], meta["name"], spec=spec | {"strategy": {"type": "Recreate"}})
     assert (await warn(trial)).cause == Cause.EXHAUSTION_PREDICTED
+    assert not foreign_writes(trial.system)
+
+
+@pytest.mark.parametrize(("case", "seconds"), [("volume", 1800), ("hpa", 900), ("leak", 900)])
+async def test_added_capacity_and_a_single_replica_restart_need_approval(case: str, seconds: int) -> None:
+    trial = Trial(case, 1, seconds)
+    if case == "leak":
+        meta, spec = trial.subject.target["metadata"], trial.subject.target["spec"] | {"replicas": 1}
+        trial.world.edit(kinds.DEPLOYMENT, meta["namespace"], meta["name"], spec=spec)
+    assert (await warn(trial)).phase is Phase.AWAITING_APPROVAL
     assert not foreign_writes(trial.system)
 
 

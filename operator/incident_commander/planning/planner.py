@@ -265,7 +265,7 @@ def derive(
     require_confidence(plan, hypothesis, situations, policy)
     plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
     reasons = [
-        check_prevention(incident, plan, policy),
+        check_prevention(incident, plan, policy, (situation.target for situation in situations.values())),
         explain_data_loss(plan, policy),
         find_onset_conflict(plan, hypothesis, situations),
         explain_pending_config(plan.blast_radius, runbook, hypothesis),

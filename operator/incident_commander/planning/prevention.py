@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
-from incident_commander.api.plan import Plan, Risk
+from incident_commander.api.plan import ActionName, Plan, Risk
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
+from incident_commander.evidence import fields
 from incident_commander.forecasting.result import Status
 from incident_commander.forecasting.runway import RESIZE_COOLDOWN_SECONDS, Runway, SeriesRunway
+from incident_commander.ports import Object
 
 OBSTACLE = "obstacle"
 """The fact that explains why no preventive change is appropriate now."""
@@ -19,6 +22,7 @@ _EXPANSION_PERCENTS = (25, 50, 100)
 _VOLUME_RUNWAY_SECONDS = 24 * 3600
 _MAX_FILESYSTEM_TO_CLAIM = 1.1
 _MAX_HPA_GROWTH = 1.5
+_MIN_RESTART_USAGE_RATIO = 0.8
 
 
 def size_prevention(runway: Runway) -> dict[str, str]:
@@ -40,6 +44,8 @@ def size_prevention(runway: Runway) -> dict[str, str]:
         return {"suggestedMaxReplicas": str(math.ceil(max(needed, series.limit + 1)))}
     if series.current - series.lowest < series.headroom:
         return {OBSTACLE: "a restart would not yet double the time left"}
+    if series.current < _MIN_RESTART_USAGE_RATIO * series.limit:
+        return {OBSTACLE: f"usage is below {_MIN_RESTART_USAGE_RATIO:.0%} of the limit and may still level off"}
     return {}
 
 
@@ -66,7 +72,9 @@ def allows_prevention(policy: RemediationPolicy | None) -> bool:
     return policy is not None and Mode.OBSERVE not in (policy.spec.mode, policy.spec.prevention)
 
 
-def check_prevention(incident: Incident, plan: Plan, policy: RemediationPolicy | None) -> str | None:
+def check_prevention(
+    incident: Incident, plan: Plan, policy: RemediationPolicy | None, objects: Iterable[Object]
+) -> str | None:
     """Return why a preventive plan needs approval, or None. Raise ``Refusal`` if it must not be proposed.
 
     Without the opt-in the Incident is escalated, not closed with a recommendation, so that an alert still pages.
@@ -80,7 +88,19 @@ def check_prevention(incident: Incident, plan: Plan, policy: RemediationPolicy |
         )
     if plan.risk is Risk.HIGH:
         return "the plan interrupts a workload that has not failed yet"
+    changes = [step for step in plan.steps if step.action is not ActionName.ESCALATE]
+    if any(step.action is not ActionName.RESTART_ROLLOUT for step in changes):
+        return "the growth may be temporary or the limit deliberate, and the change would outlast it"
+    restartable = {fields.text(obj, "metadata", "uid") for obj in objects if _is_stateless_and_replicated(obj)}
+    if any(step.target.kind != "Deployment" or step.target.uid not in restartable for step in changes):
+        return "a healthy workload restarts automatically only if it is a replicated Deployment without volume claims"
     return "the policy requires approval to act on a forecast" if policy.spec.prevention is Mode.APPROVE else None
+
+
+def _is_stateless_and_replicated(workload: Object) -> bool:
+    volumes = fields.items(workload, "spec", "template", "spec", "volumes")
+    replicas = int(fields.mapping(workload, "spec").get("replicas") or 0)
+    return replicas > 1 and not any("persistentVolumeClaim" in volume or "ephemeral" in volume for volume in volumes)
 
 
 def require_no_obstacle(hypothesis: Hypothesis) -> None:
