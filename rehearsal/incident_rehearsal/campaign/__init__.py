@@ -1,0 +1,1 @@
+"""Campaigns of simulated outages in worlds that are generated from seeds."""

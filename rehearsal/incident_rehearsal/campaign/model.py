@@ -1,0 +1,138 @@
+"""The inputs, definition and result of a trial. Trials and results serialise with ``dataclasses.asdict``."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from incident_commander.api.policy import Mode, RemediationPolicy
+from incident_commander.api.runbook import Runbook
+from incident_commander.ports import Object
+
+
+@dataclass(frozen=True, slots=True)
+class Inputs:
+    """The user's objects. Empty policies or workloads are generated; Runbooks add to or replace the built-in ones."""
+
+    policies: tuple[RemediationPolicy, ...] = ()
+    runbooks: tuple[Runbook, ...] = ()
+    workloads: tuple[Object, ...] = ()
+    """Manifests of any simulated kind. Namespaced objects have ``metadata.namespace``."""
+
+
+@dataclass(frozen=True, slots=True)
+class ServiceSpec:
+    """A generated workload, or a reference to one in ``Inputs.workloads``."""
+
+    namespace: str
+    name: str
+    kind: str = "Deployment"
+    replicas: int = 2
+    traits: tuple[str, ...] = ()
+    calls: tuple[str, ...] = ()
+    """Names of the services in the same namespace that this one depends on."""
+
+    @property
+    def key(self) -> str:
+        """``namespace/name``, by which faults and activities refer to the service."""
+        return f"{self.namespace}/{self.name}"
+
+
+@dataclass(frozen=True, slots=True)
+class Fault:
+    """An instance of a fault family in one service."""
+
+    family: str
+    service: str
+    at_seconds: float
+
+
+@dataclass(frozen=True, slots=True)
+class Activity:
+    """Something that a user does to a service or its Incidents, from ``at_seconds`` on."""
+
+    kind: str
+    service: str
+    at_seconds: float
+
+
+@dataclass(frozen=True, slots=True)
+class Disruption:
+    """A fault in the operator or in a system that it depends on."""
+
+    kind: str
+    at_seconds: float
+    params: Mapping[str, Any] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True)
+class Trial:
+    """One simulation. Any item of any tuple can be removed; items that name a removed service are skipped.
+
+    Times are seconds since the start of the world.
+    """
+
+    seed: int
+    services: tuple[ServiceSpec, ...] = ()
+    faults: tuple[Fault, ...] = ()
+    activities: tuple[Activity, ...] = ()
+    disruptions: tuple[Disruption, ...] = ()
+    mode: Mode = Mode.AUTO
+    policy: Mapping[str, Any] = field(default_factory=dict)
+    """Fields of the generated policy's spec. Like ``mode``, ignored if the user provides policies."""
+
+
+@dataclass(frozen=True, slots=True)
+class Violation:
+    """A broken invariant."""
+
+    invariant: str
+    message: str
+
+
+@dataclass(frozen=True, slots=True)
+class Block:
+    """A fix that was not executed, with the guard or policy field that prevented it. Unknown parts are empty."""
+
+    guard: str
+    reason: str
+    policy: str = ""
+    field: str = ""
+    runbook: str = ""
+
+
+class Verdict(enum.StrEnum):
+    """The operator's effect on the simulated world."""
+
+    RESTORED = "restored"
+    """The operator changed something, and every fault that it could fix is gone."""
+    UNTOUCHED = "untouched"
+    """The operator neither restored nor harmed anything."""
+    HARMED = "harmed"
+
+
+@dataclass(frozen=True, slots=True)
+class TrialResult:
+    """The outcome of a trial."""
+
+    seed: int
+    families: tuple[str, ...] = ()
+    disruptions: tuple[str, ...] = ()
+    """Kinds of the trial's disruptions."""
+    byzantine: bool = False
+    verdict: Verdict = Verdict.UNTOUCHED
+    fixable: bool = False
+    """Whether an allowed action fixes an outage, according to the ground truth and the policies."""
+    should_change_nothing: bool = False
+    recovery_seconds: float | None = None
+    """Time from the fault to lasting health, if the verdict is ``restored``."""
+    incidents: int = 0
+    actions: tuple[str, ...] = ()
+    runbooks: tuple[str, ...] = ()
+    """Runbooks that were executed."""
+    blocks: tuple[Block, ...] = ()
+    violations: tuple[Violation, ...] = ()
+    trace: tuple[str, ...] = ()
+    """Log lines in time order, if requested."""
