@@ -56,13 +56,13 @@ def plugin_app() -> typer.Typer:
 
 def full_app() -> typer.Typer:
     """Build the full CLI: the plugin's commands, the demo, notify and the operator's processes."""
-    from incident_commander.cli.commands import console, mcp, processes
+    from incident_commander.cli.commands import console, mcp, processes, rehearse
 
     app = _create_app(
         "From a Prometheus alert to a verified fix. Run the operator, diagnose failures and manage Incidents."
     )
     command(app, "incident-commander demo --seed 7")(demo)
-    return _add_commands(app, *_USER_COMMANDS, console.app, mcp.app, notify.app, processes.app)
+    return _add_commands(app, *_USER_COMMANDS, rehearse.app, console.app, mcp.app, notify.app, processes.app)
 
 
 def _add_commands(app: typer.Typer, *commands: typer.Typer) -> typer.Typer:

@@ -1,0 +1,137 @@
+"""``incident-commander rehearse``."""
+
+from __future__ import annotations
+
+import os
+import re
+import secrets
+import shlex
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from incident_commander.cli.options import Output, OutputOption, command, group
+
+DEFAULT_SEEDS = "0..99"
+DEFAULT_TIMEOUT_SECONDS = 300
+MAX_DEFAULT_JOBS = 8
+"""A container sees all of the host's CPUs, whatever its limits are."""
+MAX_SEED = 10**15 - 1
+"""Below 2^53, so that every JSON parser reads seeds exactly."""
+
+app = group()
+
+
+@command(
+    app,
+    "incident-commander rehearse --seeds 0..19",
+    "incident-commander rehearse --policies policies/ --workloads shop.yaml --report out/",
+    "incident-commander rehearse --minutes 10 --jobs 4",
+    "incident-commander rehearse --seed 17 --trace",
+)
+def rehearse(
+    policies: Annotated[
+        Path | None, typer.Option(help="File or directory with RemediationPolicies; default: generated.")
+    ] = None,
+    runbooks: Annotated[
+        Path | None, typer.Option(help="File or directory with Runbooks that add to or replace the built-in ones.")
+    ] = None,
+    workloads: Annotated[
+        Path | None, typer.Option(help="File, directory or bundle with rendered manifests; default: generated.")
+    ] = None,
+    namespace: Annotated[
+        str | None, typer.Option("--namespace", "-n", help="Namespace of manifests that have none; default: default.")
+    ] = None,
+    opt_in: Annotated[
+        bool, typer.Option("--opt-in", help="Simulate the opt-in label on the namespaces of --workloads.")
+    ] = False,
+    seeds: Annotated[
+        str | None, typer.Option(metavar="FIRST..LAST", help=f"Run one trial per seed; default: {DEFAULT_SEEDS}.")
+    ] = None,
+    minutes: Annotated[
+        float | None, typer.Option(metavar="N", help="Start trials for this long, from a random seed.")
+    ] = None,
+    seed: Annotated[int | None, typer.Option(metavar="N", help="Run only this seed.")] = None,
+    trace: Annotated[bool, typer.Option("--trace", help="With --seed: print every event of the trial.")] = False,
+    shrink: Annotated[
+        bool | None,
+        typer.Option("--shrink/--no-shrink", help="Reduce failures to minimal cases; default: yes, unless --trace."),
+    ] = None,
+    jobs: Annotated[
+        int | None,
+        typer.Option(metavar="N", min=1, max=256, help=f"Processes; default: one per CPU, up to {MAX_DEFAULT_JOBS}."),
+    ] = None,
+    timeout: Annotated[
+        str | None, typer.Option(help=f"Real time after which a trial fails; default: {DEFAULT_TIMEOUT_SECONDS}s.")
+    ] = None,
+    report: Annotated[
+        Path | None, typer.Option(metavar="DIR", file_okay=False, help="Write report.html and report.json here.")
+    ] = None,
+    output: OutputOption = Output.TABLE,
+) -> None:
+    """Test policies and Runbooks on simulated outages, without a cluster.
+
+    Each seed injects faults into a simulated cluster and into the operator, then checks the safety invariants.
+
+    Exits with 1 on any violation, 2 on invalid input, and 130 if interrupted before a violation was found.
+    """
+    selected = _select_seeds(seeds, minutes, seed)
+    if trace and (seed is None or output is not Output.TABLE):
+        raise typer.BadParameter("needs --seed N and cannot be combined with -o", param_hint="--trace")
+    if (namespace or opt_in) and not workloads:
+        raise typer.BadParameter("needs --workloads", param_hint="--opt-in" if opt_in else "--namespace")
+
+    from incident_commander.cli.forecast.arguments import parse_seconds
+    from incident_commander.cli.rehearse.work import CampaignOptions, run_campaign
+    from incident_commander.cli.work.failure import CommandError, ExitCode
+    from incident_commander.cli.work.session import fail
+    from incident_commander.errors import IncidentCommanderError
+    from incident_rehearsal.campaign.inputs.loading import load_inputs
+    from incident_rehearsal.campaign.inputs.manifests import InputError
+
+    values = {"--policies": policies, "--runbooks": runbooks, "--workloads": workloads, "-n": namespace}
+    arguments = [str(part) for pair in (values | {"--timeout": timeout}).items() if pair[1] for part in pair]
+    try:
+        options = CampaignOptions(
+            command=shlex.join(["incident-commander", "rehearse", *arguments, *(["--opt-in"] if opt_in else [])]),
+            seeds=selected,
+            minutes=minutes,
+            jobs=min(jobs or min(os.cpu_count() or 1, MAX_DEFAULT_JOBS), len(selected)),
+            timeout_seconds=parse_seconds(timeout, "--timeout") if timeout else DEFAULT_TIMEOUT_SECONDS,
+            trace=trace,
+            shrink=not trace if shrink is None else shrink,
+            report_directory=report,
+            output=output,
+        )
+        try:
+            loaded = load_inputs(
+                policies=policies,
+                runbooks=runbooks,
+                workloads=workloads,
+                namespace=namespace or "default",
+                opt_in=opt_in,
+            )
+        except InputError as error:
+            raise CommandError("load the manifests", str(error), error.advice, ExitCode.USAGE) from None
+        code = run_campaign(loaded, options)
+    except IncidentCommanderError as error:
+        code = fail(error, "rehearse", "incident-commander")
+    raise typer.Exit(code)
+
+
+def _select_seeds(seeds: str | None, minutes: float | None, seed: int | None) -> range:
+    if sum(value is not None for value in (seeds, minutes, seed)) > 1:
+        raise typer.BadParameter("use only one of --seeds, --minutes and --seed")
+    if minutes is not None:
+        if not 0 < minutes <= 7 * 24 * 60:
+            raise typer.BadParameter("must be above 0 and at most 10080 (one week)", param_hint="--minutes")
+        return range(secrets.randbelow(10**9), MAX_SEED)
+    if seed is not None:
+        if not 0 <= seed <= MAX_SEED:
+            raise typer.BadParameter(f"must be between 0 and {MAX_SEED}", param_hint="--seed")
+        return range(seed, seed + 1)
+    match = re.fullmatch(r"(\d{1,15})\.\.(\d{1,15})", DEFAULT_SEEDS if seeds is None else seeds)
+    if match is None or int(match[1]) > int(match[2]):
+        raise typer.BadParameter("must be an ascending range such as 0..999; for one, use --seed", param_hint="--seeds")
+    return range(int(match[1]), int(match[2]) + 1)

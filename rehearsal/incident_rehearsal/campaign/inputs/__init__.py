@@ -1,0 +1,1 @@
+"""Load the user's policies, Runbooks and workloads for a campaign."""
