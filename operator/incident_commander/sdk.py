@@ -52,7 +52,7 @@ class VerificationResult:
 
 
 def diagnose(bundle: str | Path, *, target: TargetRef | None = None, namespace: str | None = None) -> Diagnosis:
-    """Diagnose a bundle as of its capture time. Raises IncidentCommanderError if it cannot be read."""
+    """Diagnose a bundle or dump (folder, tar or zip). Raises IncidentCommanderError if it cannot be read."""
     evidence = read_evidence(Path(bundle), target=target, namespace=namespace)
     return engine.diagnose(evidence, None, evidence.captured_at)
 

@@ -12,7 +12,7 @@ def is_fully_listed(evidence: Evidence, kind: Kind, namespace: str | None = None
 
     ``Evidence.asked`` is weaker: it is also true for a single pasted object or a truncated list.
     """
-    if not evidence.asked(kind) or kind.resource in evidence.partial:
+    if not evidence.asked(kind) or kind.resource in evidence.partial or evidence.is_outside_dump(kind, namespace):
         return False
     if not kind.namespaced or namespace is None:
         return True

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 
 from incident_commander.api.incident import Alert
-from incident_commander.api.kinds import Kind
+from incident_commander.api.kinds import NAMESPACE, Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.ports import Object, Query, Series, Version
@@ -84,6 +84,8 @@ class Evidence:
     versions: Sequence[Version] = ()
     pasted: bool = False
     """True if a user pasted the input from a terminal, which implies that something is failing."""
+    coverage: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    """For a dump, the only namespaces in which each resource was listed."""
 
     def of(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""
@@ -92,6 +94,16 @@ class Evidence:
     def asked(self, kind: Kind) -> bool:
         """Return True if objects of this kind were read, even incompletely (see ``partial``)."""
         return kind.resource in self.objects
+
+    def is_outside_dump(self, kind: Kind, namespace: str | None) -> bool:
+        """Return True if a dump did not list the kind in the namespace or, given None, in every namespace."""
+        if not self.coverage or not kind.namespaced:
+            return False
+        listed = self.coverage.get(kind.resource, frozenset())
+        if namespace is not None:
+            return namespace not in listed
+        existing = {obj["metadata"]["name"] for obj in self.of(NAMESPACE)}
+        return not self.coverage.get(NAMESPACE.resource) or not existing | {"kube-system"} <= listed
 
     def find(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
         """Return the object with this name, or None."""

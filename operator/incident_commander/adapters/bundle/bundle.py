@@ -62,6 +62,19 @@ class Bundle:
         self._findings: list[str] = []
         self._objects = Objects(self._folder, self._findings)
 
+    @classmethod
+    def from_parsed(cls, folder: Folder, manifest: Object, objects: dict[Kind, list[Object]]) -> Bundle:
+        """Build a bundle whose manifest and objects are already in memory."""
+        bundle = cls(folder)
+        bundle._manifest, bundle._objects.mixed = manifest, objects
+        return bundle
+
+    @property
+    def coverage(self) -> Mapping[str, frozenset[str]]:
+        """The namespaces in which each resource was listed, if the manifest states them."""
+        coverage = fields.mapping(self._manifest, "coverage")
+        return {resource: frozenset(fields.get_strings(coverage, resource)) for resource in coverage}
+
     @staticmethod
     def _open_folder(root: Path, bounds: Bounds | None) -> Folder:
         try:

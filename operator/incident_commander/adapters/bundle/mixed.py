@@ -20,11 +20,11 @@ _MAX_DOCUMENTS = 10_000
 
 
 class ObjectLoader(yaml.CSafeLoader):
-    """A YAML loader that keeps timestamps as strings, as Kubernetes does."""
+    """A YAML loader that keeps timestamps and a bare ``=`` as strings, as Kubernetes does."""
 
 
 ObjectLoader.yaml_implicit_resolvers = {
-    first: [(tag, pattern) for tag, pattern in resolvers if tag != "tag:yaml.org,2002:timestamp"]
+    first: [(tag, pattern) for tag, pattern in resolvers if not tag.endswith((":timestamp", ":value"))]
     for first, resolvers in yaml.CSafeLoader.yaml_implicit_resolvers.items()
 }
 
@@ -47,7 +47,7 @@ def objects_by_kind(path: str, content: bytes) -> Saved:
     """
     by_kind: dict[Kind, list[Object]] = {}
     unsupported: dict[str, None] = {}
-    documents = _parse_documents(path, content)
+    documents = parse_documents(path, content, is_json=path.endswith(".json"))
     if not documents or not all(isinstance(document, dict | list) for document in documents):
         raise BundleFileError(f"{path}: no Kubernetes objects; `kubectl get` prints them with -o yaml or -o json")
     for item in _flatten_lists(documents):
@@ -79,8 +79,9 @@ def _flatten_lists(documents: list[Any]) -> Iterator[Object]:
                 yield item
 
 
-def _parse_documents(path: str, content: bytes) -> list[Any]:
-    if path.endswith(".json"):
+def parse_documents(path: str, content: bytes, *, is_json: bool) -> list[Any]:
+    """Parse JSON or multi-document YAML within the size limits. Raises ``BundleFileError``."""
+    if is_json:
         return [json_of(path, content)]
     text = text_of(content)
     if text.count("\n") + text.count(",") > MAX_VALUES:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.cluster import BundleCluster
+from incident_commander.adapters.bundle.dump.loader import open_bundle
 from incident_commander.adapters.bundle.metrics import BundleMetrics
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
@@ -31,7 +32,7 @@ def read_evidence(
     ``namespace`` restricts the scope. Corrupt or missing files become gaps. Raises ``BundleError`` if the path is not a
     bundle.
     """
-    bundle = recorded if isinstance(recorded, Bundle) else Bundle(recorded)
+    bundle = recorded if isinstance(recorded, Bundle) else open_bundle(recorded, namespace)
     results: list[Evidence] = []
 
     async def collect() -> None:
@@ -46,6 +47,7 @@ def read_evidence(
             recording=bundle,
         )
         partial = tuple(dict.fromkeys((*evidence.partial, *bundle.cut_off)))
+        evidence = replace(evidence, coverage=bundle.coverage)
         results.append(replace(evidence, partial=partial, namespace=namespace or _get_sole_namespace(bundle, evidence)))
 
     # ``asyncio.run`` builds a repr of the result when it restores the signal handler. Returning the evidence that way

@@ -3,14 +3,31 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from datetime import UTC, datetime
+from itertools import chain
 from typing import BinaryIO
 
-from incident_commander.adapters.bundle.pasted.paste import MAX_BYTES
+from incident_commander.adapters.bundle.bundle import Bundle
+from incident_commander.adapters.bundle.dump.files import read_chunks
+from incident_commander.adapters.bundle.dump.loader import is_dump, open_stream
+from incident_commander.adapters.bundle.pasted.paste import MAX_BYTES, build_bundle
 from incident_commander.cli.work.session import console
 from incident_commander.errors import BundleError
 
 STDIN = "-"
+
+
+def open_inputs(names: Sequence[str], namespace: str | None) -> Bundle:
+    """Open pasted texts, or a single archive or dump stream, as a bundle. Raises ``BundleError``."""
+    if len(names) > 1:
+        return build_bundle(texts(names), datetime.now(UTC))
+    with _open_input(names[0]) as file:
+        content = file.read(MAX_BYTES + 1)
+        if is_dump(content):
+            return open_stream(names[0], chain([content], read_chunks(file)), namespace)
+    return build_bundle([(names[0], _check_size(content, MAX_BYTES))], datetime.now(UTC))
 
 
 def texts(names: Sequence[str]) -> list[tuple[str, bytes]]:
@@ -18,23 +35,28 @@ def texts(names: Sequence[str]) -> list[tuple[str, bytes]]:
     inputs: list[tuple[str, bytes]] = []
     remaining_bytes = MAX_BYTES
     for name in names:
-        try:
-            if name == STDIN:
-                if sys.stdin.isatty():
-                    console(stderr=True).print("Paste, then press Enter and Ctrl-D.")
-                content = _read_limited(sys.stdin.buffer, remaining_bytes)
-            else:
-                with open(name, "rb") as file:
-                    content = _read_limited(file, remaining_bytes)
-        except OSError as error:
-            raise BundleError(f"{name}: {error.strerror}") from error
+        with _open_input(name) as file:
+            content = _check_size(file.read(remaining_bytes + 1), remaining_bytes)
         inputs.append((name, content))
         remaining_bytes -= len(content)
     return inputs
 
 
-def _read_limited(file: BinaryIO, max_bytes: int) -> bytes:
-    content = file.read(max_bytes + 1)
+@contextmanager
+def _open_input(name: str) -> Iterator[BinaryIO]:
+    try:
+        if name == STDIN:
+            if sys.stdin.isatty():
+                console(stderr=True).print("Paste, then press Enter and Ctrl-D.")
+            yield sys.stdin.buffer
+        else:
+            with open(name, "rb") as file:
+                yield file
+    except OSError as error:
+        raise BundleError(f"{name}: {error.strerror}") from error
+
+
+def _check_size(content: bytes, max_bytes: int) -> bytes:
     if len(content) > max_bytes:
         raise BundleError(
             f"the input exceeds {MAX_BYTES // 1024 // 1024} MiB; use the part around the failure, or create a bundle"

@@ -5,14 +5,13 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime
 from pathlib import Path
 
 from incident_agents.diagnosis.engine import Workup, work_up
 from incident_agents.diagnosis.report.report import report_of
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
-from incident_commander.adapters.bundle.pasted.paste import build_bundle
+from incident_commander.adapters.bundle.dump.loader import open_bundle
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.adapters.clock import SystemClock
 from incident_commander.api import kinds
@@ -28,7 +27,7 @@ from incident_commander.cli.diagnose.requested_target import (
     resolve_target,
 )
 from incident_commander.cli.diagnose.terminal import page, render_full_report
-from incident_commander.cli.diagnose.texts import STDIN, texts
+from incident_commander.cli.diagnose.texts import STDIN, open_inputs
 from incident_commander.cli.options import Drawing, Form, Output
 from incident_commander.cli.render.graph import dot, mermaid
 from incident_commander.cli.work.failure import CommandError, ExitCode
@@ -57,7 +56,7 @@ def diagnose_bundle(
 
     ``alerts`` are used if the bundle has none.
     """
-    bundle = recorded if isinstance(recorded, Bundle) else Bundle(recorded)
+    bundle = recorded if isinstance(recorded, Bundle) else open_bundle(recorded, namespace)
     evidence = read_evidence(bundle, target=target, namespace=namespace)
     evidence = replace(evidence, alerts=evidence.alerts or tuple(alerts))
     if bundle.implied is not None:
@@ -70,9 +69,13 @@ def diagnose_bundle(
 def diagnose_folder(
     path: Path, target: str | None, namespace: str | None, form: Form | Drawing, program: str
 ) -> ExitCode:
-    """Diagnose a bundle directory offline and print the report."""
-    advice = "specify the directory that contains bundle.json and objects/; see `bundle --help` to create one"
-    recorded = _OfflineSource(f"bundle {path}", f"diagnose the bundle {path}", lambda: Bundle(path), advice)
+    """Diagnose a bundle or dump offline and print the report."""
+    if str(path) == STDIN:
+        return diagnose_pasted([STDIN], target, namespace, form, program)
+    advice = "specify a folder, tar or zip with Kubernetes objects as JSON or YAML; see `bundle --help` to create one"
+    recorded = _OfflineSource(
+        f"bundle {path}", f"diagnose the bundle {path}", lambda: open_bundle(path, namespace), advice
+    )
     return _diagnose_offline(recorded, target, namespace, form, program)
 
 
@@ -82,9 +85,7 @@ def diagnose_pasted(
     """Diagnose pasted text from files (``-`` for standard input) and print the report."""
     sources = ", ".join("standard input" if name == STDIN else name for name in names)
     advice = "paste a log, or the output of kubectl describe, kubectl get events or kubectl get -o yaml"
-    recorded = _OfflineSource(
-        sources, f"diagnose {sources}", lambda: build_bundle(texts(names), datetime.now(UTC)), advice
-    )
+    recorded = _OfflineSource(sources, f"diagnose {sources}", lambda: open_inputs(names, namespace), advice)
     return _diagnose_offline(recorded, target, namespace, form, program)
 
 

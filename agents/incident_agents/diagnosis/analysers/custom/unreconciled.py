@@ -97,6 +97,7 @@ def _explain_missing_status(
         # The controller may run in a namespace that was not collected.
         namespaces = {fields.namespace(pod) for pod in case.evidence.of(kinds.POD)}
         cluster_wide = case.evidence.namespace is None and len(namespaces) > 1
+        cluster_wide &= not case.evidence.is_outside_dump(kinds.POD, None)
         remedy = f"Install or start the controller for {group}: only its CRDs are present."
         return (_EXPLAINED_CONFIDENCE, f"no controller for {group} is running", remedy, None) if cluster_wide else None
     controller = controllers[0]

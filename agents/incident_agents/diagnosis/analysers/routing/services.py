@@ -64,7 +64,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         if selected:
             yield from _check_protocols(case, service, selected)
             yield from _check_ports(case, service, [_fill_containers(case, pod) for pod in selected])
-        else:
+        elif not case.evidence.is_outside_dump(kinds.POD, fields.namespace(service)):
             yield from _check_empty_selection(case, service, selector)
 
 
