@@ -13,6 +13,8 @@ from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
 from types import ModuleType
 
+from incident_commander.renamed import RENAMED, add_aliases
+
 _TABLE = Path(__file__).with_name("moved.txt").read_text(encoding="utf-8")
 _ROWS = [line.split(" ") for line in _TABLE.splitlines()]
 MOVED: Mapping[str, str] = {old: new for old, new in _ROWS if ":" not in old}
@@ -44,11 +46,12 @@ _NAMES_BY_MODULE = _group_names()
 
 
 class _MovedNamesLoader(SourceFileLoader):
-    """Loads a module and adds a ``__getattr__`` that imports its moved names on first use."""
+    """Loads a module, then adds its aliases and a ``__getattr__`` that imports its moved names on first use."""
 
     def exec_module(self, module: ModuleType) -> None:
         super().exec_module(module)
-        names, fallback = _NAMES_BY_MODULE[self.name], vars(module).get("__getattr__")
+        add_aliases(module, RENAMED.get(self.name, {}))
+        names, fallback = _NAMES_BY_MODULE.get(self.name, {}), vars(module).get("__getattr__")
 
         def resolve(name: str) -> object:
             if name in names:
@@ -71,7 +74,7 @@ class _Moved:
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        if fullname in _NAMES_BY_MODULE:
+        if fullname in _NAMES_BY_MODULE or fullname in RENAMED:
             spec = PathFinder.find_spec(fullname, path, target)
             if spec is not None and isinstance(spec.loader, SourceFileLoader):
                 spec.loader = _MovedNamesLoader(fullname, spec.loader.path)
