@@ -18,6 +18,7 @@ from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Diagnosis
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.health import WorkloadHealth
+from incident_commander.history.words.text import format_count
 
 MIN_GAIN_SECONDS = 900.0
 """A higher limit must last at least this long to justify a disruption."""
@@ -127,7 +128,7 @@ def _extract_memory_limit(path: str, value: object) -> str | None:
 def _describe_demand(wanted: Demand) -> str:
     cpu = wanted.per_pod.get("cpu", Decimal(0))
     memory = humanize_bytes(float(wanted.per_pod.get("memory", Decimal(0))))
-    return f"{wanted.pods} pod(s) of {cpu.normalize():f} cores and {memory}"
+    return f"{format_count(wanted.pods, 'pod')} of {cpu.normalize():f} cores and {memory}"
 
 
 def _describe_health(health: WorkloadHealth | None) -> str:

@@ -26,6 +26,7 @@ from incident_commander.evidence.owners import Objects, find, pods_of
 from incident_commander.evidence.revisions import revisions
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.scope import build_polling_scope
+from incident_commander.history.words.text import format_count
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
@@ -183,7 +184,7 @@ async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observat
                 CheckResult.FAIL, f"{step.target} was not resized: {resize.message}", resize.refused
             )
     return (
-        _build_change_observation(CheckResult.PASS, f"{len(written)} change(s) still in place")
+        _build_change_observation(CheckResult.PASS, f"{format_count(len(written), 'change')} still in place")
         if written
         else Observation(())
     )
@@ -196,6 +197,4 @@ def _build_change_observation(result: CheckResult, message: str, permanent: bool
 def health_check(health: WorkloadHealth) -> Check:
     """Convert a workload's health to the WorkloadHealthy check."""
     result = {True: CheckResult.PASS, False: CheckResult.FAIL, None: CheckResult.INCONCLUSIVE}[health.healthy]
-    return Check(
-        name=WORKLOAD_HEALTHY, result=result, reason=health.reason, message=f"{health.reason}: {health.message}"[:1024]
-    )
+    return Check(name=WORKLOAD_HEALTHY, result=result, reason=health.reason, message=health.message[:1024])

@@ -13,6 +13,7 @@ from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.owners import Objects
 from incident_commander.evidence.revisions import releases, revisions
 from incident_commander.evidence.topology import Topology
+from incident_commander.history.words.text import format_count
 from incident_commander.ports import Object
 
 BYSTANDERS_HEALTHY = "BystandersHealthy"
@@ -43,7 +44,7 @@ def check_bystanders(
             continue
         # The owners of a drained node's pods belong to other teams.
         name = "the owner of a replaced pod" if bystander.dependency is Dependency.OWNER else str(bystander)
-        degraded.append(f"{name} has {len(failing)} pod(s) failing since the change")
+        degraded.append(f"{name} has {format_count(len(failing), 'pod')} failing since the change")
         released = any(release.since and release.since >= since for release in releases(revisions(workload, objects)))
         attributable = bystander.dependency is Dependency.READER and bystander.healthy and not released
         if attributable and any(_is_persistently_failing(pod, since, now) for pod in failing):
@@ -52,7 +53,7 @@ def check_bystanders(
         degraded.append(f"{omitted} more dependants were not checked")
     if degraded:
         return Check(name=BYSTANDERS_HEALTHY, result=result, message="; ".join(degraded)[:1024])
-    message = f"none of {len(bystanders)} dependant(s) has degraded"
+    message = f"no dependant has degraded ({len(bystanders)} checked)"
     return Check(name=BYSTANDERS_HEALTHY, result=CheckResult.PASS, message=message)
 
 

@@ -131,7 +131,7 @@ async def test_a_file_that_is_missing_is_named(tmp_path: Path, capfd: pytest.Cap
 @pytest.mark.parametrize(
     ("content", "said"),
     [
-        ("", "names no current-context; it has: none"),
+        ("", "names no current-context. Select one with --context; available: none"),
         ("a: 1\nb: [\n", r"config, line \d is not YAML: [^\n]*$"),
         ("just a text", "it holds a string instead of clusters"),
         ("[a, b]", "it holds a list instead of clusters"),
@@ -144,7 +144,7 @@ async def test_a_file_that_is_missing_is_named(tmp_path: Path, capfd: pytest.Cap
             "current-context: a\ncontexts: [{name: a, context: {cluster: b}}]",
             "refers to cluster 'b', which has no server",
         ),
-        ("current-context: b\ncontexts: [{name: a}]", "has no context 'b'; it has: a"),
+        ("current-context: b\ncontexts: [{name: a}]", "has no context 'b'. Select one with --context; available: a"),
     ],
 )
 async def test_what_is_no_kubeconfig_is_named_with_what_is_wrong(tmp_path: Path, content: str, said: str) -> None:
@@ -157,5 +157,7 @@ async def test_what_is_no_kubeconfig_is_named_with_what_is_wrong(tmp_path: Path,
 
 
 async def test_a_context_that_is_not_there_is_named_with_those_that_are(tmp_path: Path) -> None:
-    with pytest.raises(ConfigurationError, match=r"has no context 'prod'; it has: c, plain"):
+    with pytest.raises(
+        ConfigurationError, match=r"has no context 'prod'. Select one with --context; available: c, plain"
+    ):
         await server(config(tmp_path / "a", "c", "plain"), "prod")

@@ -65,7 +65,8 @@ class Kubeconfig:
         if name not in self.contexts:
             problem = f"has no context {name!r}" if name else "names no current-context"
             raise ConfigurationError(
-                f"no API server: kubeconfig {self.where} {problem}; it has: {', '.join(self.contexts) or 'none'}"
+                f"no API server: kubeconfig {self.where} {problem}. "
+                f"Select one with --context; available: {', '.join(self.contexts) or 'none'}"
             )
         return name
 

@@ -123,7 +123,7 @@ def _check_crd_versions(facts: Facts) -> Iterator[Finding]:
         yield fail(
             "Resources",
             f"the CRDs are from another version and lack {format_names(absent, 4)}",
-            "kubectl apply --server-side -f crds/ (from this version; Incidents are preserved)",
+            "update the CRDs, which preserves existing Incidents: kubectl apply --server-side -f crds/",
         )
     else:
         yield ok("Resources", "all CRDs are served and match this version")

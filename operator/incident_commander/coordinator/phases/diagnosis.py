@@ -25,6 +25,7 @@ from incident_commander.coordinator.phases.outcome import acceptable, escalate, 
 from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
+from incident_commander.history.words.text import format_count
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 
 
@@ -55,7 +56,7 @@ def begin(view: View) -> Transition:
     stop_waiting(view, draft)
     draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, "in progress")
     count = len(spec.alerts) + spec.omitted_alerts
-    source = "a forecast" if spec.is_forecast_only else f"{count} alert(s)"
+    source = "a forecast" if spec.is_forecast_only else format_count(count, "alert")
     draft.tell(Reason.RECEIVED, f"{source} about {target or 'an unidentified object'}", event=False)
     return draft.done(requeue_seconds=float(view.settings.diagnosis_seconds))
 

@@ -31,7 +31,8 @@ DIAGNOSIS_GAPS = counter(
 STATEMENTS = counter(
     "statements_total",
     Source.AGENTS,
-    "Signed statements that an agent wrote.",
+    "Signed statements that an agent wrote. Assessment: whether the alert is real. Account: the summary for users. "
+    "Measurement: how the fix will be verified.",
     role=ROLES,
     type=("Assessment", "Diagnosis", "Forecast", "Proposal", "Account", "Measurement"),
 )
@@ -60,7 +61,8 @@ DISSENTS = counter(
 ROUND_DURATION = histogram(
     "round_duration_seconds",
     Source.COORDINATOR,
-    "Time from opening a round of voting to its decision.",
+    "Time from opening a round of voting to its decision. Stale: the target changed or was blocked during the vote. "
+    "Outdated: it changed while awaiting approval, or a user claimed the Incident.",
     decision=tuple(d.value for d in RoundDecision if d is not RoundDecision.OPEN),
 )
 AGENT_QUARANTINES = counter(
@@ -81,7 +83,7 @@ AGENT_HEARTBEAT = gauge(
 AGENT_SUSPICION = gauge(
     "agent_suspicion",
     Source.COORDINATOR,
-    "Agent.status.suspicion: rounds in which it was silent, late or contradicted itself.",
+    "Rounds in which the agent did not vote, voted late or contradicted itself (Agent.status.suspicion).",
     agent=_AGENT,
     role=ROLES,
 )

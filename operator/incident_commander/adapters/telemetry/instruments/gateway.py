@@ -14,14 +14,16 @@ GATEWAY_SECONDS = histogram("gateway_request_duration_seconds", Source.GATEWAY, 
 GATEWAY_ALERTS = counter(
     "gateway_alerts_total",
     Source.GATEWAY,
-    "Acknowledged alerts by outcome.",
+    "Acknowledged alerts by outcome. Created: opened an Incident. Joined: added to an existing one. Updated: fires "
+    "again. Counted: exceeded the alert limit of its Incident. Unchanged: a duplicate. AlreadyOver: arrived "
+    "resolved and matched no Incident.",
     fate=("Created", "Joined", "Updated", "Resolved", "Counted", "Unchanged", "AlreadyOver"),
 )
 GATEWAY_LEFT = counter(
     "gateway_left_alerts_total",
     Source.GATEWAY,
-    "Alerts acknowledged that are part of no Incident: signals such as Watchdog, alerts of other clusters, and entries "
-    "without labels.",
+    "Alerts that were accepted but ignored. Signal: meta-alerts such as Watchdog. OtherCluster: labelled for "
+    "another cluster. Unreadable: without labels.",
     reason=("Signal", "OtherCluster", "Unreadable"),
 )
 GATEWAY_TRUNCATED = counter(
@@ -37,7 +39,7 @@ GATEWAY_SKEWED = counter(
 GATEWAY_COMMITS = counter(
     "gateway_commits_total",
     Source.GATEWAY,
-    "Batches of alerts of one target, by result.",
+    "Attempts to store a batch of alerts for one target, by result.",
     result=("stored", "failed"),
 )
 GATEWAY_COMMIT_SECONDS = histogram(
@@ -46,13 +48,15 @@ GATEWAY_COMMIT_SECONDS = histogram(
 GATEWAY_COMMIT_ALERTS = histogram(
     "gateway_commit_alerts",
     Source.GATEWAY,
-    "Alerts that share one write.",
+    "Alerts stored per API write.",
     buckets=(1, 2, 5, 10, 20, 50, 100, 200, 500, 1000),
 )
 GATEWAY_CONFLICTS = counter("gateway_conflicts_total", Source.GATEWAY, "Writes retried after a conflict.")
 GATEWAY_STORM_ALERTS = counter("gateway_storm_alerts_total", Source.GATEWAY, "Alerts added to an alert storm Incident.")
-GATEWAY_PENDING_BYTES = gauge("gateway_pending_bytes", Source.GATEWAY, "Bytes of bodies that are being read or stored.")
-GATEWAY_PENDING_REQUESTS = gauge("gateway_pending_requests", Source.GATEWAY, "POSTs of alerts in flight.")
+GATEWAY_PENDING_BYTES = gauge(
+    "gateway_pending_bytes", Source.GATEWAY, "Size of the webhook request bodies being processed."
+)
+GATEWAY_PENDING_REQUESTS = gauge("gateway_pending_requests", Source.GATEWAY, "Alert webhook requests in flight.")
 GATEWAY_STORMS = gauge(
     "gateway_storms", Source.GATEWAY, "Namespaces in an alert storm, where new targets share one Incident."
 )

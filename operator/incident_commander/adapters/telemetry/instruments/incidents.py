@@ -155,14 +155,15 @@ APPROVALS_REQUESTED = counter("approvals_requested_total", Source.COORDINATOR, "
 APPROVAL_DURATION = histogram(
     "approval_duration_seconds",
     Source.COORDINATOR,
-    "Time from an approval request to its decision, expiry or cancellation.",
+    "Time from an approval request to its decision, expiry or cancellation. Overtaken: the request became obsolete, "
+    "for example because the workload recovered.",
     buckets=SLOW,
     decision=tuple(e.value for e in ApprovalEnd),
 )
 STEPS = counter(
     "steps_total",
     Source.EXECUTOR,
-    "Plan steps by action and outcome.",
+    "Plan steps by action and outcome. Intended: recorded, but not yet written. NoOp: the values were already set.",
     action=ACTIONS,
     outcome=tuple(o.value for o in StepOutcome),
 )

@@ -11,7 +11,8 @@ _RESULTS = "Answered, Failed, Misshapen, Blocked (by the guardrail), NotPaid (a 
 MODEL_CALLS = counter(
     "language_model_calls_total",
     Source.COORDINATOR,
-    "Language model requests. An unusable response falls back to the next model.",
+    "Language model requests. An unusable response falls back to the next model. Misshapen: the response did not "
+    "match the schema.",
     task=_TASK,
     model=f"{_MODEL}; none: the guardrail blocked the request",
     result=_RESULTS,

@@ -6,13 +6,17 @@ from incident_commander.adapters.telemetry.instruments.instrument import Source,
 from incident_commander.forecasting.result import Status
 
 SCANNER_SERIES = gauge(
-    "scanner_series", Source.SCANNER, "Scanned series by their latest forecast.", status=tuple(s.value for s in Status)
+    "scanner_series",
+    Source.SCANNER,
+    "Scanned series by their latest forecast. Warning: exhaustion is expected within the horizon. Watch: growing, "
+    "but later or less certain.",
+    status=tuple(s.value for s in Status),
 )
 SCANNER_QUERIES = counter("scanner_queries_total", Source.SCANNER, "Queries charged to the scanner's budget.")
 SCANNER_ERRORS = gauge("scanner_errors", Source.SCANNER, "Query and submission problems in the latest scan.")
 PREDICTIONS = gauge(
     "scanner_predictions",
     Source.COORDINATOR,
-    "Retained Incidents from the scanner, by what followed.",
+    "Retained Incidents from the scanner, by what followed. Passed: the risk ended without an outage or a fix.",
     result=("Open", "Outage", "Passed", "Prevented"),
 )

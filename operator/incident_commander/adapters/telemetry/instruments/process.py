@@ -19,7 +19,7 @@ QUEUE_WAIT = histogram(
     "Time that a due Incident waited in the work queue.",
     component=_COMPONENT,
 )
-QUEUE_DEPTH = gauge("queue_depth", Source.ALL, "Incidents that are due and not yet worked on.", component=_COMPONENT)
+QUEUE_DEPTH = gauge("queue_depth", Source.ALL, "Incidents waiting in the work queue.", component=_COMPONENT)
 QUEUE_OLDEST = gauge(
     "queue_oldest_age_seconds",
     Source.ALL,

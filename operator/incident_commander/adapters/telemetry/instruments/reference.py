@@ -32,6 +32,9 @@ the number of series does not grow with workloads, namespaces or Incidents.
 
 With several coordinator replicas, use the `max` of gauges and `sum` of counters. Counters whose labels are
 all listed here are initialised to 0 so that `increase()` sees the first event.
+
+Label values are explained under [phases and outcomes](../architecture.md), [votes and offences](../consensus.md) and
+[reasons](../troubleshooting.md).
 """
 
 
