@@ -8,7 +8,7 @@ from typing import Any
 
 from incident_rehearsal.campaign.model import Trial, TrialResult
 
-MAX_SHRINK_RUNS = 40
+MAX_SHRINK_RUNS = 100
 PARTS = ("disruptions", "activities", "faults", "services")
 
 

@@ -205,7 +205,7 @@ def _flatten_lists(file: Path, value: Any, node: yaml.Node, defaults: Object) ->
         if item_kind := kind.removesuffix("List"):
             defaults = {"apiVersion": value.get("apiVersion"), "kind": item_kind}
         yield from _flatten_lists(file, value["items"], items[1], defaults)
-    elif isinstance(value, dict) and value.keys() & {"apiVersion", "kind", "metadata"}:
+    elif isinstance(value, dict) and value.keys() & {"apiVersion", "metadata", "spec"}:
         body = _normalize_value(defaults | value, location)
         for key in ("apiVersion", "kind"):
             if not fields.text(body, key):

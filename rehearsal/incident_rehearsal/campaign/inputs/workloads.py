@@ -100,7 +100,7 @@ def _find_skip_reason(manifest: Manifest) -> str:
         return "Unsupported kinds are skipped"
     if manifest.body["apiVersion"] != kind.api_version:
         return f"{kind.kind} is only supported as {kind.api_version}"
-    if kind in WORKLOAD_KINDS and "helm.sh/hook" in fields.mapping(manifest.body, "metadata", "annotations"):
+    if "helm.sh/hook" in fields.mapping(manifest.body, "metadata", "annotations"):
         return "Helm hooks are skipped"
     return ""
 
