@@ -25,6 +25,7 @@ nav:
       - architecture.md
       - policies.md
       - runbooks.md
+      - rehearse.md
       - diagnosis.md
       - consensus.md
       - blast-radius.md

@@ -76,3 +76,8 @@ docs/api.md:
   "curl 'http://127.0.0.1:8090/api/v1/incidents?state=attention&limit=10'":
     runs: tests/unit/gateway/rest/test_lifecycle.py
     reason: the same routes are called there, in process
+docs/rehearse.md:
+  "incident-commander rehearse --seeds 0..19 --report out/    # generated policies and workloads":
+    runs: tests/unit/cli/test_rehearse.py
+  "incident-commander rehearse --seed 17 --trace":
+    runs: tests/unit/cli/test_rehearse.py
