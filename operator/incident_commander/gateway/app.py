@@ -88,7 +88,9 @@ class Gateway:
             with self._admission.enter() as hold:
                 async with asyncio.timeout(self._settings.deadline_seconds):
                     user = await self._authenticate(request)
-                    if user is not None and user.name != scanner:
+                    if user is None:
+                        raise HttpRefusal(403, "predictions require gateway authentication TokenReview", close=True)
+                    if user.name != scanner:
                         raise HttpRefusal(403, f"only {scanner} may submit predictions", close=True)
                     body = await read_body(
                         request, hold, limit=_MAX_PREDICTION_BYTES, seconds=self._settings.body_seconds
