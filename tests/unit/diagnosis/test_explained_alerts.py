@@ -218,3 +218,13 @@ def test_an_alert_of_any_name_that_tells_that_it_counts_the_page_cache_is_explai
     seen = replace(evidence(None, *WELL), metrics={"container_memory_working_set": measured}, namespace=NS)
     fires = alert("LittleLeft", summary=summary, namespace=NS, **own)
     assert work_up(replace(seen, alerts=(fires,)), None, NOW).verdict is verdict
+
+
+def test_low_usage_does_not_explain_a_memory_trend_alert() -> None:
+    own = {"pod": "web-6d4b75cb6d-abcde", "container": "web"}
+    measured = series("container_memory_working_set", [120 * 2**20] * 20, **own)
+    seen = replace(evidence(None, *WELL), metrics={"container_memory_working_set": measured}, namespace=NS)
+    trend = alert("ContainerMemoryTrend", namespace=NS, **own).model_copy(
+        update={"generator_url": "?g0.expr=predict_linear"}
+    )
+    assert work_up(replace(seen, alerts=(trend,)), None, NOW).verdict is Verdict.UNKNOWN

@@ -240,6 +240,8 @@ _MAX_WORKING_SET_RATIO, _MIN_SAMPLES = 0.7, 10
 
 def _may_count_page_cache(alert: Alert) -> bool:
     """Return True if the alert's metric or name suggests that it counts page cache as memory usage."""
+    if "predict_linear" in alert.generator_url:
+        return False  # Low usage does not refute a trend.
     uses_metric = any(
         "container_memory_usage_bytes" in text for text in (alert.generator_url, *alert.annotations.values())
     )
