@@ -55,6 +55,13 @@ class TestActing:
         assert (board.status.phase, board.status.outcome) == (Phase.RESOLVED, Outcome.REMEDIATED)
         assert find_condition(board.status.conditions, ConditionType.RESOLVED).status == "True"  # type: ignore[union-attr]
 
+    def test_an_incident_marked_as_predicted_without_a_series_is_prevented(self) -> None:
+        board = self.verifying()
+        board.spec = board.spec.model_copy(update={"predicted": True})
+        board.step(now=later(300), observation=HEALTHY)
+        board.step(board.seen_after(), now=later(301), observation=HEALTHY)
+        assert board.status.outcome is Outcome.PREVENTED
+
     def test_after_a_rollback_it_says_what_is_to_be_mended_before_what_is_released_again(self) -> None:
         board = Board()
         board.voting(a_plan("rollback", a_step(ActionName.ROLLBACK_ROLLOUT)))

@@ -152,7 +152,9 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     if plan is not None and rolled_back is not None:
         cause = next((h.summary for h in view.incident.status.hypotheses if h.cause is plan.cause), plan.cause.value)
         message = f"{message}. Fix the cause before {rolled_back.short} is released again: {cause}"
-    outcome = Outcome.PREVENTED if plan is not None and is_preventive(view.incident, plan) else Outcome.REMEDIATED
+    is_declared = view.incident.spec.predicted and view.incident.spec.prediction is None
+    is_prevented = is_declared or (plan is not None and is_preventive(view.incident, plan))
+    outcome = Outcome.PREVENTED if is_prevented else Outcome.REMEDIATED
     return draft.end(Phase.RESOLVED, outcome, Reason.REMEDIATED, message, resolved=True).done()
 
 
