@@ -9,6 +9,7 @@ from e2e.harness.stage import Stage
 
 LETTER = "3"
 _HISTORY_SECONDS = 255
+_VERIFICATION_SECONDS = 500
 
 
 async def play(stage: Stage) -> None:
@@ -22,7 +23,8 @@ async def play(stage: Stage) -> None:
     else:
         async with run_scanner(stage):
             name = await stage.incident()
-    incident = await stage.outcome(name, "Prevented")
+    await stage.phase(name, ("Verifying",))
+    incident = await stage.ended(name, "Resolved", "Prevented", seconds=_VERIFICATION_SECONDS)
     stage.diagnosed(incident, "ExhaustionPredicted")
     stage.attempted(incident, "RestartRollout")
     await stage.verified_offline(incident)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from e2e.harness import volume
+from e2e.harness.scanner import run_scanner
 from e2e.harness.stage import Stage
 
 LETTER = "5"
@@ -24,7 +25,11 @@ async def play(stage: Stage) -> None:
         await stage.deploy("ledger")
         await stage.execute("ledger", _WRITER)
         await asyncio.sleep(_HISTORY_SECONDS)
-        name = await stage.predict("PersistentVolumeClaim", "ledger", "volume")
+        if stage.operator.in_pods:
+            name = await stage.predict("PersistentVolumeClaim", "ledger", "volume")
+        else:
+            async with run_scanner(stage):
+                name = await stage.incident()
         incident = await stage.ended(name, "Escalated", "Escalated")
         actual = int(await stage.execute("ledger", "echo $(($(stat -f -c '%a*%S' /data)))")) / _BYTES_PER_SECOND
         stage.diagnosed(incident, "ExhaustionPredicted")

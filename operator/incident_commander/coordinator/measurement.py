@@ -80,7 +80,8 @@ async def observe(
         return observation
     checks = list(observation.checks)
     if attempt is not None and incident.status.plan is not None and is_preventive(incident, incident.status.plan):
-        checks.insert(0, check_runway(incident.status.forecast, await read_runway(cluster, metrics, clock, incident)))
+        runway = await read_runway(cluster, metrics, clock, incident)
+        checks.insert(0, check_runway(incident.status.forecast, runway, attempt.started_at))
     if plan.alert_resolved and incident.spec.alerts:
         checks.append(await check_alerts_resolved(metrics, incident.spec.alerts, target, clock.now()))
     for check in plan.promql:

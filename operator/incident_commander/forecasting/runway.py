@@ -64,10 +64,11 @@ class Runway:
     @property
     def has_passed(self) -> bool:
         """Whether every series was measured and is safe."""
-        return not self._unknown and self.at_risk is None
+        return not self.missing_data and self.at_risk is None
 
     @property
-    def _unknown(self) -> str:
+    def missing_data(self) -> str:
+        """The reason why a series has no forecast, or an empty string."""
         reasons = (s.prediction.reason.description for s in self.series if s.prediction.status is Status.NO_FORECAST)
         return self.gap or next(reasons, "")
 
@@ -75,7 +76,7 @@ class Runway:
         """Summarise the most urgent series for the Incident's status."""
         series = self.at_risk
         if series is None or (exhaustion := series.prediction.exhaustion) is None:
-            message = f"no forecast for {self.resource}: {self._unknown}"
+            message = f"no forecast for {self.resource}: {self.missing_data}"
             if self.has_passed:
                 message = f"{self.resource} is not expected to run out within {format_runway(self.horizon_seconds)}"
             return Forecast(abstained=not self.has_passed, series=self.resource, message=message[:1024], at=self.at)

@@ -29,7 +29,7 @@ from incident_commander.planning.intent import find_intent_conflict, is_substitu
 from incident_commander.planning.onset import find_onset_conflict
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.preconditions import require
-from incident_commander.planning.prevention import check_prevention, require_no_obstacle
+from incident_commander.planning.prevention import check_prevention, extend_verification, require_no_obstacle
 from incident_commander.planning.provenance import BY_FACT, eviction_name
 from incident_commander.planning.stakes import require_confidence
 from incident_commander.ports import Object
@@ -261,6 +261,7 @@ def derive(
         proposal_reason=proposal[:1024],
         summary=_summarize(steps),
     )
+    plan = extend_verification(incident, plan)
     require_data_kept(plan, hypothesis, situations, policy)
     require_confidence(plan, hypothesis, situations, policy)
     plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})

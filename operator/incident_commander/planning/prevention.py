@@ -23,6 +23,9 @@ _VOLUME_RUNWAY_SECONDS = 24 * 3600
 _MAX_FILESYSTEM_TO_CLAIM = 1.1
 _MAX_HPA_GROWTH = 1.5
 _MIN_RESTART_USAGE_RATIO = 0.8
+_URGENT_USAGE_RATIO, _URGENT_SECONDS = 0.9, 600
+"""Memory often levels off below its limit, so a restart waits until one of these is reached."""
+_MIN_WINDOW_SECONDS = 240
 
 
 def size_prevention(runway: Runway) -> dict[str, str]:
@@ -46,6 +49,8 @@ def size_prevention(runway: Runway) -> dict[str, str]:
         return {OBSTACLE: "a restart would not yet double the time left"}
     if series.current < _MIN_RESTART_USAGE_RATIO * series.limit:
         return {OBSTACLE: f"usage is below {_MIN_RESTART_USAGE_RATIO:.0%} of the limit and may still level off"}
+    if series.current < _URGENT_USAGE_RATIO * series.limit and series.headroom / growth > _URGENT_SECONDS:
+        return {OBSTACLE: "there is still time to see whether usage levels off"}
     return {}
 
 
@@ -65,6 +70,14 @@ def _size_volume(series: SeriesRunway, size: float, growth: float, claim_bytes: 
 def is_preventive(incident: Incident, plan: Plan) -> bool:
     """Return True if the plan changes something because of a forecast."""
     return not plan.only_asks and (plan.cause is Cause.EXHAUSTION_PREDICTED or incident.spec.is_forecast_only)
+
+
+def extend_verification(incident: Incident, plan: Plan) -> Plan:
+    """Give a preventive plan a verification window that yields enough samples for a new forecast."""
+    if not is_preventive(incident, plan) or plan.verification.window_seconds >= _MIN_WINDOW_SECONDS:
+        return plan
+    verification = plan.verification.model_copy(update={"window_seconds": _MIN_WINDOW_SECONDS})
+    return plan.model_copy(update={"verification": verification})
 
 
 def allows_prevention(policy: RemediationPolicy | None) -> bool:

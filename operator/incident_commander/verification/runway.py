@@ -2,35 +2,35 @@
 
 from __future__ import annotations
 
+import math
+from datetime import datetime
+
 from incident_commander.api.incident import Check, CheckResult
 from incident_commander.api.statement import Forecast
-from incident_commander.forecasting.result import Status
 from incident_commander.forecasting.runway import Runway, format_runway
 
 RUNWAY_GREW = "RunwayGrew"
 _MIN_GAIN = 1.1
 
 
-def check_runway(before: Forecast | None, after: Runway | None) -> Check:
-    """Compare the time left with the forecast from before the change.
+def check_runway(before: Forecast | None, after: Runway | None, changed_at: datetime) -> Check:
+    """Compare a new forecast, counted from the change, with the forecast from before it.
 
-    New pods have too few samples for a forecast, so the measured headroom is assumed to shrink at the earlier rate,
-    unless a new warning is more urgent. The check never fails, because an undo would not give any time back.
+    The headroom must have grown too, or a pause in the growth would be credited to the change. The check never fails,
+    because an undo would not give any time back.
     """
-    if after is None or after.gap:
-        return _build_check(False, after.gap if after else "the Incident names no series")
+    if after is None or after.missing_data:
+        return _build_check(False, after.missing_data if after else "the Incident names no series")
     if before is None or not before.exhaustion_seconds:
         return _build_check(False, "the time left before the change was not measured")
-    estimates, headroom = [], float(before.headroom or 0)
+    elapsed = (after.at - changed_at).total_seconds()
     for series in after.series:
-        if series.limit is None or series.prediction.status is Status.WARNING:
-            estimates.append(max(0.0, series.exhausted_at - after.at.timestamp()))
-        if series.limit is not None:
-            estimates.append(before.exhaustion_seconds * series.headroom / headroom if headroom else 0.0)
-    seconds = min(estimates)
-    message = (
-        f"{after.resource} had {format_runway(before.exhaustion_seconds)} left and now has {format_runway(seconds)}"
-    )
+        headroom = series.headroom + (series.prediction.growth_per_second or 0) * elapsed
+        if series.limit is not None and headroom < _MIN_GAIN * float(before.headroom or 0):
+            return _build_check(False, f"the change did not increase the headroom of {series.name}")
+    seconds = min(series.exhausted_at for series in after.series) - changed_at.timestamp()
+    result = f"{format_runway(max(0, seconds))} after it" if math.isfinite(seconds) else "shows no steady growth now"
+    message = f"{after.resource} had {format_runway(before.exhaustion_seconds)} left before the change and {result}"
     return _build_check(seconds >= _MIN_GAIN * before.exhaustion_seconds, message)
 
 

@@ -43,6 +43,23 @@ def test_a_volume_is_not_expanded(runway: Runway) -> None:
     assert list(size_prevention(runway)) == [OBSTACLE]
 
 
-@pytest.mark.parametrize(("limit", "result"), [(100, CheckResult.INCONCLUSIVE), (150, CheckResult.PASS)])
-def test_the_filesystem_must_have_grown(limit: int, result: CheckResult) -> None:
-    assert check_runway(build_volume().to_forecast(), build_volume(status=Status.WATCH, limit=limit)).result is result
+@pytest.mark.parametrize(
+    ("after", "result"),
+    [
+        (build_volume(0.2, Status.WATCH, limit=150), CheckResult.PASS),
+        (build_volume(limit=150, prediction=Prediction(Status.STABLE, Reason.NO_GROWTH)), CheckResult.PASS),
+        (build_volume(0.2, Status.WATCH), CheckResult.INCONCLUSIVE),
+        (build_volume(2, Status.WATCH, limit=150), CheckResult.INCONCLUSIVE),
+        (build_volume(limit=150, prediction=Prediction(Status.NO_FORECAST, Reason.ERRATIC)), CheckResult.INCONCLUSIVE),
+    ],
+    ids=["later", "stopped", "not-resized", "faster-growth", "unmeasured"],
+)
+def test_the_measured_runway_must_have_grown(after: Runway, result: CheckResult) -> None:
+    assert check_runway(build_volume().to_forecast(), after, after.at).result is result
+
+
+@pytest.mark.parametrize(
+    ("current", "per_hour", "waits"), [(79, 200, True), (85, 10, True), (85, 200, False), (91, 10, False)]
+)
+def test_a_restart_waits_while_usage_may_level_off(current: int, per_hour: int, waits: bool) -> None:
+    assert (OBSTACLE in size_prevention(replace(build_volume(per_hour, current=current), resource="memory"))) is waits
