@@ -109,7 +109,8 @@ class EvidenceSource:
         snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes or self._changes)
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
             diagnosis = diagnose(snapshot.evidence, incident, self._clock.now())
-            if (runway := await read_runway(self._cluster, self._metrics, self._clock, incident)) is not None:
+            runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
+            if runway is not None:
                 diagnosis = apply_forecast(diagnosis, incident, runway)
             snapshot.diagnosed = (incident.spec, diagnosis)
         return snapshot.evidence, snapshot.diagnosed[1]

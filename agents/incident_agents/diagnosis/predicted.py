@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import AlertStatus, Incident
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Hypothesis
 from incident_commander.forecasting.result import Status
 from incident_commander.forecasting.runway import Runway
+from incident_commander.intake.early_warning import parse_early_warning
 from incident_commander.planning.prevention import size_prevention
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 
@@ -28,7 +29,12 @@ def apply_forecast(diagnosis: Diagnosis, incident: Incident, runway: Runway) -> 
     has_cause = any(
         h.cause is not Cause.UNKNOWN and h.confidence >= MIN_ACTION_CONFIDENCE for h in diagnosis.hypotheses
     )
-    if not incident.spec.is_forecast_only and (has_cause or series is None or runway.healthy is False):
+    namespace = incident.metadata.namespace or ""
+    firing = (alert for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING)
+    reports_failure = any(parse_early_warning(alert, namespace) is None for alert in firing)
+    if not incident.spec.is_forecast_only and (
+        has_cause or reports_failure or series is None or runway.healthy is False
+    ):
         return diagnosis
     gaps = [runway.gap[:1024]] if runway.gap else []
     if series is None:

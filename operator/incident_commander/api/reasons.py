@@ -67,6 +67,7 @@ class Reason(enum.StrEnum):
     SELF_HEALED = "SelfHealed"
     HEALTHY = "Healthy"
     RISK_PASSED = "RiskPassed"
+    SUPERSEDED = "Superseded"
     ESCALATED = "Escalated"
     CLAIMED = "TakenOver"
     """A user has claimed the Incident. Also the reason of the corresponding guard."""

@@ -31,6 +31,7 @@ from incident_commander.history.records import Records
 from incident_commander.history.reports.verdicts import get_alerts_end, get_user_undo, get_verified_end
 from incident_commander.history.service_signals import service_signals
 from incident_commander.history.words.story import began_at
+from incident_commander.intake.predictions import classify_prediction
 from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, PatchType, Telemetry
 
 MAX_RECOVERY_WAIT = timedelta(hours=1)
@@ -50,6 +51,8 @@ def accounts_interest(body: Mapping[str, Any]) -> object:
     if status.get("phase") not in [phase for phase in Phase if phase.terminal]:
         return None
     if status.get("impact") and not _is_impact_outdated(body):
+        if spec.get("prediction"):
+            return [status.get("finishedAt"), classify_prediction(dict(body))]
         return status.get("finishedAt") if spec.get("undo") else None
     return [fields.text(status, "problem", "recoveredAt"), *(alert.get("status") for alert in spec.get("alerts") or [])]
 
@@ -106,7 +109,8 @@ class ImpactRecorder:
             if not status.phase.terminal or began is None or finished is None or now - finished > _MAX_AGE:
                 return None
             if status.impact is not None and not _is_impact_outdated(incident.to_json()):
-                if get_user_undo(incident) is not None and LABEL_RESTORED not in incident.metadata.labels:
+                may_change = get_user_undo(incident) is not None or incident.spec.prediction is not None
+                if may_change and LABEL_RESTORED not in incident.metadata.labels:
                     await self._store_record(incident, status.impact, await self._read_profile(incident))
                 return None
             return await self._finalize_impact(incident, began, (finished + MAX_RECOVERY_WAIT - now).total_seconds())

@@ -26,6 +26,7 @@ from incident_commander.coordinator.measurement import observe
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
 from incident_commander.coordinator.phases.vote import undecidable, votes_of
+from incident_commander.coordinator.prediction_results import find_early_warning
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
 from incident_commander.evidence.runway import read_runway
@@ -66,7 +67,9 @@ async def gather_view(outside: CoordinatorContext, incident: Incident, earlier: 
     if incident.status.phase.terminal:
         obj, state = await _read_target(outside.cluster, incident.spec.target_ref)
         view = replace(view, target=state, policy=await read_policy(outside.cluster, incident, obj))
-    return replace(view, runway=await read_runway(outside.cluster, outside.metrics, outside.clock, incident))
+    namespace = outside.settings.operator_namespace
+    runway = await read_runway(outside.cluster, outside.metrics, outside.clock, incident, namespace)
+    return replace(view, runway=runway, superseded_by=await find_early_warning(outside.cluster, incident))
 
 
 async def _gather_for_phase(

@@ -1,4 +1,4 @@
-"""Link the scanner's Incidents to the outages that follow them, and count the results."""
+"""Link predicted Incidents to the outages that follow them, and count the results."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ import contextlib
 from collections import Counter, defaultdict
 
 from incident_commander.api import names
-from incident_commander.api.incident import Outcome
+from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.errors import NotFound
 from incident_commander.evidence import fields
-from incident_commander.intake.predictions import find_risk_end, is_current
+from incident_commander.intake.predictions import classify_prediction, find_risk_end, is_current, is_same_resource
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 from incident_commander.ports.cluster import pages
 
@@ -23,19 +23,27 @@ async def review_predictions(cluster: Cluster, clock: Clock) -> Counter[str]:
         for prediction in page:
             record = records[fields.namespace(prediction), fields.text(prediction, "spec", "prediction", "resource")]
             status = fields.mapping(prediction, "status")
+            if not (result := classify_prediction(prediction)):
+                continue
             is_recent = bool(status) and is_current(prediction, clock.now())
-            if "outage" in status or (is_recent and await _link_outage(cluster, prediction)):
-                record["Outage"] += 1
-            elif fields.text(prediction, "status", "outcome") == Outcome.PREVENTED:
-                record["Prevented"] += 1
-            else:
-                record["Open" if find_risk_end(prediction) is None else "Passed"] += 1
+            is_linked = is_recent and "outage" not in status and await _link_outage(cluster, prediction)
+            record["Outage" if is_linked else result] += 1
             if is_recent and "hitRate" not in status:
                 unrated.append((prediction, record))
     for prediction, record in unrated:
         if decided := record["Outage"] + record["Passed"]:
             await _patch_status(cluster, prediction, "hitRate", f"{record['Outage']}/{decided}")
     return sum(records.values(), Counter[str]())
+
+
+async def find_early_warning(cluster: Cluster, incident: Incident) -> str:
+    """Return the name of an ongoing Incident whose alert forecasts the same resource as a scanner Incident."""
+    series, target = incident.spec.prediction, incident.metadata.labels.get(names.LABEL_PREDICTED_TARGET)
+    if series is None or not target or incident.spec.alerts:
+        return ""
+    others = await cluster.list(INCIDENT, incident.metadata.namespace, labels=f"{names.LABEL_TARGET_HASH}={target}")
+    ongoing = (other for other in others if fields.items(other, "spec", "alerts") and find_risk_end(other) is None)
+    return next((fields.name(other) for other in ongoing if is_same_resource(other, series)), "")
 
 
 async def _link_outage(cluster: Cluster, prediction: Object) -> bool:

@@ -85,6 +85,8 @@ class View:
     observation: Observation | None = None
     runway: Runway | None = None
     """The coordinator's own forecast for a predicted Incident."""
+    superseded_by: str = ""
+    """The Incident that an early-warning alert opened for the resource of this scanner prediction."""
     last_look: bool = False
     """True if the observation is the final check before an escalation."""
     waits_seconds: float = 0.0

@@ -35,8 +35,13 @@ _HORIZON_MARGIN = 1.5
 """Confirms a warning that the sender raised right at the horizon, from slightly different samples."""
 
 
-async def read_runway(cluster: Cluster, metrics: Metrics | None, clock: Clock, incident: Incident) -> Runway | None:
-    """Forecast the series in ``spec.prediction``, or return None if the Incident has none."""
+async def read_runway(
+    cluster: Cluster, metrics: Metrics | None, clock: Clock, incident: Incident, operator_namespace: str | None = None
+) -> Runway | None:
+    """Forecast the series in ``spec.prediction``, or return None if the Incident has none.
+
+    Series without a namespace, such as node disks, are visible only to Incidents in ``operator_namespace``.
+    """
     spec, target, now = incident.spec.prediction, incident.spec.target_ref, clock.now()
     if spec is None:
         return None
@@ -64,7 +69,7 @@ async def read_runway(cluster: Cluster, metrics: Metrics | None, clock: Clock, i
     if names:
         selector[resource.labels[0]] = names
     if spec.usage is None:
-        selector["namespace"] = [namespace] if names else [namespace, ""]
+        selector["namespace"] = [namespace, ""] if namespace == operator_namespace and not names else [namespace]
         resource = _narrow_queries(resource, selector)
     try:
         series = await _forecast_series(metrics, resource, selector, runway)

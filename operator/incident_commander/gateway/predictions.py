@@ -19,6 +19,7 @@ from incident_commander.intake.predictions import (
     build_predicted_incident,
     hash_resource,
     is_current,
+    is_same_resource,
 )
 from incident_commander.intake.storm import StormControl
 from incident_commander.intake.target import candidates
@@ -46,9 +47,10 @@ class PredictionReceiver:
         now = self._clock.now()
         selector = f"{LABEL_TARGET_HASH} in ({hash_resource(series, lane)},{lane.hash})"
         for incident in await self._cluster.list(INCIDENT, lane.namespace, labels=selector):
-            if fields.text(incident, "spec", "prediction", "resource") == series.resource and is_current(incident, now):
+            if is_same_resource(incident, series) and is_current(incident, now):
                 return f"{lane.namespace}/{fields.name(incident)}"
-        others = await self._cluster.list(INCIDENT, lane.namespace, labels=LABEL_PREDICTED_TARGET)
+        predictions = await self._cluster.list(INCIDENT, lane.namespace, labels=LABEL_PREDICTED_TARGET)
+        others = [other for other in predictions if not fields.items(other, "spec", "alerts")]
         if lane.storm or sum(is_current(other, now) for other in others) >= MAX_OPEN_PER_NAMESPACE:
             raise HttpRefusal(429, f"namespace {lane.namespace} has too many predictions; resolve the open ones")
         body = build_predicted_incident(series, await self._targets.present(lane), others, now)

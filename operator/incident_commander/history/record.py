@@ -15,6 +15,7 @@ from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.api.statement import Decision
 from incident_commander.history.memory import pattern_of
 from incident_commander.history.reports.verdicts import first_end, get_outage_end, involves_human, list_involved_users
+from incident_commander.intake.predictions import classify_prediction
 
 
 class Record(Pattern):
@@ -55,6 +56,8 @@ class Record(Pattern):
     currency: ShortText = ""
     by_hand: ByHand | None = None
     """The team's estimate of manual recovery time."""
+    prediction: ShortText = ""
+    """The result of a predicted Incident: Outage, Prevented, Passed or Open."""
 
 
 def record_of(
@@ -75,7 +78,7 @@ def record_of(
         severity=incident.spec.severity,
         runbook=plan.runbook if plan is not None and not plan.only_asks else attempts[-1].runbook if attempts else "",
         mode=status.mode,
-        over=get_outage_end(incident),
+        over=None if incident.spec.is_forecast_only else get_outage_end(incident),
         ended=ended,
         changed=applied,
         undone=any(attempt.outcome is StepOutcome.UNDONE for attempt in attempts),
@@ -92,4 +95,5 @@ def record_of(
         money_high=money.high if money is not None else "",
         currency=money.unit if money is not None else "",
         by_hand=impact.by_hand,
+        prediction=classify_prediction(incident.to_json()) if incident.spec.prediction else "",
     )

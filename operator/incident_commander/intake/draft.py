@@ -10,7 +10,7 @@ from incident_commander.api.evaluation import STATE_REASON, is_measured
 from incident_commander.api.incident import Alert, AlertStatus, IncidentSpec
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import format_time
-from incident_commander.api.names import LABEL_STORM, LABEL_TARGET_HASH
+from incident_commander.api.names import LABEL_PREDICTED_TARGET, LABEL_STORM, LABEL_TARGET_HASH
 from incident_commander.api.statement import Severity
 from incident_commander.intake.bounds import TEXT_LIMIT, estimate_size, sanitize_text
 from incident_commander.intake.correlation_key import Lane
@@ -184,7 +184,7 @@ def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
         metadata={
             "name": name,
             "namespace": lane.namespace,
-            "labels": labels,
+            "labels": labels | ({LABEL_PREDICTED_TARGET: lane.hash} if spec.prediction else {}),
             # Always create the map, so that a later patch cannot overwrite annotations written by agents.
             "annotations": {ANNOTATION_OMITTED: draft.omitted.to_text()} | revision,
         },

@@ -20,6 +20,7 @@ _SELECTOR = r"(?P<selector>(?P<metric>[a-zA-Z_:][\w:]*)(?:\{[^{}]*\})?)"
 _TREND = re.compile(rf"predict_linear\( ?{_SELECTOR}\[\w+\], ?(?P<horizon>{_PRODUCT}) ?\)")
 _UPPER_LIMIT = re.compile(rf" ?>=? ?(?:(?P<number>{_PRODUCT})|{_SELECTOR})")
 _EXPIRY = re.compile(
+    r"(?:(?:avg|min|max)(?: by ?\([\w, ]*\))? ?(?=\())?"
     rf"\(?{_SELECTOR} ?- ?time\(\)\)?(?: ?/ ?(?P<unit>{_NUMBER}))? ?<=? ?\(?(?P<horizon>{_PRODUCT})\)?$"
 )
 _RESOURCES = {

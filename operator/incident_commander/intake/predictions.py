@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.api import names
+from incident_commander.api.causes import Cause
 from incident_commander.api.incident import IncidentSpec, Outcome, Phase
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.prediction import PredictedSeries
@@ -34,6 +35,28 @@ def find_risk_end(incident: Object) -> datetime | None:
 def is_current(incident: Object, now: datetime) -> bool:
     """Return True if the Incident still stands for its resource."""
     return now - (find_risk_end(incident) or now) < _COOLDOWN
+
+
+def classify_prediction(incident: Object) -> str:
+    """Return Outage, Prevented, Open or Passed, or an empty string if the Incident does not test a forecast."""
+    spec, status = fields.mapping(incident, "spec"), fields.mapping(incident, "status")
+    if not spec.get("prediction") or (spec.get("alerts") and status.get("cause") != Cause.EXHAUSTION_PREDICTED):
+        return ""
+    if status.get("outcome") == Outcome.INCONCLUSIVE and status.get("phase") == Phase.CLOSED:
+        return ""
+    if status.get("outage"):
+        return "Outage"
+    if status.get("outcome") == Outcome.PREVENTED:
+        return "Prevented"
+    return "Open" if find_risk_end(incident) is None else "Passed"
+
+
+def is_same_resource(incident: Object, series: PredictedSeries) -> bool:
+    """Return True if an Incident about the series' target forecasts that series, for any of the target's pods."""
+    labels = fields.strings(incident, "spec", "prediction", "labels")
+    return fields.text(incident, "spec", "prediction", "resource") == series.resource and all(
+        labels.get(key, value) == value for key, value in series.labels.items() if key != "pod"
+    )
 
 
 def hash_resource(series: PredictedSeries, lane: Lane) -> str:

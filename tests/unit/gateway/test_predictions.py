@@ -142,6 +142,7 @@ async def test_predictions_notify_only_on_request_and_within_the_budget() -> Non
         ("kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes < 0.03", None),
         ('predict_linear(a{b="$scope"}[1h], 60) > 1', None),
         ("predict_linear(a{b}[1h], 1e999) > 1", None),
+        ("avg by (name) (not_after - time()) < (7 * 86400)", ('not_after{namespace="shop"}', None, 604800)),
         ("time() - last_success > 3600", None),
     ],
 )
@@ -163,3 +164,19 @@ async def test_an_early_warning_does_not_absorb_the_outage(phase: str) -> None:
     assert fates(await post(app, warning, alert())) == ["Unchanged", "Created"]
     assert fates(await post(app, alert(1))) == ["Joined"]
     assert fates(await post(app, alert(resolved=True))) == ["Resolved"]
+
+
+async def test_predictions_are_refused_without_authentication() -> None:
+    bench = Bench()
+    async with client(bench.app()) as http:
+        assert (await http.post("/api/v1/predictions", json={"resource": "memory"})).status_code == 403
+    assert not bench.incidents()
+
+
+async def test_an_early_warning_is_linked_to_its_outage() -> None:
+    bench = Bench()
+    await post(bench.app(), build_warning(TREND))
+    bench.set_phase("Escalated", cause="ExhaustionPredicted")
+    await post(bench.app(), alert())
+    cluster = Yielding(bench.api, NoLogs(), bench.audit, bench.faults, random.Random(1), service_account("coordinator"))
+    assert await review_predictions(cluster, bench.clock) == {"Outage": 1}

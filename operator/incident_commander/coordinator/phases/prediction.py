@@ -32,6 +32,9 @@ def follow_forecast(view: View, draft: Draft) -> Transition | None:
     runway, spec, status = view.runway, view.incident.spec, view.incident.status
     if runway is None:
         return None
+    if view.superseded_by and spec.claim is None and spec.approval is None:
+        message = f"continued in Incident {view.superseded_by}, which an alert opened for the same resource"
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.SUPERSEDED, message, resolved=False).done()
     forecast = runway.to_forecast()
     if spec.is_forecast_only and runway.has_passed:
         message = f"{forecast.message}; nothing was changed"

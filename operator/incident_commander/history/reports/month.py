@@ -148,6 +148,10 @@ def _build_figures(records: Sequence[Record], previous_month: Sequence[Record]) 
     prevented = sum(record.outcome == Outcome.PREVENTED for record in records)
     if prevented:
         yield Figure(str(prevented), "prevented")
+    results = Counter(record.prediction for record in records)
+    if decided := results["Outage"] + results["Passed"]:
+        basis = f"an alert followed {results['Outage']} of {decided} predictions that were not prevented"
+        yield Figure(f"{results['Outage'] / decided:.0%}", "forecast hit rate", basis)
 
 
 def _build_durations(records: Sequence[Record]) -> Iterator[Block]:

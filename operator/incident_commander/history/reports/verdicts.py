@@ -38,6 +38,8 @@ def verdict(incident: Incident) -> tuple[str, Tone]:
         return f"Ongoing{': a plan awaits approval' if is_waiting else ''}", Tone.PLAIN
     if has_shared_fix(incident):
         return "Recovered after another Incident's fix", Tone.GOOD
+    if any(condition.reason == Reason.SUPERSEDED for condition in incident.status.conditions):
+        return "Superseded by an alert for the same resource", Tone.PLAIN
     if outcome is Outcome.ESCALATED and get_applied_attempt(incident) is not None:
         return "Mitigated, but manual action is still required", Tone.BAD
     if outcome is Outcome.ROLLED_BACK and (undo := get_user_undo(incident)) is not None:
@@ -99,9 +101,9 @@ def get_verification_result(incident: Incident, attempt: Attempt) -> CheckResult
 
 
 def first_end(incident: Incident) -> datetime | None:
-    """Return when the Incident finished, ignoring a later undo by a user."""
+    """Return when the Incident finished, ignoring a later undo by a user and the reopening of a prediction."""
     status = incident.status
-    if get_user_undo(incident) is None:
+    if get_user_undo(incident) is None and incident.spec.prediction is None:
         return status.finished_at
     return next((entry.at for entry in status.timeline if entry.outcome is not None), status.finished_at)
 
