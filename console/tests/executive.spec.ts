@@ -8,12 +8,12 @@ test("shows and prints the monthly report's numbers with their basis, without a 
   page.on("websocket", (socket) => sockets.push(socket.url()));
   const response = page.waitForResponse("**/api/v1/statistics");
   await page.goto("/demo");
-  const { report, preventedNote }: Schemas["StatisticsView"] = await (await response).json();
+  const { report, totals }: Schemas["StatisticsView"] = await (await response).json();
   await expect(page.getByRole("heading", { name: report.verdict })).toBeVisible();
   const figures = page.getByRole("group", { name: "Key figures" });
   for (const { label, value, basis } of report.figures)
     await expect(figures).toContainText(label + value + basis, { ignoreCase: true });
-  await expect(figures).toContainText(`Prevented–${preventedNote}`);
+  await expect(figures).toContainText(`Prevented${totals.prevented}`);
   await expect(page.getByRole("region", { name: "cost of outages" })).toContainText(/Range: .*ServiceProfiles/);
   await expect(page.getByText("Quorum reached")).toBeVisible();
   await expectAccessible(page);

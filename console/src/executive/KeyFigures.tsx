@@ -4,7 +4,7 @@ import { Stat } from "../design/Stat";
 
 /** The report's own figures, followed by those that it leaves out or cannot measure. */
 export function KeyFigures({
-  statistics: { report, totals, avoidedMinutes, preventedNote },
+  statistics: { report, totals, avoidedMinutes },
 }: {
   statistics: Schemas["StatisticsView"];
 }) {
@@ -21,7 +21,7 @@ export function KeyFigures({
         />
       )}
       <Stat label="Failed fixes" value={totals.failedFixes} hint="rolled back or undone" />
-      {!totals.prevented && <Stat label="Prevented" value={preventedNote ? NO_VALUE : 0} hint={preventedNote} />}
+      {!totals.prevented && <Stat label="Prevented" value={0} hint="fixed before a forecast failure" />}
     </div>
   );
 }

@@ -12,6 +12,7 @@ import { ChangesCard } from "./ChangesCard";
 import { DetailsCard } from "./DetailsCard";
 import { EvidenceCard } from "./EvidenceCard";
 import { ExecutionCard } from "./ExecutionCard";
+import { ForecastCard } from "./ForecastCard";
 import { ImpactCard } from "./ImpactCard";
 import { PlanCard } from "./PlanCard";
 import { SimilarCard } from "./SimilarCard";
@@ -51,6 +52,7 @@ export default function IncidentPage() {
             <Verdict incident={incident} />
             <div className="split">
               <div className="stack">
+                <ForecastCard incident={incident} />
                 <CauseCard incident={incident} />
                 <PlanCard incident={incident} />
                 {incident.verification && (

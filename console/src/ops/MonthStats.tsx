@@ -7,7 +7,7 @@ import { Link } from "wouter";
 export function MonthStats() {
   return (
     <Async query={useStatistics()}>
-      {({ totals, preventedNote }) => (
+      {({ totals }) => (
         <section className="month-stats" aria-label="This month">
           <Stat
             label="Handled this month"
@@ -26,12 +26,7 @@ export function MonthStats() {
               totals.costs.length ? <Link href="/executive">Basis and range</Link> : "No Incident has a cost estimate"
             }
           />
-          <Stat
-            label="Prevented"
-            value={
-              preventedNote ? <p className="stat-note muted small">{preventedNote}</p> : formatNumber(totals.prevented)
-            }
-          />
+          <Stat label="Prevented" value={formatNumber(totals.prevented)} hint="Fixed before a forecast failure" />
         </section>
       )}
     </Async>

@@ -14,7 +14,7 @@ from incident_commander.api.incident import (
     Verification,
 )
 from incident_commander.api.meta import Model, Timestamp
-from incident_commander.api.statement import Citation, Hypothesis, RejectedPlan
+from incident_commander.api.statement import Citation, Forecast, Hypothesis, RejectedPlan
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.plans import undo_rows
@@ -63,6 +63,11 @@ class IncidentDetail(Model):
     snooze: Snooze | None
     hypotheses: list[HypothesisView]
     gaps: list[str]
+    forecast: Forecast | None
+    hit_rate: str | None
+    """The namespace's record for predictions of the same resource, as hits/decided."""
+    outage: str | None
+    """The Incident that followed this prediction."""
     plan: PlanView | None
     rejected_plans: list[RejectedPlan]
     votes: VotesView | None
@@ -86,6 +91,9 @@ def build_detail(incident: Incident) -> IncidentDetail:
         snooze=spec.snooze,
         hypotheses=[_build_hypothesis_view(hypothesis) for hypothesis in status.hypotheses],
         gaps=status.gaps,
+        forecast=status.forecast,
+        hit_rate=status.hit_rate,
+        outage=status.outage,
         # Redaction skips fields named "plan", which are usually signed, so this one is redacted separately.
         plan=redact_for_audience(build_plan_view(status.plan), incident) if status.plan else None,
         rejected_plans=list_rejected_plans(incident),

@@ -78,8 +78,6 @@ class StatisticsView(View):
     """The values of `incident-commander report month`."""
 
     totals: MonthTotals
-    prevented_note: str
-    """If set, display this instead of the number of prevented Incidents."""
     avoided_minutes: float | None
     """Estimated downtime avoided; null without a manual baseline. The report gives the basis and range."""
     trend: list[MonthTotals]
@@ -99,9 +97,6 @@ def build_statistics(data: MonthData) -> StatisticsView:
     totals, comparison = _build_totals(data.month, current), compare_with_baselines(current, data.records)
     return StatisticsView(
         totals=totals,
-        prevented_note=""
-        if totals.prevented
-        else "Requires the scanner or early-warning alerts, and a policy that allows prevention",
         avoided_minutes=comparison.total.total_seconds() / 60 if comparison.found else None,
         trend=[_build_totals(month, records) for month, records in sorted(by_month.items())],
         learning=LearningView(
