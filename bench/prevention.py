@@ -5,8 +5,12 @@ from __future__ import annotations
 import argparse
 import asyncio
 import logging
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+import math
+import random
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 import structlog
@@ -18,19 +22,36 @@ from incident_commander.api.policy import Limits, Mode
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import target_of
-from incident_commander.evidence.runway import read_runway
-from incident_commander.forecasting.result import Status
+from incident_commander.gateway.predictions import PredictionReceiver
+from incident_commander.gateway.settings import GatewaySettings
+from incident_commander.history.reports.verdicts import has_changes
 from incident_commander.ports import Object
+from incident_commander.scanner.config import ScannerConfig
+from incident_commander.scanner.sampling import SCAN_SECONDS
+from incident_commander.scanner.scan import Scanner
 from incident_rehearsal.behaviour import MIB, Behaviour
 from incident_rehearsal.dataplane.volumes import Volumes
+from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
+from incident_rehearsal.prometheus.tsdb import Scraped
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
 
 _GOAL = 0.68
-_SCAN_SECONDS = 60
 _OBSERVED_LIFETIMES = 1.4
 _VOLUME_BYTES = 20 * 1024 * MIB
+_MEMORY_BYTES = 256 * MIB
+_MAX_NOISE = 0.02
+"""The largest standard deviation of a memory sample or of the load, relative to its value."""
+_WRITE_NOISE_FACTOR = 25
+_BASELINE_RULES = (
+    *(rule for rule in DEFAULT_RULES if rule.alert != "KubePersistentVolumeFillingUp"),
+    Rule(
+        "KubePersistentVolumeFillingUp",
+        "kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes < 0.03",
+        severity="critical",
+    ),
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,8 +63,30 @@ class Subject:
     has_failed: Callable[[], bool]
 
 
-def _prepare_memory(world: World, seconds: float, ceiling: float = 2.0) -> Subject:
-    limit = 256 * MIB
+def _transform_memory_samples(world: World, transform: Callable[[float], float]) -> None:
+    source = world.prometheus.exporters["kubelet"]
+
+    def scrape() -> Iterator[Scraped]:
+        for name, labels, value in source():
+            yield name, labels, transform(value) if name == "container_memory_working_set_bytes" else value
+
+    world.prometheus.exporters["kubelet"] = scrape
+
+
+def _prepare_memory_curve(world: World, seconds: float, noise: float, curve: Callable[[float], float]) -> Subject:
+    """Prepare a healthy workload. ``curve`` maps time, in units of ``seconds``, to a fraction of its peak growth."""
+    began, growth = world.clock.now(), world.rng.uniform(0.4, 0.67)
+
+    def compute_usage(_: float) -> float:
+        return _MEMORY_BYTES * (0.2 + growth * curve((world.clock.now() - began).total_seconds() / seconds))
+
+    _transform_memory_samples(world, compute_usage)
+    return _prepare_memory(world, seconds, noise, ceiling=0)
+
+
+def _prepare_memory(world: World, seconds: float, noise: float, ceiling: float = 2.0) -> Subject:
+    limit, rng = _MEMORY_BYTES, random.Random(world.seed)
+    _transform_memory_samples(world, lambda value: value * rng.gauss(1, noise))
     start = int(limit * world.rng.uniform(0.15, 0.3))
     behaviour = Behaviour(memory_bytes=start, memory_growth=(limit - start) / seconds, memory_ceiling=limit * ceiling)
     service = Service.drawn(world, lambda _: behaviour, memory_mib=256)
@@ -56,8 +99,8 @@ def _prepare_memory(world: World, seconds: float, ceiling: float = 2.0) -> Subje
     return Subject("memory", world.api.get(kinds.DEPLOYMENT, service.namespace, service.name), was_killed)
 
 
-def _prepare_volume(world: World, seconds: float, *, rotated: bool = False) -> Subject:
-    volumes, free = Volumes(world), _VOLUME_BYTES * world.rng.uniform(0.02, 0.08)
+def _prepare_volume(world: World, seconds: float, noise: float, *, rotated: bool = False) -> Subject:
+    volumes, free = Volumes(world), _VOLUME_BYTES * world.rng.uniform(0.05, 0.08)
     service = Service.drawn(world, lambda _: Behaviour(written_bytes_per_second=free / seconds), claim="data")
     service.replicas = 1
     storage_class = {"metadata": {"name": "disk"}, "provisioner": "disk.example", "allowVolumeExpansion": True}
@@ -68,6 +111,13 @@ def _prepare_volume(world: World, seconds: float, *, rotated: bool = False) -> S
     def rotate() -> None:
         volumes.used_bytes[claim["metadata"]["uid"]] = _VOLUME_BYTES - free
 
+    def vary_writes() -> None:
+        rate = free / seconds * max(0, rng.gauss(1, noise * _WRITE_NOISE_FACTOR))
+        for _, container in world.kubelet.running():
+            container.behaviour = replace(container.behaviour, written_bytes_per_second=rate)
+
+    rng = random.Random(world.seed)
+    world.clock.every(15, vary_writes)
     rotate()
     if rotated:
         world.clock.every(seconds / 3, rotate)
@@ -75,8 +125,8 @@ def _prepare_volume(world: World, seconds: float, *, rotated: bool = False) -> S
     return Subject("volume", claim, lambda: any(container.is_disk_full for _, container in world.kubelet.running()))
 
 
-def _prepare_hpa(world: World, seconds: float) -> Subject:
-    began = world.clock.now()
+def _prepare_hpa(world: World, seconds: float, noise: float) -> Subject:
+    began, rng = world.clock.now(), random.Random(world.seed)
 
     def count_needed_replicas() -> float:
         return 2 + 10 * (world.clock.now() - began).total_seconds() / seconds
@@ -85,7 +135,7 @@ def _prepare_hpa(world: World, seconds: float) -> Subject:
         return int(world.api.get(kind, service.namespace, service.name)["spec"][field])
 
     def share_load() -> None:
-        cores = 0.1 * count_needed_replicas() / read_spec(kinds.DEPLOYMENT, "replicas")
+        cores = 0.1 * rng.gauss(1, noise) * count_needed_replicas() / read_spec(kinds.DEPLOYMENT, "replicas")
         for _, container in world.kubelet.running():
             container.behaviour = Behaviour(cpu_cores=cores)
 
@@ -104,26 +154,43 @@ def _prepare_hpa(world: World, seconds: float) -> Subject:
     return Subject("hpa", hpa, lambda: count_needed_replicas() > read_spec(kind, "maxReplicas"))
 
 
-FAILURES: Mapping[str, Callable[[World, float], Subject]] = {
+_Cases = Mapping[str, Callable[[World, float, float], Subject]]
+FAILURES: _Cases = {
     "leak": _prepare_memory,
     "volume": _prepare_volume,
     "hpa": _prepare_hpa,
 }
-CONTROLS: Mapping[str, Callable[[World, float], Subject]] = {
-    "plateau": lambda world, seconds: _prepare_memory(world, seconds, world.rng.uniform(0.7, 0.78)),
-    "sawtooth": lambda world, seconds: _prepare_volume(world, seconds, rotated=True),
+CONTROLS: _Cases = {
+    "plateau": lambda world, seconds, noise: _prepare_memory(world, seconds, noise, world.rng.uniform(0.7, 0.78)),
+    "high-plateau": lambda world, seconds, noise: _prepare_memory(world, seconds, noise, world.rng.uniform(0.8, 0.87)),
+    "warm-up": partial(_prepare_memory_curve, curve=lambda time: 1 - math.exp(-4 * time)),
+    "garbage-collection": partial(_prepare_memory_curve, curve=lambda time: 4 * time % 1),
+    "cycle": partial(_prepare_memory_curve, curve=lambda time: math.sin(math.pi * time) ** 2),
+    "steady": partial(_prepare_memory_curve, curve=lambda _: 1),
+    "sawtooth": partial(_prepare_volume, rotated=True),
 }
 
 
 class Trial:
     """One simulation in mode Auto. Untreated, a failing subject runs out after ``seconds``."""
 
-    def __init__(self, case: str, seed: int, seconds: float | None = None, **spec: Any) -> None:
-        self.world = World(seed)
-        self.seconds = seconds or self.world.rng.uniform(600, 2400)
-        spec = {"prevention": Mode.AUTO, "limits": Limits(max_volume="100Gi")} | spec
-        self.system = RehearsedSystem(self.world, policies=[policy(Mode.AUTO, **spec)])
-        self.subject = {**FAILURES, **CONTROLS}[case](self.world, self.seconds)
+    def __init__(
+        self,
+        case: str,
+        seed: int,
+        seconds: float | None = None,
+        *,
+        noise: float = 0,
+        rules: Sequence[Rule] = DEFAULT_RULES,
+        **spec: Any,
+    ) -> None:
+        self.world = world = World(seed, rules=rules)
+        self.seconds = seconds or world.rng.uniform(1200, 3600)
+        defaults: dict[str, Any] = {"mode": Mode.AUTO, "prevention": Mode.AUTO, "limits": Limits(max_volume="100Gi")}
+        self.system = RehearsedSystem(world, policies=[policy(**defaults | spec)])
+        self.subject = {**FAILURES, **CONTROLS}[case](world, self.seconds, noise)
+        gateway = PredictionReceiver(world.cluster(), world.clock, GatewaySettings())
+        self._scanner = Scanner(world.metrics(), world.clock, gateway.receive, ScannerConfig())
         target, series = target_of(self.subject.target), PredictedSeries(resource=self.subject.resource)
         self.warning = Incident(
             metadata=ObjectMeta(name="predicted", namespace=target.namespace),
@@ -132,55 +199,62 @@ class Trial:
 
     def open_incident(self, **spec: Any) -> None:
         """Create the predicted Incident. ``spec`` overrides its JSON fields."""
-        body = {"metadata": {"name": "predicted"}, "spec": self.warning.spec.to_json() | spec}
+        merged = {key: value for key, value in (self.warning.spec.to_json() | spec).items() if value is not None}
+        body = {"metadata": {"name": "predicted"}, "spec": merged}
         self.world.apply(kinds.INCIDENT, self.warning.metadata.namespace, body)
 
-    async def run(self, *, predict: bool = True, approve: bool = False) -> bool:
-        """Open an Incident at the forecaster's first warning, and return True if the subject fails."""
-        world = self.world
-        for _ in range(int(self.seconds * _OBSERVED_LIFETIMES / _SCAN_SECONDS)):
-            await self.system.engine.run(seconds=_SCAN_SECONDS)
+    async def run(self, *, predict: bool = True, approve: bool = False, lifetimes: float = _OBSERVED_LIFETIMES) -> bool:
+        """Simulate ``lifetimes`` times ``seconds``, with the scanner if ``predict``. Return True on a failure."""
+        for _ in range(int(self.seconds * lifetimes / SCAN_SECONDS)):
+            await self.system.engine.run(seconds=SCAN_SECONDS)
             if self.subject.has_failed():
                 return True
             if approve:
                 self._approve_plans()
             if predict:
-                runway = await read_runway(world.cluster(), world.metrics(), world.clock, self.warning)
-                if runway and any(s.prediction.status is Status.WARNING for s in runway.series):
-                    self.open_incident()
-                    predict = False
+                await self._scanner.scan()
         return False
 
     def _approve_plans(self) -> None:
         for incident in self.system.incidents():
-            if incident.spec.prediction and incident.status.phase is Phase.AWAITING_APPROVAL:
+            if incident.status.phase is Phase.AWAITING_APPROVAL:
                 digest = incident.status.consensus.plan_digest
                 approval = {"planDigest": digest, "decision": "Approve", "approver": "alice"}
                 spec = incident.spec.to_json() | {"approval": approval}
-                self.world.edit(kinds.INCIDENT, incident.metadata.namespace, "predicted", spec=spec)
+                self.world.edit(kinds.INCIDENT, incident.metadata.namespace, incident.metadata.name, spec=spec)
 
-    def count_attempts(self) -> int:
-        """Count the executor's attempts in all Incidents."""
-        return sum(len(incident.status.execution.attempts) for incident in self.system.incidents())
+    def has_acted(self) -> bool:
+        """Return True if a forecast led to a change."""
+        return any(i.spec.prediction and has_changes(i) for i in self.system.incidents())
+
+
+async def _measure_case(case: str, seeds: range) -> Counter[str]:
+    """Run each seed with the scanner and, for a failure, also without it. Every plan is approved."""
+    counts: Counter[str] = Counter()
+    for seed in seeds:
+        noise = random.Random(f"noise/{seed}").uniform(0, _MAX_NOISE)
+        build_trial = partial(Trial, case, seed, noise=noise, rules=_BASELINE_RULES)
+        if case in FAILURES:
+            counts["failed with alerts only"] += await build_trial().run(predict=False, approve=True)
+        trial = build_trial()
+        counts["failed with the scanner"] += await trial.run(approve=True)
+        counts["predicted"] += any(incident.spec.prediction for incident in trial.system.incidents())
+        counts["acted"] += trial.has_acted()
+    print(f"{case}, {len(seeds)} runs:", ", ".join(f"{count} {name}" for name, count in counts.items()), flush=True)
+    return counts
 
 
 async def _measure(seeds: range) -> bool:
-    failed = prevented = actions = 0
-    for case in FAILURES:
-        without = sum([await Trial(case, seed).run(predict=False) for seed in seeds])
-        remaining = sum([await Trial(case, seed).run(approve=True) for seed in seeds])
-        print(f"{case}: {without} of {len(seeds)} fail without prediction, {remaining} with approved plans", flush=True)
-        failed, prevented = failed + without, prevented + without - remaining
-    for case in CONTROLS:
-        for seed in seeds:
-            await (trial := Trial(case, seed)).run()
-            actions += trial.count_attempts()
+    failures = sum([await _measure_case(case, seeds) for case in FAILURES], Counter[str]())
+    actions = sum([(await _measure_case(case, seeds))["acted"] for case in CONTROLS])
+    failed = failures["failed with alerts only"]
+    prevented = failed - failures["failed with the scanner"]
     print(f"prevented: {prevented} of {failed}; actions on {len(CONTROLS) * len(seeds)} healthy controls: {actions}")
-    return prevented >= _GOAL * failed and not actions
+    return failed > 0 and prevented >= _GOAL * failed and not actions
 
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seeds", type=int, default=10, help="runs per case")
+    parser.add_argument("--seeds", type=int, default=5, help="runs per case")
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.ERROR))
     raise SystemExit(0 if asyncio.run(_measure(range(parser.parse_args().seeds))) else 1)

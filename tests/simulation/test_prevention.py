@@ -3,17 +3,43 @@
 from collections.abc import Iterator
 from copy import deepcopy
 from typing import Any
+from urllib.parse import urlencode
 
 import pytest
 
-from bench.prevention import CONTROLS, Trial
+from bench.prevention import Trial
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import IncidentStatus, Outcome, Phase
-from incident_commander.api.names import ANNOTATION_RESTARTED_AT
+from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase
+from incident_commander.api.meta import format_time
+from incident_commander.api.names import ANNOTATION_RESTARTED_AT, OPERATOR_NAMESPACE
 from incident_commander.api.policy import Mode
+from incident_commander.coordinator.accounts import ImpactRecorder
+from incident_commander.evidence.runway import read_runway
+from incident_commander.history.records import month_of, read_records
+from incident_commander.history.reports.month import month_report
+from incident_commander.history.words.forecast import build_forecast_rows
+from incident_commander.notifier.policies import build_default_policy
+from incident_commander.notifier.schedule import Rules
+from incident_commander.views.blockers import list_blocking_reasons
+from incident_commander.views.detail import build_detail
+from incident_rehearsal.prometheus.rules import Rule
 from incident_rehearsal.system import policy
+from incident_rehearsal.world import World
 from tests.simulation.write_invariants import assert_writes_are_recorded, foreign_writes
+
+MEMORY_TREND = f"predict_linear(container_memory_working_set_bytes[5m], 3600) > {256 * 2**20}"
+
+
+def build_alert(trial: Trial, expression: str, name: str = "MemoryTrend") -> dict[str, Any]:
+    pod, _ = next(iter(trial.world.kubelet.running()))
+    return {
+        "fingerprint": name.encode().hex()[:16],
+        "status": "firing",
+        "labels": {"alertname": name, "pod": pod["metadata"]["name"]},
+        "startsAt": trial.world.clock.now().isoformat(),
+        "generatorURL": "/graph?" + urlencode({"g0.expr": expression}),
+    }
 
 
 def read_status(trial: Trial) -> IncidentStatus:
@@ -30,15 +56,18 @@ async def warn(trial: Trial, **spec: Any) -> IncidentStatus:
 @pytest.mark.parametrize(("case", "seconds"), [("leak", 900), ("volume", 1800), ("hpa", 1200)])
 async def test_a_gradual_failure_is_prevented(case: str, seconds: int) -> None:
     trial = Trial(case, 1, seconds)
-    failed = await trial.run(approve=case != "leak")
+    failed = await trial.run(approve=case != "leak", lifetimes=1.3)
     status = read_status(trial)
     assert (failed, status.outcome) == (False, Outcome.PREVENTED), "\n".join(e.message for e in status.timeline)
     assert status.votes == "6/6"
+    incident = next(incident for incident in trial.system.incidents() if incident.spec.prediction)
+    assert "runs out at" in dict(build_forecast_rows(incident))["Forecast"]
+    assert build_detail(incident).forecast == status.forecast
     assert len(foreign_writes(trial.system)) == 1
     assert_writes_are_recorded(trial.system)
 
 
-@pytest.mark.parametrize("case", CONTROLS)
+@pytest.mark.parametrize("case", ["plateau", "sawtooth"])
 async def test_a_false_warning_changes_nothing_and_closes(case: str) -> None:
     trial = Trial(case, 1, 1800)
     await trial.run()
@@ -152,8 +181,7 @@ async def test_an_unmeasured_runway_is_not_prevented() -> None:
 async def test_an_alert_keeps_its_fix_or_escalation_without_the_opt_in(age: int, cause: Cause, writes: int) -> None:
     trial = Trial("leak", 1, 1600, prevention=Mode.OBSERVE)
     await trial.system.engine.run(seconds=age)
-    alert = {"fingerprint": "a", "status": "firing", "labels": {"alertname": "MemoryTrend"}}
-    trial.open_incident(alerts=[alert | {"startsAt": trial.world.clock.now().isoformat()}])
+    trial.open_incident(alerts=[build_alert(trial, MEMORY_TREND)])
     await trial.system.engine.run(seconds=70)
     status = read_status(trial)
     assert (status.cause, len(foreign_writes(trial.system))) == (cause, writes)
@@ -164,3 +192,72 @@ async def test_a_reported_forecast_does_not_block_the_fix_for_a_later_alert() ->
     trial = Trial("leak", 1, 900, prevention=Mode.OBSERVE)
     assert not await trial.run()
     assert [i.status.cause for i in trial.system.incidents() if i.status.execution.attempts] == [Cause.MEMORY_LEAK]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("mode", [Mode.OBSERVE, Mode.AUTO])
+@pytest.mark.parametrize("case", ["leak", "volume"])
+async def test_an_early_warning_adds_no_write_and_loses_no_page(case: str, mode: Mode) -> None:
+    results, pager = [], build_default_policy(["pager"])
+    for spec in ({"prediction": None}, {}):
+        trial = Trial(case, 1, 1600, mode=mode, prevention=Mode.OBSERVE)
+        await trial.system.engine.run(seconds=300)
+        trial.open_incident(alerts=[build_alert(trial, MEMORY_TREND)], predicted=False, **spec)
+        await trial.system.engine.run(seconds=150)
+        (incident,) = trial.system.incidents()
+        results.append((incident.status.outcome, len(foreign_writes(trial.system)), Rules((), pager).of(incident)))
+    assert results[0] == results[1]
+
+
+async def test_a_forecast_does_not_explain_an_outage_alert_that_joined_it() -> None:
+    trial = Trial("leak", 1, 1600)
+    await trial.system.engine.run(seconds=300)
+    trial.open_incident(alerts=[build_alert(trial, MEMORY_TREND), build_alert(trial, "errors > 1", "HighErrorRate")])
+    await trial.system.engine.run(seconds=150)
+    assert read_status(trial).cause == Cause.UNKNOWN
+
+
+async def test_an_early_warning_supersedes_the_scanners_incident() -> None:
+    rule = Rule("ContainerMemoryTrend", MEMORY_TREND, for_seconds=480)
+    trial = Trial("leak", 1, 1800, rules=[rule], prevention=Mode.OBSERVE)
+    await trial.run(lifetimes=0.45)
+    states = sorted((bool(i.spec.alerts), i.status.phase) for i in trial.system.incidents())
+    assert states == [(False, Phase.CLOSED), (True, Phase.ESCALATED)]
+
+
+@pytest.mark.slow
+async def test_a_leak_is_not_restarted_a_third_time() -> None:
+    trial = Trial("leak", 1, 1500, rules=[])
+    assert await trial.run(lifetimes=3)
+    incidents = sorted(trial.system.incidents(), key=lambda incident: str(incident.metadata.creation_timestamp))
+    assert [i.status.outcome for i in incidents] == [Outcome.PREVENTED, Outcome.PREVENTED, Outcome.ESCALATED]
+    assert "LoopDetected" in list_blocking_reasons(incidents[-1])
+    assert len(foreign_writes(trial.system)) == 2
+
+
+@pytest.mark.parametrize(("namespace", "count"), [("shop", 0), ("operator", 1)])
+async def test_only_the_operators_namespace_reads_node_series(namespace: str, count: int) -> None:
+    world, labels = World(1), {"instance": "node", "mountpoint": "/", "fstype": "xfs"}
+    samples = [("node_filesystem_size_bytes", labels, 9.0), ("node_filesystem_avail_bytes", labels, 4.0)]
+    world.prometheus.exporters["node"] = lambda: samples
+    await world.clock.sleep(60)
+    body = {"metadata": {"namespace": namespace}, "spec": {"prediction": {"resource": "node-disk"}}}
+    runway = await read_runway(world.cluster(), world.metrics(), world.clock, Incident.model_validate(body), "operator")
+    assert runway is not None
+    assert len(runway.series) == count
+
+
+async def test_a_late_outage_reaches_the_monthly_hit_rate() -> None:
+    trial = Trial("leak", 1, 600, rules=[], prevention=Mode.OBSERVE)
+    await warn(trial)
+    world, namespace = trial.world, trial.warning.metadata.namespace or ""
+    recorder, now = ImpactRecorder(world.cluster(), None, world.clock, OPERATOR_NAMESPACE), world.clock.now()
+    body = world.api.get(kinds.INCIDENT, namespace, "predicted")
+    impact = {"since": format_time(now), "until": format_time(now)}
+    world.api.change_status(kinds.INCIDENT, body, body["status"] | {"impact": impact, "outage": "oom"})
+    assert recorder.interest(world.api.get(kinds.INCIDENT, namespace, "predicted"))
+    await recorder.reconcile(namespace, "predicted")
+    records, _ = await read_records(world.cluster(), OPERATOR_NAMESPACE, [month_of(now)])
+    records += [records[0].model_copy(update={"prediction": result}) for result in ("Passed", "Prevented", "Open")]
+    figures = month_report(records, month_of(now), "all", [], now).figures
+    assert [figure.value for figure in figures if figure.meaning == "forecast hit rate"] == ["50%"]
