@@ -13,6 +13,7 @@ import time
 import traceback
 from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
+from multiprocessing import forkserver
 from multiprocessing.connection import Connection, wait
 from pathlib import Path
 
@@ -35,13 +36,20 @@ else:
 
 
 class TrialPool:
-    """Runs trials in up to ``jobs`` processes. ``simulate`` must be picklable."""
+    """Runs trials in up to ``jobs`` processes, from the main thread. ``simulate`` must be picklable."""
 
     def __init__(self, simulate: Simulate, jobs: int, timeout_seconds: float) -> None:
         self._simulate = simulate
         self._jobs = jobs
         self._timeout_seconds = timeout_seconds
         self._idle: list[_Worker] = []
+        if sys.platform != "win32":
+            # The fork server inherits the ignored signal, so Ctrl-C during its imports prints no traceback.
+            handler = signal.signal(signal.SIGINT, signal.SIG_IGN)
+            try:
+                forkserver.ensure_running()
+            finally:
+                signal.signal(signal.SIGINT, handler)
 
     def run_trials(
         self, trials: Iterable[Trial], is_cancelled: Callable[[], bool] = lambda: False

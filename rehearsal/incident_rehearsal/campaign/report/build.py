@@ -121,7 +121,9 @@ def _build_recovery_times(totals: Totals) -> schema.RecoveryTimes:
         p50_seconds=totals.compute_percentile(50),
         p95_seconds=totals.compute_percentile(95),
         max_seconds=totals.compute_percentile(100),
-        histogram=[schema.Bucket(from_seconds=n * width, count=buckets[n]) for n in range(MAX_BUCKETS) if times],
+        histogram=[
+            schema.Bucket(from_seconds=n * width, count=buckets[n]) for n in range(max(buckets, default=-1) + 1)
+        ],
     )
 
 

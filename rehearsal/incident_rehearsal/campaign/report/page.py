@@ -121,9 +121,9 @@ def _render_recovery_times(report: Report) -> Iterator[_Html]:
     median, p95, longest = map(text.format_duration, (times.p50_seconds, times.p95_seconds, times.max_seconds))
     yield _tag(
         "p.muted",
-        "Safe recoveries by simulated minutes from the fault to lasting health, including the alert's delay. ",
-        f"Median {median}, p95 {p95}, maximum {longest}.",
+        "Safe recoveries by simulated minutes from the fault to lasting health, including the alert's delay.",
     )
+    yield _tag("p", "Median ", _tag("b", median), " · p95 ", _tag("b", p95), " · maximum ", _tag("b", longest))
     peak = max(bucket.count for bucket in times.histogram)
     columns = (
         _tag(
@@ -162,7 +162,7 @@ def _render_results(title: str, groups: Mapping[str, Results]) -> _Html:
         )
         for name, results in groups.items()
     )
-    headings = (title, "Trials", "Safe recovery", "Correctly unchanged", "Median", "Failed", "Missed seeds")
+    headings = (title, "Trials", "Safe recovery", "Correctly unchanged", "Median time", "Failed", "Missed seeds")
     return _render_table(headings, rows)
 
 

@@ -53,7 +53,7 @@ def test_unsafe_recovery_is_excluded_and_penalised():
     assert report.resilience_score == 100 * (20 + 1 - 10) / 25
     assert report.overall.missed_seeds == [0, 21]
     assert (report.mttr.mean_seconds, report.mttr.p50_seconds, report.mttr.p95_seconds) == (105, 100, 190)
-    assert [bucket.count for bucket in report.mttr.histogram][:5] == [5, 6, 6, 3, 0]
+    assert [bucket.count for bucket in report.mttr.histogram] == [5, 6, 6, 3]
     assert (report.byzantine.failed, report.families["leak"].trials) == (1, 21)
     assert build(reversed(results)).to_json() == report.to_json()
 
