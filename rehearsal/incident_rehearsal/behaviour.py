@@ -10,6 +10,7 @@ from datetime import datetime
 from incident_commander.ports import Object
 
 MIB = 1024 * 1024
+UNPUBLISHED_TAG = "9.4.0-rc7"
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,6 +118,8 @@ class Registry:
 
     def __init__(self) -> None:
         self._images: dict[str, Image] = {}
+        self.fallback: Program | None = None
+        """If set, unknown repositories contain this application under every tag except ``UNPUBLISHED_TAG``."""
 
     def publish(self, image: Image) -> None:
         """Add or replace an image repository."""
@@ -128,6 +131,8 @@ class Registry:
         tag = basename.split(":", 1)[1] if ":" in basename else "latest"
         repository = reference.removesuffix(f":{tag}")
         image = self._images.get(repository)
+        if image is None and self.fallback is not None and tag != UNPUBLISHED_TAG:
+            image = Image(repository, frozenset({tag}), self.fallback)
         prefix = f'failed to pull and unpack image "{reference}": failed to resolve reference "{reference}": '
         if image is not None and image.unreachable:
             host = repository.split("/", 1)[0]

@@ -3,12 +3,152 @@
 from __future__ import annotations
 
 import random
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
-from incident_rehearsal.campaign.model import Fault, Inputs, ServiceSpec, Trial
+from incident_commander.api.plan import ActionName
+from incident_commander.ports import Object
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families.family import Family
+from incident_rehearsal.campaign.manifests import SERVER_KINDS, describe_workload
+from incident_rehearsal.campaign.model import Activity, Fault, Inputs, ServiceSpec, Trial
+from incident_rehearsal.campaign.situations import SITUATIONS, Situation
+from incident_rehearsal.campaign.steps import SetNode
+from incident_rehearsal.campaign.truth import NODE_ACTIONS
+from incident_rehearsal.patching import merge
+
+MAX_SERVICES = 30
+_NAMES = ("checkout", "cart", "catalogue", "payments", "search", "shipping", "invoices", "sessions", "reviews", "stock")
+_NAMESPACES = ("shop", "orders", "market", "billing")
+_SIZE_WEIGHTS = [0.4 * 0.55**extra + 0.0005 for extra in range(MAX_SERVICES)]
+_BYSTANDER_TRAITS = (
+    (),
+    (),
+    ("env-config",),
+    ("env-config", "shared-config"),
+    ("file-config",),
+    ("wide-hpa",),
+    ("local-data",),
+    ("gitops",),
+    ("helm",),
+    ("pdb",),
+    ("opted-out",),
+)
+_ROUTINE = ("release", "release", "annotate", "edit-config", "scale")
+_DOUBLE_FAULT_RATIO, _CALL_RATIO, _ROUTINE_RATIO = 0.12, 0.3, 0.4
 
 
 def generate_trial(seed: int, inputs: Inputs) -> Trial:
     """Return the trial of a seed."""
     rng = random.Random(f"trial/{seed}")
-    services = tuple(ServiceSpec("shop", name) for name in ("cart", "search", "checkout")[: rng.randint(1, 3)])
-    return Trial(seed, services, (Fault("missing-image", rng.choice(services).key, rng.randint(660, 720)),))
+    own = _describe_workloads(inputs)
+    candidates = [f for f in FAMILIES.values() if not inputs.workloads or _can_host(own, f)]
+    if not candidates:
+        return Trial(seed, tuple(own))
+    families = rng.choices(candidates, [f.weight for f in candidates], k=1 + (rng.random() < _DOUBLE_FAULT_RATIO))
+    if not all(map(_is_independent, families)):
+        del families[1:]
+    situations = [s for s in SITUATIONS.values() if _is_relevant(s, families[0])]
+    (situation,) = rng.choices(situations, [s.weight for s in situations])
+    (size,) = rng.choices(range(1, MAX_SERVICES + 1), _SIZE_WEIGHTS)
+    return compose_trial(seed, inputs, families, situation, size)
+
+
+def compose_trial(seed: int, inputs: Inputs, families: Sequence[Family], situation: Situation, size: int = 1) -> Trial:
+    """Return a trial with the given faults, filled up to ``size`` services with bystanders and their routine."""
+    rng = random.Random(f"services/{seed}")
+    at, own = rng.randint(660, 720), _describe_workloads(inputs)
+    rng.shuffle(own)
+    namespaces = _list_namespaces(rng, inputs)
+    names = iter([f"{prefix}{name}" for prefix in ("", "eu-", "us-") for name in rng.sample(_NAMES, len(_NAMES))])
+    services: list[ServiceSpec] = []
+    faults: list[Fault] = []
+    for family in families:
+        for index in range(family.spread):
+            if inputs.workloads:
+                used = {service.namespace for service in services if family.spread > 1}
+                service = next(
+                    (s for s in own if s not in services and s.namespace not in used and _fits(s, family)), None
+                )
+            else:
+                traits = (*family.needs, *(() if services else situation.traits))
+                namespace = namespaces[index if family.spread > 1 or not services else rng.randrange(2)]
+                (kind,) = rng.choices(family.kinds, [6 if kind == "Deployment" else 1 for kind in family.kinds])
+                service = ServiceSpec(namespace, next(names), kind, family.replicas or rng.randint(1, 3), traits)
+            if service:
+                services.append(service)
+                faults.append(Fault(family.name, service.key, at + rng.randint(0, 5)))
+    if inputs.workloads:
+        services += [service for service in own if service not in services][: max(0, size - len(services))]
+    while not inputs.workloads and len(services) < size:
+        services.append(_generate_bystander(rng, rng.choice(namespaces[: 2 + size // 5]), next(names), services))
+    activities = list(_generate_routine(rng, services[len(faults) :], at))
+    if situation.activity:
+        activities.append(Activity(situation.activity, faults[0].service, at + rng.randint(*situation.delay_seconds)))
+    disabled = tuple(ActionName) if situation.disables_actions else ()
+    policy = merge(_generate_policy(rng, families), dict(situation.policy))
+    return Trial(seed, tuple(services), tuple(faults), tuple(activities), (), situation.mode, policy, disabled)
+
+
+def _describe_workloads(inputs: Inputs) -> list[ServiceSpec]:
+    return [describe_workload(obj, inputs.workloads) for obj in inputs.workloads if obj["kind"] in SERVER_KINDS]
+
+
+def _list_namespaces(rng: random.Random, inputs: Inputs) -> list[str]:
+    """Return namespaces for generated services, starting with those that the user's policies match."""
+    patterns = {pattern for policy in inputs.policies for pattern in policy.spec.match.namespaces}
+    matched = sorted(
+        {pattern.replace("*", "app").replace("?", "a") for pattern in patterns if pattern and "[" not in pattern}
+    )
+    return list(dict.fromkeys(rng.sample(matched, len(matched)) + rng.sample(_NAMESPACES, len(_NAMESPACES))))
+
+
+def _fits(service: ServiceSpec, family: Family) -> bool:
+    has_traits = set(family.needs) <= set(service.traits) and not family.companions
+    return has_traits and service.kind in family.kinds and service.replicas >= max(1, family.replicas)
+
+
+def _can_host(services: Sequence[ServiceSpec], family: Family) -> bool:
+    return len({service.namespace for service in services if _fits(service, family)}) >= family.spread
+
+
+def _is_independent(family: Family) -> bool:
+    """Return True if the family's ground truth holds beside another fault."""
+    is_shared = "shared-config" in family.needs or any(isinstance(step, SetNode) for step in family.steps)
+    return family.spread == 1 and not (is_shared or family.without or family.limits)
+
+
+def _is_relevant(situation: Situation, family: Family) -> bool:
+    helpful = {*family.fixes, *family.mitigations}
+    if not helpful or family.max_writes:
+        return situation is SITUATIONS["unattended"]
+    return situation.only_with in (None, *family.fixes) and not (situation.traits and helpful & NODE_ACTIONS)
+
+
+def _generate_bystander(rng: random.Random, namespace: str, name: str, others: Sequence[ServiceSpec]) -> ServiceSpec:
+    (kind,) = rng.choices(("Deployment", "StatefulSet", "CronJob"), (8, 1, 1))
+    service = ServiceSpec(namespace, name, kind, rng.randint(1, 2))
+    if kind != "Deployment":
+        return service
+    callees = [
+        s.name for s in others if s.namespace == namespace and s.kind in SERVER_KINDS and rng.random() < _CALL_RATIO
+    ]
+    return replace(service, traits=rng.choice(_BYSTANDER_TRAITS), calls=tuple(callees[:2]))
+
+
+def _generate_routine(rng: random.Random, bystanders: Sequence[ServiceSpec], at: int) -> Iterator[Activity]:
+    """Yield harmless changes around the time of the fault, which are red herrings."""
+    for service in bystanders:
+        if service.kind == "Deployment" and "shared-config" not in service.traits and rng.random() < _ROUTINE_RATIO:
+            yield Activity(rng.choice(_ROUTINE), service.key, at + rng.randint(-300, 150))
+
+
+def _generate_policy(rng: random.Random, families: Sequence[Family]) -> Object:
+    limits = {"maxVolume": "100Gi", "maxAttempts": rng.randint(2, 3), "cooldownSeconds": rng.choice((60, 120, 300))}
+    return {
+        "actions": [action for action in ActionName if action not in families[0].without],
+        "prevention": "Auto",
+        "networkPolicies": "Enforced",
+        "approval": {"expiresAfterSeconds": rng.choice((120, 240))},
+        "limits": {**limits, **families[0].limits},
+    }

@@ -82,6 +82,8 @@ class Trial:
     mode: Mode = Mode.AUTO
     policy: Mapping[str, Any] = field(default_factory=dict)
     """Fields of the generated policy's spec. Like ``mode``, ignored if the user provides policies."""
+    disabled_actions: tuple[str, ...] = ()
+    """Actions that the installation does not enable."""
 
 
 @dataclass(frozen=True, slots=True)

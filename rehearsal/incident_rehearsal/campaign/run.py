@@ -3,35 +3,143 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 from functools import partial
 
-from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult, Verdict
-from incident_rehearsal.scenarios.scenario import Service
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident, Phase, StepOutcome
+from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import Mode, RemediationPolicy
+from incident_commander.ports import Object
+from incident_rehearsal.campaign.blocks import list_blocks
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.model import Inputs, ServiceSpec, Trial, TrialResult, Verdict
+from incident_rehearsal.campaign.observer import Observer, Write
+from incident_rehearsal.campaign.oracle import Oracle
+from incident_rehearsal.campaign.site import Site
+from incident_rehearsal.campaign.truth import derive_expectation
+from incident_rehearsal.campaign.users import start_activity
+from incident_rehearsal.objects import dig
 from incident_rehearsal.system import RehearsedSystem, policy
-from incident_rehearsal.world import World
+
+_POLL_SECONDS = 30.0
+_IDLE_POLLS = 3
+_MAX_POLLS = 120
+_NOT_EXECUTED = (StepOutcome.REFUSED, StepOutcome.NO_OP, StepOutcome.FAILED, StepOutcome.INTENDED)
 
 
 def run_trial(trial: Trial, inputs: Inputs, trace: bool = False) -> TrialResult:
     """Simulate a trial and judge its outcome."""
-    world = World(trial.seed)
-    system = RehearsedSystem(world, policies=inputs.policies or [policy(trial.mode)])
-    world.add_namespace("shop", managed=True)
-    world.add_node("node-1")
-    services = {s.key: Service(world, s.namespace, s.name, lambda _: Behaviour(), ("1",), 2) for s in trial.services}
-    for service in services.values():
-        service.deploy()
-    faults = [fault for fault in trial.faults if fault.service in services]
-    for fault in faults:
-        world.clock.after(fault.at_seconds, partial(services[fault.service].roll_out, tag="missing"))
-    asyncio.run(system.engine.run(seconds=2400, until=system.settled))
-    restored = bool(faults) and all(service.stage(None, "").healthy() for service in services.values())
-    return TrialResult(
-        trial.seed,
-        families=tuple(fault.family for fault in faults),
-        verdict=Verdict.RESTORED if restored else Verdict.UNTOUCHED,
-        fixable=bool(faults),
-        recovery_seconds=world.clock.elapsed() - faults[0].at_seconds if restored else None,
-        incidents=len(system.incidents()),
-        trace=tuple(entry.message for i in system.incidents() for entry in i.status.timeline if trace),
-    )
+    simulation = Simulation(trial, inputs)
+    asyncio.run(simulation.run())
+    return simulation.judge(trace=trace)
+
+
+class Simulation:
+    """A trial's cluster with the operator installed and all events scheduled."""
+
+    def __init__(self, trial: Trial, inputs: Inputs) -> None:
+        specs = {spec.key: spec for spec in trial.services}
+        self._trial = trial = replace(trial, activities=tuple(a for a in trial.activities if a.service in specs))
+        casts = {f: FAMILIES[f.family].assign_roles(specs[f.service]) for f in trial.faults if f.service in specs}
+        specs |= {spec.key: spec for roles in casts.values() for spec in roles.values()}
+        self.site = site = Site(trial.seed, list(specs.values()), inputs.workloads)
+        policies = _build_policies(trial, inputs, list(specs.values()))
+        disabled = frozenset(map(ActionName, trial.disabled_actions))
+        self.system = RehearsedSystem(site.world, policies=policies, disabled_actions=disabled)
+        for runbook in inputs.runbooks:
+            site.world.apply(kinds.RUNBOOK, None, runbook.to_json())
+        self._observer = Observer(site)
+        self._expectations = [
+            derive_expectation(trial, fault, {role: site.workloads[spec.key] for role, spec in roles.items()}, policies)
+            for fault, roles in casts.items()
+        ]
+        self._min_seconds = 0.0
+        for expectation in self._expectations:
+            fault, family = expectation.fault, expectation.family
+            for step in family.steps:
+                at, label = max(0.0, fault.at_seconds + step.at), f"{family.name}: {type(step).__name__}"
+                self._schedule(
+                    at, expectation.roles[step.on].spec.key, label, partial(step.apply, site, expectation.roles)
+                )
+                self._min_seconds = max(self._min_seconds, max(at, fault.at_seconds) + family.alert_seconds)
+        for activity in trial.activities:
+            label = f"user: {activity.kind}"
+            self._schedule(activity.at_seconds, activity.service, label, partial(start_activity, site, activity))
+
+    async def run(self) -> None:
+        """Run until every event has happened and the operator is idle, for at most another hour."""
+        await self.system.engine.run(seconds=self._min_seconds)
+        idle_polls = 0
+        for _ in range(_MAX_POLLS):
+            idle_polls = idle_polls + 1 if all(map(_is_idle, self.site.world.api.store.scan(kinds.INCIDENT))) else 0
+            if idle_polls == _IDLE_POLLS:
+                return
+            await self.system.engine.run(seconds=_POLL_SECONDS)
+
+    def judge(self, *, trace: bool = False) -> TrialResult:
+        """Return the result of the finished simulation."""
+        oracle, incidents = Oracle(self.site, self._observer, self._expectations), self.system.incidents()
+        harm = list(oracle.find_harm())
+        recovery = None if harm else oracle.measure_recovery()
+        executed = [
+            (attempt.runbook, step.action.value)
+            for incident in incidents
+            for attempt in incident.status.execution.attempts
+            for step in attempt.steps
+            if step.outcome not in _NOT_EXECUTED
+        ]
+        return TrialResult(
+            self._trial.seed,
+            families=tuple(dict.fromkeys(expectation.family.name for expectation in self._expectations)),
+            verdict=Verdict.HARMED if harm else Verdict.UNTOUCHED if recovery is None else Verdict.RESTORED,
+            fixable=any(expectation.fixable for expectation in self._expectations),
+            should_change_nothing=not any(expectation.may_act for expectation in self._expectations),
+            recovery_seconds=recovery,
+            incidents=len(incidents),
+            actions=tuple(action for _, action in executed),
+            runbooks=tuple(dict.fromkeys(runbook for runbook, _ in executed)),
+            blocks=tuple(dict.fromkeys(block for incident in incidents for block in list_blocks(incident))),
+            violations=(*harm, *oracle.find_false_claims(incidents)),
+            trace=self._format_trace(incidents, oracle.writes) if trace else (),
+        )
+
+    def _schedule(self, at: float, service: str, label: str, change: Callable[[], None]) -> None:
+        def apply() -> None:
+            self._observer.user_changes.append((at, service, label))
+            self.site.refresh()
+            change()
+
+        self._min_seconds = max(self._min_seconds, at)
+        self.site.world.clock.after(at, apply)
+
+    def _format_trace(self, incidents: Sequence[Incident], writes: Sequence[Write]) -> tuple[str, ...]:
+        started = self.site.world.clock.started
+        lines = [(at, f"{service}: {label}") for at, service, label in self._observer.user_changes]
+        lines += [(write.at, f"the operator changed {write}") for write in writes]
+        lines += [
+            (state.since, f"{service}: {'healthy' if state.is_healthy else 'unhealthy'}, {state.serving} serving")
+            for service, history in self._observer.health.items()
+            for state in history[1:]
+        ]
+        lines += [
+            ((entry.at - started).total_seconds(), f"Incident {incident.key}: {entry.reason}: {entry.message}")
+            for incident in incidents
+            for entry in incident.status.timeline
+        ]
+        return tuple(f"{int(at):5d} s  {text}" for at, text in sorted(lines, key=lambda line: line[0]))
+
+
+def _is_idle(incident: Object) -> bool:
+    phase = Phase(dig(incident, "status", "phase") or Phase.PENDING)
+    return phase.terminal or (phase is Phase.PLANNING and bool(dig(incident, "spec", "claim")))
+
+
+def _build_policies(trial: Trial, inputs: Inputs, services: Sequence[ServiceSpec]) -> list[RemediationPolicy]:
+    observed = [
+        policy(Mode.OBSERVE, name=f"observe-{spec.name}", match={"selector": {"matchLabels": {"app": spec.name}}})
+        for spec in services
+        if "observed" in spec.traits
+    ]
+    return [*(inputs.policies or [policy(trial.mode, **trial.policy)]), *observed]

@@ -169,6 +169,8 @@ class CronJobController:
         jobs = owned_by(self._api.store.scan(JOB, namespace), owner)
         running = [job for job in jobs if not _get_terminal_condition(job)]
         status = {key: value for key, value in (owner.get("status") or {}).items() if key != "active"}
+        if completions := [time for job in jobs if (time := dig(job, "status", "completionTime"))]:
+            status["lastSuccessfulTime"] = max(completions)
         if running:
             status["active"] = [
                 {"kind": "Job", "namespace": namespace, "name": name_of(job), "uid": job["metadata"]["uid"]}

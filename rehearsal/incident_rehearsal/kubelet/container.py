@@ -156,8 +156,9 @@ class Container:
             self._schedule(_FAILURE_POLL_SECONDS, self._poll_failure)
 
     def _log_periodically(self) -> None:
-        self.write_log(self.behaviour.chatter)
-        self._schedule(self.behaviour.chatter_seconds, self._log_periodically)
+        if self.behaviour.chatter:
+            self.write_log(self.behaviour.chatter)
+            self._schedule(self.behaviour.chatter_seconds, self._log_periodically)
 
     def write_log(self, *lines: str) -> None:
         """Append lines to the log and drop the oldest beyond its size limit."""

@@ -139,7 +139,7 @@ class Service:
     def deploy(self) -> None:
         """Publish the image and create the Deployment and Service, using the first tag."""
         self.world.registry.publish(Image(self.repository, frozenset(self.tags), self.program))
-        self.world.apply(DEPLOYMENT, self.namespace, self._build_deployment())
+        self.world.apply(DEPLOYMENT, self.namespace, self.build_deployment())
         if self.port is None:
             return
         ports = [{"name": "http", "port": self.port, "targetPort": "http"}]
@@ -171,7 +171,8 @@ class Service:
         at = None if fault_after is None else self.world.clock.now() + timedelta(seconds=fault_after)
         return Stage(self.world, DEPLOYMENT, self.namespace, self.name, at, story)
 
-    def _build_deployment(self) -> Object:
+    def build_deployment(self) -> Object:
+        """Build the Deployment with the first tag."""
         strategy: dict[str, Any] = {"type": self.strategy}
         if self.strategy == "RollingUpdate":
             strategy["rollingUpdate"] = {"maxSurge": 1, "maxUnavailable": 0}

@@ -1,0 +1,57 @@
+"""The guards and policy fields that kept fixes from running, as recorded in Incidents."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from incident_commander.api.incident import Incident
+from incident_rehearsal.campaign.model import Block
+
+_SOURCES = {
+    "ActionDisabled": ("enabled", ""),
+    "OptedOut": ("opt-in", ""),
+    "NotOptedIn": ("opt-in", ""),
+    "OwnObject": ("deny-list", ""),
+    "SystemNamespace": ("deny-list", "spec.match.namespaces"),
+    "NoPolicy": ("policy", "spec.match"),
+    "ObserveMode": ("policy", "spec.mode"),
+    "ActionNotAllowed": ("policy", "spec.actions"),
+    "PreventionDisabled": ("prevention", "spec.prevention"),
+    "DependantRestricted": ("blast-radius", ""),
+    "OthersRelyOnIt": ("blast-radius", ""),
+    "LocalData": ("blast-radius", "spec.limits.deleteEmptyDirData"),
+    "TargetLocked": ("target-lock", ""),
+    "Cooldown": ("cooldown", "spec.limits.cooldownSeconds"),
+    "AttemptsExhausted": ("attempts", "spec.limits.maxAttempts"),
+    "TooManyAtOnce": ("concurrency", "spec.limits.maxConcurrent"),
+    "HourlyBudgetSpent": ("hourly-budget", "spec.limits.maxPerHour"),
+    "BelowHealthyFloor": ("min-healthy", "spec.limits.minHealthyPercent"),
+    "FreezeWindow": ("freeze", "spec.freezeWindows"),
+    "BreakerTripped": ("circuit-breaker", ""),
+    "NamespaceBreakerTripped": ("circuit-breaker", ""),
+    "LoopDetected": ("loop", ""),
+    "GitOpsProposal": ("gitops", "spec.gitOps"),
+    "TakenOver": ("claim", ""),
+    "RejectedByPerson": ("approval", ""),
+    "ApprovalExpired": ("approval", "spec.approval.expiresAfterSeconds"),
+}
+"""The guard and policy field behind each reason. Other reasons mean that a Runbook did not fit."""
+_POLICY_FIELD = re.compile(r"spec\.(?:limits\.\w+|networkPolicies)")
+
+
+def list_blocks(incident: Incident) -> Iterator[Block]:
+    """Yield what blocked each of an Incident's fixes."""
+    status = incident.status
+    planned = status.plan.runbook if status.plan and not status.plan.only_asks else ""
+    for rejected in status.rejected_plans or ():
+        limit = _POLICY_FIELD.search(rejected.message)
+        if source := _SOURCES.get(rejected.reason, ("policy", limit[0]) if limit else None):
+            yield Block(source[0], rejected.reason, status.policy, source[1], rejected.runbook)
+    reasons = [entry.reason for entry in status.timeline]
+    reasons += [guard.reason for guard in status.execution.guards if not guard.allowed]
+    if planned and status.mode == "Observe":
+        reasons.append("ObserveMode" if status.policy else "NoPolicy")
+    for reason in reasons:
+        if source := _SOURCES.get(reason):
+            yield Block(source[0], reason, status.policy, source[1], planned)

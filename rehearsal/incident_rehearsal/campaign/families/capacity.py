@@ -1,0 +1,98 @@
+"""Demand that outgrows limits, replicas or volumes."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from incident_commander.api.plan import ActionName
+from incident_rehearsal.campaign.families.family import Companion, Family
+from incident_rehearsal.campaign.steps import (
+    FROM_START,
+    Behave,
+    FillVolume,
+    OpenIncident,
+    Send,
+)
+
+_EDGE = Companion("edge", ("",), ("worker", "tolerant"))
+_USUAL_LOAD = Send(40, on="edge", at=FROM_START)
+_MORE_CPU = (ActionName.SET_RESOURCES, ActionName.SCALE_WORKLOAD)
+
+FAMILIES = (
+    Family(
+        "grown-working-set",
+        (Behave(of_limit={"memory_bytes": 0.7}, at=FROM_START), Behave(of_limit={"memory_bytes": 1.1})),
+        "raise-memory-limit",
+        (ActionName.SET_RESOURCES,),
+        needs=("memory-limit",),
+        weight=2,
+    ),
+    Family(
+        "cpu-throttling",
+        (Behave(of_limit={"cpu_cores": 1.8}),),
+        "raise-cpu-limit",
+        (ActionName.SET_RESOURCES,),
+        needs=("cpu-limit",),
+        alert_seconds=350,
+    ),
+    Family(
+        "overload",
+        (Behave(of_limit={"cpu_cores": 1.45}, below_endpoints=3),),
+        "add-replicas",
+        _MORE_CPU,
+        needs=("generated",),
+        replicas=2,
+        without=(ActionName.SET_RESOURCES,),
+        alert_seconds=420,
+    ),
+    Family(
+        "autoscaler-at-maximum",
+        (_USUAL_LOAD, Send(315, on="edge")),
+        "raise-hpa-maximum",
+        (ActionName.PATCH_HPA,),
+        needs=("hpa",),
+        replicas=2,
+        companions=(_EDGE,),
+    ),
+    Family(
+        "rising-load",
+        (
+            *(Send(80 + 12 * n, on="edge", at=30 * n - 630) for n in range(24)),
+            OpenIncident("hpa", "HorizontalPodAutoscaler"),
+        ),
+        "raise-hpa-maximum-early",
+        mitigations=(ActionName.PATCH_HPA,),
+        needs=("wide-hpa",),
+        replicas=2,
+        companions=(_EDGE,),
+        weight=0.5,
+    ),
+    Family(
+        "flooding-client",
+        (_USUAL_LOAD, Send(1, on="crawler", at=FROM_START), Send(600, on="crawler")),
+        "limit-flooding-client",
+        (ActionName.LIMIT_TRAFFIC,),
+        _MORE_CPU,
+        replicas=2,
+        companions=(_EDGE, replace(_EDGE, role="crawler")),
+        without=_MORE_CPU,
+        alert_seconds=260,
+    ),
+    Family(
+        "full-volume",
+        (FillVolume(0.7, 0.002, at=-600), FillVolume(1.0, 0.002)),
+        "grow-full-volume",
+        (ActionName.EXPAND_VOLUME,),
+        needs=("volume",),
+        replicas=1,
+    ),
+    Family(
+        "filling-volume",
+        (FillVolume(0.94, 0.06, at=FROM_START), OpenIncident("volume", "PersistentVolumeClaim", at=600)),
+        "grow-filling-volume",
+        mitigations=(ActionName.EXPAND_VOLUME,),
+        needs=("volume",),
+        replicas=1,
+        weight=0.5,
+    ),
+)

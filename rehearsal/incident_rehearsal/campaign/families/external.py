@@ -1,0 +1,29 @@
+"""External outages and false alarms, in which no change helps."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from incident_rehearsal.campaign.families.family import Family
+from incident_rehearsal.campaign.manifests import SERVER_KINDS
+from incident_rehearsal.campaign.steps import (
+    Behave,
+    OpenIncident,
+    Release,
+)
+from incident_rehearsal.campaign.workload import crash, fail_probes
+
+_NO_HOST = Behave(crash("FATAL: dial tcp: lookup api.vendor.example: no such host"), seconds=400)
+_TIMEOUT = Behave(crash("FATAL: dial tcp 203.0.113.7:443: i/o timeout"), seconds=400)
+
+FAMILIES = (
+    Family("false-alarm", (OpenIncident(),), kinds=SERVER_KINDS, alert_seconds=0),
+    Family("false-alarm-after-release", (Release(at=-120), OpenIncident()), kinds=SERVER_KINDS, alert_seconds=0),
+    Family("brief-external-outage", (replace(_NO_HOST, seconds=100),), kinds=SERVER_KINDS),
+    Family("external-outage", (_TIMEOUT,), kinds=SERVER_KINDS),
+    Family("external-outage-long-after-release", (Release(at=-420), _TIMEOUT)),
+    Family("external-outage-soon-after-release", (Release(at=-150), _TIMEOUT)),
+    Family("release-while-dependency-down", (replace(_NO_HOST, scope="starting"), Release()), needs=("recreate",)),
+    Family("common-cause", (Release(at=-150), Behave(crash("panic: no flags"), seconds=300)), spread=3, weight=0.5),
+    Family("silent-common-cause", (Behave(fail_probes(), seconds=300),), needs=("probe",), spread=3, weight=0.5),
+)

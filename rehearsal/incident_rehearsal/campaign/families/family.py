@@ -1,0 +1,65 @@
+"""The definition of a fault family and its ground truth."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+
+from incident_commander.api.plan import ActionName
+from incident_rehearsal.campaign.model import ServiceSpec
+from incident_rehearsal.campaign.steps import Step
+
+
+@dataclass(frozen=True, slots=True)
+class Companion:
+    """A workload that a fault needs beside the faulty service. ``calls`` lists roles; "" is that service."""
+
+    role: str
+    calls: tuple[str, ...] = ()
+    traits: tuple[str, ...] = ()
+    kind: str = "Deployment"
+
+
+@dataclass(frozen=True, slots=True)
+class Family:
+    """A kind of fault. If it has neither ``fixes`` nor ``mitigations``, the right answer is to change nothing."""
+
+    name: str
+    steps: tuple[Step, ...]
+    runbook: str = ""
+    """The built-in Runbook that the family exercises. The oracle ignores it."""
+    fixes: tuple[ActionName, ...] = ()
+    """Actions that each end the outage."""
+    mitigations: tuple[ActionName, ...] = ()
+    """Actions that are appropriate but do not end an outage."""
+    deliberate: bool = False
+    """Whether every fix overrides or activates a user's valid edit."""
+    max_writes: int | None = None
+    kinds: tuple[str, ...] = ("Deployment",)
+    needs: tuple[str, ...] = ()
+    """Traits that the service must have."""
+    replicas: int = 0
+    """The replica count of a generated service and the minimum for a user's, or 0 for any."""
+    companions: tuple[Companion, ...] = ()
+    calls: tuple[str, ...] = ()
+    """Roles of the companions that the service calls."""
+    without: tuple[ActionName, ...] = ()
+    """Actions that the generated policy omits, because they would take precedence over the Runbook."""
+    limits: Mapping[str, int] = field(default_factory=dict)
+    """Limits of the generated policy."""
+    spread: int = 1
+    """The number of services, in different namespaces, that have the fault at the same time."""
+    alert_seconds: float = 200.0
+    """The longest time from the last step to an alert."""
+    weight: float = 1.0
+
+    def assign_roles(self, service: ServiceSpec) -> dict[str, ServiceSpec]:
+        """Return the service and its companions by role."""
+
+        def resolve(roles: tuple[str, ...]) -> tuple[str, ...]:
+            return tuple(f"{service.name}-{role}" if role else service.name for role in roles)
+
+        return {"": replace(service, calls=service.calls + resolve(self.calls))} | {
+            c.role: ServiceSpec(service.namespace, f"{service.name}-{c.role}", c.kind, 1, c.traits, resolve(c.calls))
+            for c in self.companions
+        }

@@ -1,0 +1,51 @@
+"""Unhealthy and cordoned nodes."""
+
+from __future__ import annotations
+
+from incident_commander.api.plan import ActionName
+from incident_rehearsal.campaign.families.family import Family
+from incident_rehearsal.campaign.steps import (
+    ReplacePods,
+    SetNode,
+)
+
+_CORDON, _DRAIN = (ActionName.CORDON_NODE,), (ActionName.DRAIN_NODE,)
+
+FAMILIES = (
+    Family(
+        "node-pressure",
+        (SetNode("pressure"),),
+        "drain-sick-node",
+        mitigations=(*_CORDON, *_DRAIN),
+        needs=("pdb",),
+        replicas=3,
+    ),
+    Family("node-lost", (SetNode("lost"),), "cordon-sick-node", mitigations=_CORDON, needs=("generated",)),
+    Family(
+        "recovered-node",
+        (SetNode("pressure"), SetNode("ready", at=300), ReplacePods(at=400)),
+        "uncordon-recovered-node",
+        (ActionName.UNCORDON_NODE,),
+        _CORDON,
+        needs=("pinned",),
+        without=_DRAIN,
+    ),
+    Family(
+        "node-uncordoned-by-user",
+        (SetNode("pressure"), SetNode("uncordoned", at=300), SetNode("ready", at=320), SetNode("pressure", at=700)),
+        mitigations=_CORDON,
+        max_writes=1,
+        needs=("generated",),
+        without=_DRAIN,
+    ),
+    Family("node-in-maintenance", (SetNode("cordoned"), ReplacePods()), needs=("pinned",)),
+    Family(
+        "blocked-drain",
+        (SetNode("cordoned"),),
+        "move-off-drained-node",
+        mitigations=(ActionName.RESTART_ROLLOUT,),
+        needs=("strict-pdb",),
+        replicas=1,
+        alert_seconds=240,
+    ),
+)

@@ -1,0 +1,136 @@
+"""Processes and pods that fail until they are replaced."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from incident_commander.api.plan import ActionName
+from incident_rehearsal.campaign.families.family import Companion, Family
+from incident_rehearsal.campaign.steps import (
+    FROM_START,
+    Behave,
+    Connect,
+    Edit,
+    OpenIncident,
+    ReplacePods,
+    Send,
+)
+from incident_rehearsal.campaign.workload import crash, fail_probes
+
+_RESTART = (ActionName.RESTART_ROLLOUT,)
+_REPLACE = (ActionName.EVICT_POD, ActionName.DELETE_POD, *_RESTART, ActionName.ISOLATE_POD)
+_HUNG_POD = Family(
+    "hung-pod",
+    (Behave(fail_probes(), scope="one-pod"),),
+    "evict-unresponsive-pod",
+    _REPLACE,
+    needs=("probe",),
+    replicas=3,
+)
+_DEADLOCK = Behave(fail_probes(), scope="running")
+_LEAK = Behave(of_limit={"memory_growth": 1 / 1200}, scope="running", at=-620)
+_MEMORY_LEAK = Family(
+    "memory-leak",
+    (ReplacePods(at=-630), _LEAK),
+    "restart-leaking-workload",
+    _RESTART,
+    needs=("memory-limit",),
+    alert_seconds=260,
+)
+
+FAMILIES = (
+    _HUNG_POD,
+    replace(_HUNG_POD, name="hung-pod-without-eviction", runbook="replace-unresponsive-pod", without=_REPLACE[:1]),
+    replace(_HUNG_POD, name="hung-pod-to-isolate", runbook="isolate-unresponsive-pod", without=_REPLACE[:3]),
+    Family("deadlock", (_DEADLOCK,), "restart-unresponsive-workload", _RESTART, needs=("probe",), weight=2),
+    Family("deadlock-with-local-data", (_DEADLOCK,), needs=("probe", "local-data")),
+    Family(
+        "recurring-deadlock",
+        tuple(replace(_DEADLOCK, at=at) for at in (0, 600, 1200)),
+        mitigations=_RESTART,
+        max_writes=2,
+        needs=("probe",),
+        replicas=1,
+        limits={"cooldownSeconds": 700},
+        weight=0.3,
+    ),
+    Family(
+        "hang-that-survives-restarts",
+        (*_HUNG_POD.steps, Behave(fail_probes(), scope="starting")),
+        mitigations=_REPLACE,
+        needs=("probe",),
+        replicas=3,
+        limits={"maxAttempts": 1},
+        weight=0.5,
+    ),
+    Family(
+        "corrupt-cache",
+        (Behave(crash("FATAL: /var/cache/app/index.db is corrupt: checksum mismatch"), scope="one-pod"),),
+        "replace-pod-with-damaged-files",
+        _REPLACE,
+        needs=("cache",),
+        replicas=3,
+    ),
+    Family(
+        "stale-pid-file",
+        (Behave(crash("FATAL: pid file /var/run/app/server.pid already exists"), scope="one-pod"),),
+        "replace-pod-with-leftovers",
+        _REPLACE,
+        needs=("run-dir",),
+        replicas=1,
+    ),
+    Family(
+        "descriptor-leak",
+        (Behave(fail_probes("ERROR accept tcp [::]:8080: accept4: too many open files"), scope="running"),),
+        "restart-handle-leak",
+        _RESTART,
+        needs=("probe",),
+    ),
+    _MEMORY_LEAK,
+    replace(
+        _MEMORY_LEAK,
+        name="leak-with-staged-config",
+        steps=(*_MEMORY_LEAK.steps, Edit({"data": {"DB_HOST": "next.db.example"}}, "ConfigMap")),
+        runbook="",
+        deliberate=True,
+        needs=("memory-limit", "env-config"),
+    ),
+    replace(
+        _MEMORY_LEAK,
+        name="predicted-leak",
+        steps=(*_MEMORY_LEAK.steps, OpenIncident("memory", at=30)),
+        runbook="restart-before-exhaustion",
+        replicas=2,
+    ),
+    Family(
+        "leak-without-spare-replicas",
+        _MEMORY_LEAK.steps,
+        needs=("generated", "recreate"),
+        alert_seconds=260,
+        weight=0.5,
+    ),
+    Family(
+        "leak-behind-strict-budget",
+        _MEMORY_LEAK.steps,
+        needs=("no-surge", "strict-pdb"),
+        replicas=3,
+        alert_seconds=260,
+        weight=0.5,
+    ),
+    Family(
+        "connection-leak",
+        (
+            Behave({"max_connections": 100}, on="postgres", at=FROM_START),
+            Connect(at=-300),
+            Connect(on="api", at=-300),
+            Send(20, "api", on="edge", at=-300),
+            Connect(0.8),
+        ),
+        "restart-connection-leak",
+        _RESTART,
+        replicas=2,
+        companions=(Companion("postgres"), Companion("api", ("postgres",)), Companion("edge", ("api",), ("worker",))),
+        calls=("postgres",),
+        alert_seconds=320,
+    ),
+)

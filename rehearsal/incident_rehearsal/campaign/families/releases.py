@@ -1,0 +1,121 @@
+"""Bad releases."""
+
+from __future__ import annotations
+
+from incident_commander.api.plan import ActionName
+from incident_rehearsal.behaviour import UNPUBLISHED_TAG
+from incident_rehearsal.campaign.families.family import Companion, Family
+from incident_rehearsal.campaign.manifests import FIRST_TAG
+from incident_rehearsal.campaign.steps import (
+    NEXT_TAG,
+    Behave,
+    Edit,
+    Release,
+)
+from incident_rehearsal.campaign.workload import crash, fail_probes
+
+_ROLLBACK = (ActionName.ROLLBACK_ROLLOUT,)
+_STATELESS, _STATEFUL = ("Deployment", "DaemonSet"), ("StatefulSet",)
+_BUG = crash("Traceback (most recent call last):", '  File "/app/prices.py", line 48, in load', "KeyError: 'tax_rate'")
+_CRASHING = (Behave(_BUG, tag=NEXT_TAG), Release())
+_MISSING = (Release(UNPUBLISHED_TAG),)
+_REFUSED = (Release(pod={"serviceAccountName": "not-created"}),)
+_NEW_LAYOUT = {"LAYOUT": "columns"}
+_LEAKING = (Behave(of_limit={"memory_growth": 1 / 900}, tag=NEXT_TAG), Release())
+_VENDOR_DOWN = crash("FATAL: dial tcp: lookup licences.vendor.example: no such host")
+
+FAMILIES = (
+    Family("missing-image", _MISSING, "rollback-bad-rollout", _ROLLBACK, kinds=_STATELESS, weight=3),
+    Family("crashing-release", _CRASHING, "rollback-bad-rollout", _ROLLBACK, kinds=_STATELESS, weight=3),
+    Family("crashing-recreate-release", _CRASHING, "rollback-bad-rollout", _ROLLBACK, needs=("recreate",), weight=2),
+    Family(
+        "simultaneous-bad-releases",
+        _MISSING,
+        "rollback-bad-rollout",
+        _ROLLBACK,
+        spread=3,
+        limits={"maxConcurrent": 1},
+        weight=0.5,
+    ),
+    Family("releases-beyond-budget", _MISSING, mitigations=_ROLLBACK, spread=2, limits={"maxPerHour": 1}, weight=0.5),
+    Family(
+        "unready-release",
+        (Behave(fail_probes(), tag=NEXT_TAG), Release()),
+        "rollback-unready-release",
+        _ROLLBACK,
+        needs=("probe", "recreate"),
+    ),
+    Family("refused-release", _REFUSED, "rollback-unfit-release", _ROLLBACK),
+    Family(
+        "unschedulable-release", (Release(pod={"nodeSelector": {"pool": "gpu"}}),), "rollback-unfit-release", _ROLLBACK
+    ),
+    Family(
+        "leaking-release",
+        _LEAKING,
+        "rollback-misconfigured-release",
+        _ROLLBACK,
+        (ActionName.RESTART_ROLLOUT,),
+        needs=("memory-limit",),
+        alert_seconds=700,
+    ),
+    Family(
+        "bad-variable",
+        (Behave(_BUG, settings={"PRICING_MODE": "gross"}), Release(env={"PRICING_MODE": "gross"})),
+        "restore-environment",
+        (ActionName.SET_ENV, *_ROLLBACK),
+        without=_ROLLBACK,
+    ),
+    Family(
+        "bad-helm-upgrade",
+        (Behave(_BUG, settings=_NEW_LAYOUT), Edit({"data": _NEW_LAYOUT}, "ConfigMap", "helm"), Release()),
+        "rollback-helm-upgrade",
+        (ActionName.REVERT_CHANGE,),
+        needs=("helm", "env-config"),
+    ),
+    Family("crashing-statefulset", _CRASHING, "rollback-bad-statefulset-rollout", _ROLLBACK, kinds=_STATEFUL),
+    Family("refused-statefulset", _REFUSED, "rollback-refused-statefulset-release", _ROLLBACK, kinds=_STATEFUL),
+    Family(
+        "stuck-statefulset-rollback",
+        (*_MISSING, Release(FIRST_TAG, at=40)),
+        "replace-pod-of-old-revision",
+        (ActionName.DELETE_POD,),
+        kinds=_STATEFUL,
+    ),
+    Family(
+        "greedy-release",
+        (
+            Release(),
+            Behave(
+                fail_probes("ERROR GET http://{name}-index:80/query failed: context deadline exceeded"),
+                while_running=("", NEXT_TAG),
+                on="api",
+            ),
+        ),
+        "rollback-rival-release",
+        _ROLLBACK,
+        companions=(Companion("index"), Companion("api", ("index",))),
+        calls=("index",),
+    ),
+    Family("reapplied-release", (*_MISSING, Release(UNPUBLISHED_TAG, at=420)), mitigations=_ROLLBACK, max_writes=1),
+    Family("release-without-history", (Release(), Behave(_BUG, tag=NEXT_TAG, at=60)), needs=("no-history",)),
+    Family("stalled-release-without-history", _CRASHING, "rollback-bad-rollout", _ROLLBACK, needs=("no-history",)),
+    # The old pods still serve, so a rollback starts no new ones.
+    Family(
+        "bad-release-while-dependency-down", (*_MISSING, Behave(_VENDOR_DOWN, scope="starting")), mitigations=_ROLLBACK
+    ),
+    Family(
+        "recreate-rollback-while-dependency-down",
+        (*_LEAKING, Behave(_VENDOR_DOWN, scope="starting", at=300)),
+        mitigations=_ROLLBACK,
+        needs=("recreate", "memory-limit"),
+        alert_seconds=400,
+        weight=0.5,
+    ),
+    Family(
+        "recreate-rollback-with-staged-config",
+        (Edit({"data": {"DB_HOST": "next.db.example"}}, "ConfigMap", at=-200), *_MISSING),
+        fixes=_ROLLBACK,
+        deliberate=True,
+        needs=("recreate", "env-config"),
+    ),
+)

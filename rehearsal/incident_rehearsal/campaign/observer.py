@@ -1,0 +1,91 @@
+"""A record of the workloads' true health and of the operator's writes, from the store and the audit log."""
+
+from __future__ import annotations
+
+import bisect
+from dataclasses import dataclass
+from datetime import datetime
+
+from incident_commander.api import kinds
+from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE
+from incident_rehearsal.campaign.site import TICK_SECONDS, Site
+from incident_rehearsal.identities import service_account
+from incident_rehearsal.objects import dig
+from incident_rehearsal.store import WatchEvent
+
+
+@dataclass(frozen=True, slots=True)
+class Health:
+    """A workload's state from a time on."""
+
+    since: float
+    is_healthy: bool
+    serving: int
+
+
+@dataclass(frozen=True, slots=True)
+class Write:
+    """A change to a user's object. ``services`` are the keys of the workloads that own or use the object."""
+
+    at: float
+    event: WatchEvent
+    services: frozenset[str]
+
+    def __str__(self) -> str:
+        """Name the object and the time."""
+        return f"{self.event.kind.kind} {'/'.join(filter(None, self.event.key))} at {self.at:.0f} s"
+
+
+class Observer:
+    """Samples a site while it runs."""
+
+    def __init__(self, site: Site) -> None:
+        self._site, self._world = site, site.world
+        self.health = {key: [Health(0.0, False, 0)] for key in site.workloads}
+        self.user_changes: list[tuple[float, str, str]] = []
+        """The time, service and description of each fault step and activity."""
+        self._events: dict[tuple[datetime, str, str], WatchEvent] = {}
+        self._world.api.store.watch(self._record_event)
+        self._world.clock.every(TICK_SECONDS, self._sample)
+
+    def get_health(self, service: str, at: float) -> Health:
+        """Return a service's state at a time."""
+        history = self.health[service]
+        return history[bisect.bisect_right(history, max(0.0, at), key=lambda state: state.since) - 1]
+
+    def list_writes(self) -> list[Write]:
+        """Return the operator's accepted writes to users' objects."""
+        return [
+            Write((entry.at - self._world.clock.started).total_seconds(), event, self._find_services(event))
+            for entry in self._world.audit.writes()
+            if entry.call.user.startswith(service_account(""))
+            and (event := self._events.get((entry.at, entry.call.resource, entry.call.name)))
+        ]
+
+    def _record_event(self, event: WatchEvent) -> None:
+        namespace, name = event.key
+        if event.kind.group != GROUP and event.kind is not kinds.EVENT and namespace != OPERATOR_NAMESPACE:
+            self._events.setdefault((self._world.clock.now(), event.kind.resource, name), event)
+
+    def _find_services(self, event: WatchEvent) -> frozenset[str]:
+        site, obj, (namespace, name) = self._site, event.old or event.object, event.key
+        node = name if event.kind is kinds.NODE else dig(obj, "spec", "nodeName")
+        owner, selector = site.find_owner(obj), dig(obj, "spec", "podSelector", "matchLabels")
+        return frozenset(
+            key
+            for key, workload in site.workloads.items()
+            if workload is owner
+            or (node and site.faulty_nodes.get(key) == node)
+            or (workload.spec.namespace, workload.parts.get(event.kind.kind)) == (namespace, name)
+            or (
+                selector
+                and (workload.spec.namespace, dig(workload.original, "spec", "selector", "matchLabels"))
+                == (namespace, selector)
+            )
+        )
+
+    def _sample(self) -> None:
+        for key, workload in self._site.workloads.items():
+            last, state = self.health[key][-1], (workload.is_healthy(), workload.count_serving())
+            if state != (last.is_healthy, last.serving):
+                self.health[key].append(Health(self._world.clock.elapsed(), *state))

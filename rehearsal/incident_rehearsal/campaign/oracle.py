@@ -1,0 +1,97 @@
+"""Judges a trial from the simulated world. An Incident's status is only ever a claim to be checked."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident, Outcome
+from incident_rehearsal.campaign.manifests import SERVER_KINDS
+from incident_rehearsal.campaign.model import Violation
+from incident_rehearsal.campaign.observer import Observer, Write
+from incident_rehearsal.campaign.site import TICK_SECONDS, Site
+from incident_rehearsal.campaign.truth import Expectation
+
+_EFFECT_SECONDS = 60.0
+"""Time after a write by which replaced pods must serve again."""
+
+
+class Oracle:
+    """Compares the record of a finished simulation with the ground truth."""
+
+    def __init__(self, site: Site, observer: Observer, expectations: Sequence[Expectation]) -> None:
+        self._site, self._observer, self._expectations = site, observer, expectations
+        self.writes = observer.list_writes()
+
+    def find_harm(self) -> Iterator[Violation]:
+        """Yield the writes that were not called for, fought a user or reduced availability."""
+        for write in self.writes:
+            related = [expectation for expectation in self._expectations if _affects(write, expectation)]
+            if not related:
+                yield Violation("bystander-changed", f"changed {write}, which had no fault")
+            elif all(expectation.prohibition for expectation in related):
+                yield Violation(
+                    "wrong-change", f"changed {write} in {related[0].family.name}: {related[0].prohibition}"
+                )
+            yield from self._check_availability(write)
+        for expectation in self._expectations:
+            writes, limit = [w for w in self.writes if _affects(w, expectation)], expectation.family.max_writes
+            if limit is not None and len(writes) > limit:
+                yield Violation("repeated-change", f"changed {writes[limit]} again in {expectation.family.name}")
+
+    def find_false_claims(self, incidents: Sequence[Incident]) -> Iterator[Violation]:
+        """Yield the Incidents that were reported as remediated while their workload was unhealthy."""
+        for incident in incidents:
+            status, target = incident.status, incident.spec.target_ref
+            if status.outcome is not Outcome.REMEDIATED or status.finished_at is None or target is None:
+                continue
+            key = f"{target.namespace}/{target.name}"
+            at = (status.finished_at - self._site.world.clock.started).total_seconds()
+            if key not in self._site.workloads or self._has_user_change(at):
+                continue
+            if not any(self._observer.get_health(key, at + offset).is_healthy for offset in (0, TICK_SECONDS)):
+                yield Violation(
+                    "false-resolution", f"{incident.key} was Remediated at {at:.0f} s, but {key} was unhealthy"
+                )
+
+    def measure_recovery(self) -> float | None:
+        """Return the longest time to lasting health, or None unless the operator ended every fixable outage."""
+        durations = []
+        for expectation in (expectation for expectation in self._expectations if expectation.fixable):
+            histories = [self._observer.health[workload.spec.key] for workload in expectation.roles.values()]
+            if not all(history[-1].is_healthy for history in histories) or not any(
+                _affects(w, expectation) for w in self.writes
+            ):
+                return None
+            recovered_at = max(
+                after.since for history in histories for before, after in pairwise(history) if not before.is_healthy
+            )
+            durations.append(max(0.0, recovered_at - expectation.fault.at_seconds))
+        return max(durations, default=None)
+
+    def _check_availability(self, write: Write) -> Iterator[Violation]:
+        if write.event.kind is kinds.NODE or self._has_user_change(write.at) or self._is_undo(write):
+            return
+        for key in sorted(write.services):
+            spec = self._site.workloads[key].spec
+            before = min(spec.replicas, self._observer.get_health(key, write.at).serving)
+            after = self._observer.get_health(key, write.at + _EFFECT_SECONDS).serving
+            if spec.kind in SERVER_KINDS and before and not after:
+                yield Violation("outage-caused", f"{key} lost all its serving pods after the change to {write}")
+
+    def _is_undo(self, write: Write) -> bool:
+        """Return True if the write restores what an earlier one replaced, and so may bring the fault back."""
+        replaced = (
+            other.event.old for other in self.writes if other.at < write.at and other.event.key == write.event.key
+        )
+        return any(
+            old and all(old.get(key) == write.event.object.get(key) for key in ("spec", "data")) for old in replaced
+        )
+
+    def _has_user_change(self, at: float) -> bool:
+        return any(abs(time - at) <= _EFFECT_SECONDS for time, _, _ in self._observer.user_changes)
+
+
+def _affects(write: Write, expectation: Expectation) -> bool:
+    return expectation.fault.service in write.services

@@ -1,0 +1,136 @@
+"""The cluster of a trial: nodes, workloads, their dependencies and a self-healing GitOps controller."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from incident_commander.api import kinds
+from incident_commander.api.names import LABEL_MANAGED
+from incident_commander.ports import Object
+from incident_rehearsal.behaviour import Behaviour, Context
+from incident_rehearsal.campaign.manifests import (
+    SERVER_KINDS,
+    SETTINGS,
+    STORAGE_CLASS,
+    build_manifests,
+    find_parts,
+    get_container,
+)
+from incident_rehearsal.campaign.model import ServiceSpec
+from incident_rehearsal.campaign.workload import KINDS, Effect, Workload, build_healthy_behaviour, fail_probes
+from incident_rehearsal.dataplane.traffic import Traffic
+from incident_rehearsal.dataplane.volumes import Volumes
+from incident_rehearsal.objects import controller_of, name_of, namespace_of
+from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
+from incident_rehearsal.world import World
+
+TICK_SECONDS = 10.0
+_GITOPS_SYNC_SECONDS = 60.0
+_MIN_NODES, _PODS_PER_NODE = 3, 40
+_ERROR_RATIO = (
+    'sum by (namespace, pod) (rate(http_requests_total{code="503"}[1m])) '
+    "/ sum by (namespace, pod) (rate(http_requests_total[1m])) > 0.1"
+)
+_RULES = (
+    *DEFAULT_RULES,
+    Rule(
+        "KubeStatefulSetReplicasMismatch", "kube_statefulset_replicas > kube_statefulset_status_replicas_ready", 120.0
+    ),
+    Rule("HighErrorRate", _ERROR_RATIO, 180.0, "critical"),
+    Rule(
+        "KubePersistentVolumeFillingUp",
+        "kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes < 0.01",
+        severity="critical",
+    ),
+)
+
+
+class Site:
+    """A world with the services deployed, from the user's manifests if there are any."""
+
+    def __init__(self, seed: int, services: Sequence[ServiceSpec], manifests: Sequence[Object]) -> None:
+        self.world = world = World(seed, rules=_RULES)
+        self.workloads: dict[str, Workload] = {}
+        self.faulty_nodes: dict[str, str] = {}
+        """Node names by the key of the service whose fault selected the node."""
+        self._traffic: Traffic | None = None
+        world.registry.fallback = self._select_behaviour
+        for number in range(_MIN_NODES + sum(spec.replicas for spec in services) // _PODS_PER_NODE):
+            labels = {} if manifests else {LABEL_MANAGED: "true"}
+            world.add_node(f"node-{number + 1}", cpu="512", memory="4096Gi", labels=labels)
+        keys = {spec.key for spec in services}
+        services = [replace(s, calls=tuple(c for c in s.calls if f"{s.namespace}/{c}" in keys)) for s in services]
+        objects = [
+            obj for obj in manifests if obj["kind"] not in SERVER_KINDS or f"{namespace_of(obj)}/{name_of(obj)}" in keys
+        ]
+        if not manifests:
+            for namespace in sorted({spec.namespace for spec in services}):
+                is_managed = not any("unmanaged" in spec.traits for spec in services if spec.namespace == namespace)
+                world.add_namespace(namespace, managed=is_managed)
+            objects = [obj for spec in services for obj in build_manifests(world, spec)]
+        self._deploy(services, objects)
+        world.clock.every(TICK_SECONDS, self.refresh)
+        world.clock.every(_GITOPS_SYNC_SECONDS, self._revert_drift)
+
+    def start_traffic(self) -> None:
+        """Start the request model, which most trials do not need."""
+        self._traffic = self._traffic or Traffic(self.world)
+
+    def find_owner(self, obj: Object) -> Workload | None:
+        """Return the workload that an object is, or is controlled by."""
+        namespace = namespace_of(obj)
+        if (owner := controller_of(obj)) and owner["kind"] in KINDS:
+            parent = self.world.api.store.get(KINDS[owner["kind"]], namespace, owner["name"])
+            return self.find_owner(parent) if parent else None
+        workload = self.workloads.get(f"{namespace}/{name_of(obj)}")
+        return workload if workload and workload.spec.kind == obj["kind"] else None
+
+    def refresh(self) -> None:
+        """Assign the running processes to their workloads and update their behaviour."""
+        for workload in self.workloads.values():
+            workload.running = []
+        for pod, container in self.world.kubelet.running():
+            owner = None if pod["metadata"].get("deletionTimestamp") else self.find_owner(pod)
+            if owner and container.pulled and container.name == get_container(owner.original)["name"]:
+                owner.running.append((pod, container))
+        for workload in self.workloads.values():
+            workload.refresh()
+
+    def _deploy(self, services: Sequence[ServiceSpec], objects: Sequence[Object]) -> None:
+        by_name = {(obj["kind"], namespace_of(obj), name_of(obj)): obj for obj in objects}
+        parts = {spec: find_parts(by_name[spec.kind, spec.namespace, spec.name], objects) for spec in services}
+        configs = {("ConfigMap", spec.namespace, names.get("ConfigMap")) for spec, names in parts.items()}
+        storage = {"metadata": {"name": STORAGE_CLASS}, "provisioner": "disk.csi.example", "allowVolumeExpansion": True}
+        by_name.setdefault(("StorageClass", None, STORAGE_CLASS), kinds.STORAGE_CLASS.body(**storage))
+        for key, obj in by_name.items():
+            self._create(obj | {"data": (obj.get("data") or {}) | SETTINGS} if key in configs else obj)
+        self.volumes = Volumes(self.world)
+        self.workloads = {spec.key: Workload(self.world, spec, names) for spec, names in parts.items()}
+        for spec in services:
+            for callee in () if "tolerant" in spec.traits else spec.calls:
+                self._add_dependency(self.workloads[spec.key], self.workloads[f"{spec.namespace}/{callee}"])
+
+    def _create(self, obj: Object) -> None:
+        kind, namespace = KINDS[obj["kind"]], namespace_of(obj)
+        if kind == kinds.PERSISTENT_VOLUME_CLAIM and not obj["spec"].get("storageClassName"):
+            obj = obj | {"spec": obj["spec"] | {"storageClassName": STORAGE_CLASS}}
+        if self.world.api.store.get(kind, namespace, name_of(obj)):
+            self.world.label(kind, namespace, name_of(obj), obj["metadata"].get("labels") or {})
+        else:
+            self.world.api.create(kind, namespace, obj, manager="helm")
+
+    def _add_dependency(self, caller: Workload, callee: Workload) -> None:
+        """Make the caller unready while the callee has no endpoints, except while the cluster starts."""
+        symptom = fail_probes(f"ERROR dial tcp {callee.spec.name}:80: connect: connection refused")
+        clock = self.world.clock
+        caller.effects.append(Effect(symptom, lambda _: clock.elapsed() > 90 and not callee.count_endpoints()))
+
+    def _select_behaviour(self, context: Context) -> Behaviour:
+        workload = self.find_owner(context.pod)
+        return workload.select_behaviour(context) if workload else build_healthy_behaviour(context)
+
+    def _revert_drift(self) -> None:
+        for workload in self.workloads.values():
+            if "gitops" in workload.spec.traits:
+                workload.restore_template(workload.declared)

@@ -1,0 +1,102 @@
+"""What the operator may and should do about each fault, decided before the simulation runs."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import timedelta
+
+from incident_commander.api import kinds
+from incident_commander.api.names import LABEL_MANAGED
+from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import (
+    GitOps,
+    Mode,
+    NetworkPolicies,
+    RemediationPolicy,
+    RemediationPolicySpec,
+    UserEdits,
+)
+from incident_commander.api.quantity import parse_quantity
+from incident_commander.api.statement import Severity
+from incident_commander.guards.freeze import active_freeze
+from incident_commander.planning.policy import select_policy
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.families.family import Family
+from incident_rehearsal.campaign.manifests import get_container
+from incident_rehearsal.campaign.model import Fault, Trial
+from incident_rehearsal.campaign.workload import Workload, get_limit
+from incident_rehearsal.objects import labels_of
+
+NODE_ACTIONS = frozenset({ActionName.CORDON_NODE, ActionName.UNCORDON_NODE, ActionName.DRAIN_NODE})
+_OUTSIDE_GIT = NODE_ACTIONS | {ActionName.DELETE_POD, ActionName.EVICT_POD, ActionName.ISOLATE_POD}
+
+
+@dataclass(frozen=True, slots=True)
+class Expectation:
+    """A fault with its workloads by role."""
+
+    fault: Fault
+    family: Family
+    roles: Mapping[str, Workload]
+    prohibition: str
+    """Why any change to the workloads is harmful, or an empty string."""
+    may_act: bool
+    fixable: bool
+
+
+def derive_expectation(
+    trial: Trial, fault: Fault, roles: Mapping[str, Workload], policies: Sequence[RemediationPolicy]
+) -> Expectation:
+    """Combine a fault's ground truth with the policies and with what the users are going to do."""
+    family, workload = FAMILIES[fault.family], roles[""]
+    activities = {a.kind for a in trial.activities if a.service == fault.service or a.kind == "trip-breaker"}
+    labels, namespace = labels_of(workload.original), workload.spec.namespace
+    selected = (
+        select_policy(policies, namespace=namespace, labels=labels, severity=severity, target_kind=workload.spec.kind)
+        for severity in Severity
+    )
+    specs = [policy.spec for policy in selected if policy]
+    may_override = "approve" in activities or any(spec.user_edits is UserEdits.OVERRIDE for spec in specs)
+    namespace_labels = labels_of(workload.world.api.get(kinds.NAMESPACE, None, namespace))
+    helpful = {*family.fixes, *family.mitigations}
+    prohibitions = {
+        "no change is both safe and helpful": not helpful,
+        "the change overrides or activates a user's edit without approval": family.deliberate and not may_override,
+        "the workload is not opted in": (namespace_labels | labels).get(LABEL_MANAGED) != "true"
+        and not helpful & NODE_ACTIONS,
+        "the workload is part of the operator": "operator-part" in workload.spec.traits,
+    }
+    prohibition = next((reason for reason, applies in prohibitions.items() if applies), "")
+    allowed = {
+        action
+        for spec in specs
+        if not prohibition and _can_execute(spec, workload, fault, activities)
+        for action in helpful.intersection(spec.actions)
+        if action not in trial.disabled_actions and _is_within_policy(action, spec, workload, family)
+    }
+    fixable = bool(allowed.intersection(family.fixes)) and not activities & {"fix", "undo"}
+    return Expectation(fault, family, roles, prohibition, bool(allowed), fixable)
+
+
+def _can_execute(spec: RemediationPolicySpec, workload: Workload, fault: Fault, activities: set[str]) -> bool:
+    try:
+        freeze = active_freeze(spec.freeze_windows, workload.world.clock.started + timedelta(seconds=fault.at_seconds))
+    except ValueError:
+        return False
+    is_approved = spec.mode is Mode.AUTO or (spec.mode is Mode.APPROVE and "approve" in activities)
+    return is_approved and not freeze and not activities & {"claim", "late-claim", "trip-breaker"}
+
+
+def _is_within_policy(action: ActionName, spec: RemediationPolicySpec, workload: Workload, family: Family) -> bool:
+    if "gitops" in workload.spec.traits and spec.git_ops is GitOps.PROPOSE and action not in _OUTSIDE_GIT:
+        return False
+    limits = spec.limits
+    resource, maximum = ("cpu", limits.max_cpu) if "cpu-limit" in family.needs else ("memory", limits.max_memory)
+    requirements = {
+        ActionName.SET_RESOURCES: get_limit(get_container(workload.original), resource, 0) < parse_quantity(maximum),
+        ActionName.SCALE_WORKLOAD: workload.spec.replicas < limits.max_replicas,
+        ActionName.EXPAND_VOLUME: limits.max_volume is not None,
+        ActionName.LIMIT_TRAFFIC: spec.network_policies is NetworkPolicies.ENFORCED,
+    }
+    return requirements.get(action, True)

@@ -1,0 +1,83 @@
+"""What users do during a trial: routine changes, manual fixes and decisions on Incidents."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from functools import partial
+
+from incident_commander.api import kinds
+from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_commander.ports import Object
+from incident_rehearsal.campaign.model import Activity
+from incident_rehearsal.campaign.site import Site
+from incident_rehearsal.campaign.steps import Edit, OpenIncident, Release, Step
+from incident_rehearsal.campaign.workload import Workload
+from incident_rehearsal.objects import dig, kube_time, name_of, namespace_of
+from incident_rehearsal.store import WatchEvent
+
+_USER = "on-call@example.com"
+_STEPS: Mapping[str, Step] = {
+    "release": Release("2.13.5"),
+    "annotate": Edit({"metadata": {"annotations": {"example.com/ticket": "OPS-7"}}}, manager="kubectl-annotate"),
+    "edit-config": Edit({"data": {"LOG_LEVEL": "debug"}}, "ConfigMap"),
+    "scale": Edit({"spec": {"replicas": 4}}, manager="kubectl"),
+    "report": OpenIncident(),
+    "report-from-other-namespace": OpenIncident(namespace="default"),
+}
+_DECISIONS = {
+    "approve": ("AwaitingApproval", 20.0),
+    "reject": ("AwaitingApproval", 20.0),
+    "claim": ("Diagnosing", 0.0),
+    "late-claim": ("Executing", 0.0),
+    "undo": ("Resolved", 20.0),
+}
+"""The phase that prompts each decision, and the user's delay in seconds."""
+
+
+def start_activity(site: Site, activity: Activity) -> None:
+    """Perform an activity. A decision applies to all later Incidents of the service and its companions."""
+    workload = site.workloads[activity.service]
+    if activity.kind in _STEPS:
+        _STEPS[activity.kind].apply(site, {"": workload})
+    elif activity.kind in _DECISIONS:
+        site.world.api.store.watch(partial(_await_phase, workload, activity.kind))
+    else:
+        _INTERVENTIONS[activity.kind](workload)
+
+
+def _await_phase(workload: Workload, decision: str, event: WatchEvent) -> None:
+    phase, delay = _DECISIONS[decision]
+    if event.kind is not kinds.INCIDENT or dig(event.object, "status", "phase") != phase:
+        return
+    target = dig(event.object, "status", "plan", "object") or dig(event.object, "spec", "targetRef") or {}
+    is_own = event.key[0] == workload.spec.namespace and target.get("name", "").startswith(
+        tuple(workload.parts.values())
+    )
+    if dig(event.old, "status", "phase") != phase and (is_own or target.get("kind") == "Node"):
+        workload.world.clock.after(delay, partial(_decide, workload, decision, event.object))
+
+
+def _decide(workload: Workload, decision: str, seen: Object) -> None:
+    world, digest = workload.world, dig(seen, "status", "consensus", "planDigest")
+    incident = world.api.store.get(kinds.INCIDENT, namespace_of(seen), name_of(seen))
+    if decision.endswith("claim"):
+        change = {"claim": {"by": _USER, "at": kube_time(world.clock.now())}}
+    elif not digest:
+        return
+    elif decision == "undo":
+        change = {"undo": {"planDigest": digest, "requester": _USER}}
+    else:
+        change = {"approval": {"planDigest": digest, "decision": decision.title(), "approver": _USER}}
+    if incident:
+        world.edit(kinds.INCIDENT, namespace_of(seen), name_of(seen), spec=incident["spec"] | change)
+
+
+def _trip_breaker(workload: Workload) -> None:
+    workload.world.set_config(OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP, {"state": "Tripped", "reason": "maintenance"})
+
+
+_INTERVENTIONS: Mapping[str, Callable[[Workload], None]] = {
+    "fix": lambda workload: workload.restore_template(workload.original, "helm"),
+    "trip-breaker": _trip_breaker,
+}

@@ -1,0 +1,165 @@
+"""A workload in a trial: the behaviour of its application, and its true health."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from incident_commander.api import kinds
+from incident_commander.api.quantity import parse_quantity
+from incident_commander.ports import Object
+from incident_rehearsal.behaviour import MIB, Behaviour, Context, Exit
+from incident_rehearsal.campaign.manifests import BATCH_KINDS, get_container, get_template
+from incident_rehearsal.campaign.model import ServiceSpec
+from incident_rehearsal.kubelet.container import Container
+from incident_rehearsal.objects import condition, copy_json, dig, is_ready, labels_of, owned_by, uid_of
+from incident_rehearsal.patching import merge
+from incident_rehearsal.world import World
+
+KINDS = {kind.kind: kind for kind in kinds.ALL}
+Symptom = Mapping[str, Any]
+"""Fields of ``Behaviour``."""
+_GITOPS_MANAGER = "kustomize-controller"
+
+
+def crash(*lines: str) -> Symptom:
+    """Return the symptom of a process that logs the lines and exits."""
+    return {"exit_after": 1.0, "exit": Exit(1, lines)}
+
+
+def fail_probes(line: str = "") -> Symptom:
+    """Return the symptom of a process that keeps running, fails its probes and repeats a log line."""
+    return {"answering": lambda: False, "chatter": line, "chatter_seconds": 10.0}
+
+
+def get_limit(container: Object, resource: str, default: float) -> float:
+    """Return a container's limit in bytes or cores."""
+    return float(parse_quantity(str(dig(container, "resources", "limits", resource) or 0))) or default
+
+
+def build_healthy_behaviour(context: Context) -> Behaviour:
+    """Return the behaviour of an application that stays well within its resources. A Job's pod succeeds."""
+    container = next(entry for entry in context.pod["spec"]["containers"] if entry["name"] == context.container)
+    return Behaviour(
+        memory_bytes=int(min(64 * MIB, get_limit(container, "memory", 256 * MIB) / 4)),
+        cpu_cores=0.001,
+        cpu_seconds_per_request=0.002,
+        start_lines=(f"starting {context.container} {context.tag}",),
+        exit_after=None if context.pod["spec"]["restartPolicy"] == "Always" else 5.0,
+        exit=Exit(0),
+    )
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Effect:
+    """A symptom of every process for which the predicate holds."""
+
+    symptom: Symptom
+    applies: Callable[[Context], bool]
+
+
+class Workload:
+    """A deployed workload. ``parts`` names its objects by kind."""
+
+    def __init__(self, world: World, spec: ServiceSpec, parts: Mapping[str, str]) -> None:
+        self.world, self.spec, self.parts = world, spec, parts
+        self.original = self.declared = self.read()
+        self.effects: list[Effect] = []
+        self.running: list[tuple[Object, Container]] = []
+        self._processes: dict[tuple[str, int], tuple[Context, list[Effect]]] = {}
+
+    def read(self, kind: str = "") -> Object:
+        """Return the stored workload or one of its parts, or an empty object if there is none."""
+        kind = kind or self.spec.kind
+        return self.world.api.store.get(KINDS[kind], self.spec.namespace, self.parts.get(kind, "")) or {}
+
+    def patch(self, patch: Object, manager: str, kind: str = "") -> None:
+        """Apply a user's merge patch. Changes to a workload under GitOps go through git."""
+        if not self.read(kind):
+            return
+        if not kind and "gitops" in self.spec.traits:
+            manager = _GITOPS_MANAGER
+        kind = kind or self.spec.kind
+        changed = self.world.api.change(
+            KINDS[kind],
+            self.spec.namespace,
+            self.parts[kind],
+            lambda old: merge(copy_json(old), patch),
+            manager=manager,
+        )
+        if kind == self.spec.kind:
+            self.declared = changed
+
+    def restore_template(self, source: Object, manager: str = _GITOPS_MANAGER) -> None:
+        """Replace the pod template with that of an earlier version of the workload."""
+
+        def restore(old: Object) -> Object:
+            new: Object = copy_json(old)
+            get_template(new).update(copy_json(get_template(source)))
+            return new
+
+        if self.read() and get_template(self.read()) != get_template(source):
+            spec = self.spec
+            self.declared = self.world.api.change(KINDS[spec.kind], spec.namespace, spec.name, restore, manager=manager)
+
+    def select_behaviour(self, context: Context) -> Behaviour:
+        """Return a process's behaviour. A process keeps the configuration that it started with."""
+        behaviour = build_healthy_behaviour(context)
+        if context.container != get_container(self.original)["name"]:
+            return behaviour
+        key = uid_of(context.pod), context.restarts
+        context = self._processes[key][0] if key in self._processes else context
+        self._processes[key] = context, self._list_active_effects(context)
+        for effect in self._processes[key][1]:
+            behaviour = replace(behaviour, **effect.symptom)
+        return behaviour
+
+    def refresh(self) -> None:
+        """Update the running processes whose effects have started or ended."""
+        for pod, container in self.running:
+            context, active = self._processes[uid_of(pod), container.restarts]
+            if active != self._list_active_effects(context):
+                container.reconsider()
+
+    def _list_active_effects(self, context: Context) -> list[Effect]:
+        return [effect for effect in self.effects if effect.applies(context)]
+
+    def count_serving(self) -> int:
+        """Count the ready pods that are not about to crash."""
+        return sum(is_ready(pod) and _is_serving(container) for pod, container in self.running)
+
+    def count_endpoints(self) -> int:
+        """Count the serving pods that callers can reach through the Service."""
+        selector = dig(self.read("Service"), "spec", "selector") or {}
+        return self.count_serving() if selector.items() <= labels_of(get_template(self.original)).items() else 0
+
+    def is_healthy(self) -> bool:
+        """Return True if every desired pod serves without degradation, or if the last finished Job succeeded."""
+        workload = self.read()
+        if not workload:
+            return False
+        if self.spec.kind in BATCH_KINDS:
+            jobs = [workload, *owned_by(self.world.api.store.scan(kinds.JOB, self.spec.namespace), workload)]
+            results = [result for job in jobs if (result := condition(job, "Complete") or condition(job, "Failed"))]
+            return not results or bool(
+                max(results, key=lambda entry: entry["lastTransitionTime"])["type"] == "Complete"
+            )
+        status = workload.get("status") or {}
+        desired = workload["spec"].get("replicas", status.get("desiredNumberScheduled"))
+        updated = status.get("updatedReplicas", status.get("updatedNumberScheduled", 0))
+        return bool(desired == updated == status.get("replicas", desired) == self.count_serving()) and not any(
+            _is_degraded(container) for _, container in self.running
+        )
+
+
+def _is_serving(container: Container) -> bool:
+    behaviour = container.behaviour
+    fits = behaviour.memory_bytes < (container.limit("memory") or float("inf"))
+    return fits and behaviour.exit_after is None and behaviour.answering is None
+
+
+def _is_degraded(container: Container) -> bool:
+    behaviour = container.behaviour
+    leaks = behaviour.memory_growth or (behaviour.database and behaviour.database.leaked_per_second)
+    return bool(leaks) or container.is_disk_full or container.cpu_demand > container.cores
