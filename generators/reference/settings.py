@@ -13,8 +13,8 @@ from generators.reference.commands import leaves
 from incident_commander import settings
 from incident_commander.settings import PREFIX, Address, Settings
 
-_SETTING_DOCSTRING = re.compile(r"(?P<name>[A-Z][A-Z_]+): (?P<text>.*)", re.DOTALL)
-_FROM_ENVIRONMENT = re.compile(rf"\[{PREFIX}(?P<name>[A-Z_]+)")
+_SETTING_DOCSTRING = re.compile(r"(?P<name>[A-Z][A-Z0-9_]+): (?P<text>.*)", re.DOTALL)
+_FROM_ENVIRONMENT = re.compile(rf"\[{PREFIX}(?P<name>[A-Z0-9_]+)")
 _DEFAULTS = {
     "GATEWAY_AUTHENTICATION": "`TokenReview`",
     "IDENTITY": "the hostname",

@@ -68,6 +68,11 @@ class Settings:
     """PROMETHEUS_HEADERS: Comma-separated request headers, such as ``X-Scope-OrgID=team-a`` for a Mimir tenant."""
     prometheus_headers_file: Path | None = None
     """PROMETHEUS_HEADERS_FILE: File with sensitive headers, one ``Name: value`` per line, read on each request."""
+    prometheus_sigv4_region: str | None = field(default=None, kw_only=True)
+    """PROMETHEUS_SIGV4_REGION: The AWS Region of an Amazon Managed Prometheus workspace.
+
+    If set, requests to the workspace and its Alertmanager are signed with the default AWS credentials.
+    """
     prometheus_shared: bool = True
     """PROMETHEUS_SHARED: Filter every query by CLUSTER_LABELS.
 

@@ -28,6 +28,15 @@ class PrometheusAccess:
     headers_file: Path | None = None
     ca: str = ""
     """Inline PEM alternative to ``ca_file``, for callers that read a Secret."""
+    sigv4_region: str | None = None
+    """The AWS Region for which clients sign each request, or None to send it unsigned."""
+
+    def __post_init__(self) -> None:
+        setting = f"{PREFIX}PROMETHEUS_SIGV4_REGION"
+        if self.sigv4_region and not re.fullmatch(r"[a-z]+(-[a-z]+)+-[0-9]+", self.sigv4_region):
+            raise ConfigurationError(f"{setting} is {self.sigv4_region!r}; it must be a Region such as eu-central-1")
+        if self.sigv4_region and self.token_file:
+            raise ConfigurationError(f"{setting} and {PREFIX}PROMETHEUS_TOKEN_FILE are both set; set one of them")
 
     @classmethod
     def of(cls, settings: Settings) -> PrometheusAccess:
@@ -37,6 +46,7 @@ class PrometheusAccess:
             settings.prometheus_ca_file,
             settings.prometheus_headers,
             settings.prometheus_headers_file,
+            sigv4_region=settings.prometheus_sigv4_region,
         )
 
     def read_headers(self) -> dict[str, str]:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
+import re
 from collections.abc import Sequence
 from typing import Any
 
 from incident_commander.adapters.http_body import body_of
+from incident_commander.adapters.prometheus.sigv4 import sign_request
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.errors import ConfigurationError, Unavailable
+from incident_commander.errors import ConfigurationError, MetricsUnavailable, Unavailable
 from incident_commander.evidence import fields
 from incident_commander.intake.bounds import bounded_maps, sanitize_text
 from incident_commander.intake.fingerprint import fingerprint
@@ -17,23 +20,25 @@ from incident_commander.intake.target import TARGET_LABELS
 
 _MAX_RESPONSE_BYTES = 16 * 1024 * 1024
 _TIMEOUT_SECONDS = 10.0
+_WORKSPACE_PATH = re.compile(r"/workspaces/[^/]+/alertmanager/?")
 
 
-async def active_alerts(url: str) -> list[dict[str, Any]]:
+async def active_alerts(url: str, sigv4_region: str | None = None) -> list[dict[str, Any]]:
     """Fetch the active alerts, excluding silenced and inhibited ones.
 
+    With ``sigv4_region``, the request is signed if the URL belongs to an Amazon Managed Prometheus workspace.
     Raises ``ConfigurationError`` for an invalid URL and ``Unavailable`` for other failures.
     """
-    return await _get_alerts(url, suppressed=False)
+    return await _get_alerts(url, sigv4_region, suppressed=False)
 
 
-async def fetch_alert_states(url: str) -> dict[str, bool]:
+async def fetch_alert_states(url: str, sigv4_region: str | None = None) -> dict[str, bool]:
     """Return whether each firing alert is silenced, by fingerprint. Raises like ``active_alerts``."""
-    alerts = await _get_alerts(url, suppressed=True)
+    alerts = await _get_alerts(url, sigv4_region, suppressed=True)
     return {fields.text(a, "fingerprint"): bool(fields.mapping(a, "status").get("silencedBy")) for a in alerts}
 
 
-async def _get_alerts(url: str, *, suppressed: bool) -> list[dict[str, Any]]:
+async def _get_alerts(url: str, sigv4_region: str | None, *, suppressed: bool) -> list[dict[str, Any]]:
     import aiohttp
     from yarl import URL
 
@@ -43,14 +48,19 @@ async def _get_alerts(url: str, *, suppressed: bool) -> list[dict[str, Any]]:
     include = str(suppressed).lower()
     endpoint = base / "api/v2/alerts" % {"active": "true", "silenced": include, "inhibited": include}
     timeout = aiohttp.ClientTimeout(total=_TIMEOUT_SECONDS, connect=5)
+    signature: dict[str, str] = {}
     try:
+        if sigv4_region and _WORKSPACE_PATH.fullmatch(base.path):
+            _, signature = await asyncio.to_thread(sign_request, sigv4_region, str(endpoint))
         async with (
             aiohttp.ClientSession(timeout=timeout) as session,
-            session.get(endpoint, proxy=environment_proxy(endpoint)) as response,
+            session.get(
+                endpoint, headers=signature, allow_redirects=not signature, proxy=environment_proxy(endpoint)
+            ) as response,
         ):
             body = await body_of(response, _MAX_RESPONSE_BYTES + 1)
             status = response.status
-    except (aiohttp.ClientError, OSError, TimeoutError) as error:
+    except (aiohttp.ClientError, OSError, TimeoutError, MetricsUnavailable) as error:
         raise Unavailable(f"{base.host}: {type(error).__name__}: {error}") from error
     try:
         alerts = json.loads(body) if status == 200 and len(body) <= _MAX_RESPONSE_BYTES else None

@@ -18,6 +18,7 @@ from yarl import URL
 
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.answers import DENY_PARTIAL_RESPONSE, parse_response
+from incident_commander.adapters.prometheus.sigv4 import sign_request
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence.promql import inject_label_matchers
@@ -126,6 +127,9 @@ class _BoundedTransport(HTTPAdapter):
     def send(self, request: requests.PreparedRequest, *args: Any, **kwargs: Any) -> requests.Response:
         deadline = time.monotonic() + kwargs["timeout"]
         request.headers.update(self._access.read_headers())
+        if region := self._access.sigv4_region:
+            request.url, signature = sign_request(region, str(request.url))
+            request.headers.update(signature)
         body = bytearray()
         with super().send(request, *args, **kwargs) as response:
             if response.is_redirect:

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping
+from urllib.parse import urlencode
 
 import aiohttp
 from yarl import URL
 
 from incident_commander.adapters.prometheus.access import PrometheusAccess
+from incident_commander.adapters.prometheus.sigv4 import FORM_HEADERS, sign_request
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, MetricsUnavailable
 from incident_commander.settings import PREFIX
@@ -52,12 +54,16 @@ class PrometheusHttp:
         if self._login is not None:
             secrets.setdefault("Authorization", self._login)
         url, proxy = self.base / path, self._proxy
+        body = None if form is None else urlencode(form).encode()
         for _ in range(_MAX_REDIRECTS + 1):
+            if region := self._access.sigv4_region:
+                signed_url, signature = await asyncio.to_thread(sign_request, region, str(url), body)
+                url, secrets = URL(signed_url, encoded=True), secrets | signature
             async with self._session.request(
                 "GET" if form is None else "POST",
                 url,
-                data=form,
-                headers={**secrets, "Accept": "application/json"},
+                data=body,
+                headers={**secrets, **(FORM_HEADERS if body else {}), "Accept": "application/json"},
                 proxy=proxy,
                 allow_redirects=False,
             ) as response:

@@ -18,8 +18,8 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Cluster, Object
 from incident_commander.settings import PREFIX
 
-_HEADERS, _HEADERS_FILE, _TOKEN_FILE, _CA_FILE = (
-    f"{PREFIX}PROMETHEUS_{name}" for name in ("HEADERS", "HEADERS_FILE", "TOKEN_FILE", "CA_FILE")
+_HEADERS, _HEADERS_FILE, _TOKEN_FILE, _CA_FILE, _SIGV4_REGION = (
+    f"{PREFIX}PROMETHEUS_{name}" for name in ("HEADERS", "HEADERS_FILE", "TOKEN_FILE", "CA_FILE", "SIGV4_REGION")
 )
 
 
@@ -38,7 +38,8 @@ async def access(
     headers |= _parse_pairs((await content(_HEADERS_FILE)).splitlines(), ":")
     if token := await content(_TOKEN_FILE):
         headers["Authorization"] = f"Bearer {token}"
-    return PrometheusAccess(headers=headers, ca=await content(_CA_FILE))
+    region = find_env_value(deployments, _SIGV4_REGION) if secret else None
+    return PrometheusAccess(headers=headers, ca=await content(_CA_FILE), sigv4_region=region)
 
 
 def access_from_environment() -> PrometheusAccess | None:
@@ -47,7 +48,13 @@ def access_from_environment() -> PrometheusAccess | None:
         Path(name) if (name := os.environ.get(variable)) else None
         for variable in (_TOKEN_FILE, _CA_FILE, _HEADERS_FILE)
     )
-    credentials = PrometheusAccess(token, ca, _parse_pairs(os.environ.get(_HEADERS, "").split(","), "="), file)
+    credentials = PrometheusAccess(
+        token,
+        ca,
+        _parse_pairs(os.environ.get(_HEADERS, "").split(","), "="),
+        file,
+        sigv4_region=os.environ.get(_SIGV4_REGION) or None,
+    )
     return credentials if credentials != PrometheusAccess() else None
 
 

@@ -16,6 +16,7 @@ import yaml
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.answers import explain_partial_response
+from incident_commander.adapters.prometheus.sigv4 import sign_request
 from incident_commander.api import kinds
 from incident_commander.cli.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
 from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
@@ -73,7 +74,8 @@ async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClien
             facts = replace(facts, queries=await read(partial(_count_operator_queries, cluster, web, wanted.namespace)))
     alertmanager_url: str | Unread | None = wanted.alertmanager_url
     source = "from --alertmanager-url"
-    if alertmanager_url is None and url is not None:
+    # Amazon Managed Prometheus does not serve the discovery API.
+    if alertmanager_url is None and url is not None and not (login and login.sigv4_region):
         source = "discovered from Prometheus"
         alertmanager_url = await read(partial(_discover_alertmanager, web, url, login))
     if isinstance(alertmanager_url, Unread):
@@ -92,9 +94,13 @@ async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClien
 
 
 async def _get_json(web: ServiceClient, url: str, login: PrometheusAccess | None = None) -> Any:
+    hint = f": set {_TOKEN_FILE}" if "/api/v1/" in url else ""
+    if login is not None and login.sigv4_region:
+        url, signature = await asyncio.to_thread(sign_request, login.sigv4_region, url)
+        login = replace(login, headers={**login.headers, **signature})
+        hint = ": your AWS credentials need aps:QueryMetrics on the workspace"
     response = await web.get(url, login)
     if response.status in (401, 403):
-        hint = f": set {_TOKEN_FILE}" if "/api/v1/" in url else ""
         raise IncidentCommanderError(f"{url.partition('/api/')[0]} requires authentication ({response.status}){hint}")
     try:
         return json.loads(response.body)

@@ -82,10 +82,12 @@ class ActiveAlerts:
 
 async def alerts_of(addresses: Addresses, *namespaces: str) -> ActiveAlerts:
     """Fetch the active alerts that are in these namespaces or have none. Failures are returned as gaps."""
+    from incident_commander.settings import PREFIX
+
     if not addresses.alertmanager:
         return ActiveAlerts(None, (), ("alerts: no Alertmanager is configured",))
     try:
-        alerts = await active_alerts(addresses.alertmanager)
+        alerts = await active_alerts(addresses.alertmanager, os.environ.get(f"{PREFIX}PROMETHEUS_SIGV4_REGION"))
     except Unavailable as error:
         return ActiveAlerts(None, (), (f"alerts: {error}",))
     relevant = [alert for alert in alerts if _get_namespace(alert) in (None, *namespaces)]
