@@ -12,6 +12,7 @@ from typing import Any
 
 from incident_commander.adapters.options import address, require_installed
 from incident_commander.adapters.proxy import environment_proxy
+from incident_commander.adapters.telemetry.tracing import trace_call
 from incident_commander.errors import ConfigurationError, IncidentCommanderError
 from incident_commander.ports import Options
 
@@ -80,7 +81,10 @@ async def request(
 
     ``read`` consumes a streaming response in the request's thread.
     """
-    return await asyncio.to_thread(_request, options, service, region, operation, arguments, seconds, read, attempts)
+    with trace_call(f"aws {service} {operation}", {"cloud.region": region}):
+        return await asyncio.to_thread(
+            _request, options, service, region, operation, arguments, seconds, read, attempts
+        )
 
 
 def _request(

@@ -9,6 +9,7 @@ import os
 import signal
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from contextlib import AbstractContextManager
 from functools import partial
 from types import MappingProxyType
 from typing import Any
@@ -31,11 +32,13 @@ from incident_commander.adapters.kubernetes.transport import Identity, Transport
 from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
 from incident_commander.adapters.telemetry.gauges import IncidentGauges
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander.adapters.telemetry.tracing import get_tracer, trace_incident
 from incident_commander.errors import BackgroundTaskExited
 from incident_commander.gateway.health import HealthServer
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.open_incidents import OpenIncidents
 from incident_commander.runtime.predicates import Interest
+from incident_commander.runtime.tracing import IncidentTraces
 from incident_commander.runtime.watcher import Listener, Subscriber, watch
 from incident_commander.runtime.workqueue import Key, Reconcile, WorkQueue
 from incident_commander.settings import Settings
@@ -78,7 +81,8 @@ class Process:
         self._subscribers_by_lease: dict[str, list[Subscriber]] = {}
         """Subscribers by Lease name."""
         self._open_incidents: OpenIncidents | None = None
-        self._listeners: list[Listener] = []
+        self._traces = IncidentTraces(self._is_coordinating)
+        self._listeners: list[Listener] = [self._traces] if get_tracer() else []
         self._only_open = True
         self._leases: list[LeaseHold] = []
         self._services: list[Callable[[], Coroutine[Any, Any, None]]] = []
@@ -145,8 +149,16 @@ class Process:
                 start_read_snapshot(cached)
             return await reconcile(namespace, name)
 
+        def open_span(key: Key) -> AbstractContextManager[None]:
+            incident = self._traces.find(key.namespace, key.name)
+            return trace_incident(f"reconcile {component}", incident if incident and lease.held() else None)
+
         queue = WorkQueue(
-            component, reconcile_if_leader, workers=workers * self.settings.workers, telemetry=self.telemetry
+            component,
+            reconcile_if_leader,
+            workers=workers * self.settings.workers,
+            telemetry=self.telemetry,
+            open_span=open_span,
         )
         self.telemetry.works(component, queue)
         subscriber = Subscriber(queue, interest, keeps=looks_once)
@@ -260,6 +272,9 @@ class Process:
         if held:
             for subscriber in self._subscribers_by_lease.get(component, []):
                 subscriber.look_again()
+
+    def _is_coordinating(self) -> bool:
+        return any(lease.name == "coordinator" and lease.held() for lease in self._leases)
 
     def _check_liveness(self) -> str:
         stuck = [s.queue.component for s in self._subscribers if s.queue.busiest_seconds() > STUCK_SECONDS]

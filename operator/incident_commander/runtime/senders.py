@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import cast
 
+from incident_commander.adapters.telemetry.tracing import trace_call
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Destination, File, Notice, TakesFiles
 from incident_commander.runtime.destinations import MAX_DESTINATIONS, read_destinations
@@ -50,14 +51,16 @@ class _Sender:
             self.is_valid = True
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
-        self.validate()
-        return await self.destination.send(replace(notice, cluster=self.cluster), key, thread)
+        with trace_call(f"notify {self.entry.driver.name}", {"notification.event": notice.event}):
+            self.validate()
+            return await self.destination.send(replace(notice, cluster=self.cluster), key, thread)
 
 
 class _FileSender(_Sender):
     async def attach(self, file: File, notice: Notice, key: str, thread: str) -> None:
-        self.validate()
-        await cast("TakesFiles", self.destination).attach(file, replace(notice, cluster=self.cluster), key, thread)
+        with trace_call(f"attach {self.entry.driver.name}", {"notification.event": notice.event}):
+            self.validate()
+            await cast("TakesFiles", self.destination).attach(file, replace(notice, cluster=self.cluster), key, thread)
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,11 +10,13 @@ from __future__ import annotations
 import asyncio
 import random
 from collections.abc import Awaitable, Callable
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 
 import structlog
 
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
+from incident_commander.adapters.telemetry.tracing import record_span_error
 from incident_commander.errors import ClusterError, Throttled
 
 _log = structlog.get_logger("incident_commander.operators.workqueue")
@@ -64,6 +66,7 @@ class WorkQueue:
         backoff: Backoff = Backoff(),
         telemetry: PrometheusTelemetry | None = None,
         jitter: Callable[[], float] = random.random,
+        open_span: Callable[[Key], AbstractContextManager[object]] = nullcontext,
     ) -> None:
         self.component = component
         self._reconcile = reconcile
@@ -71,6 +74,7 @@ class WorkQueue:
         self._backoff = backoff
         self._telemetry = telemetry
         self._jitter = jitter
+        self._open_span = open_span
         self._due: asyncio.Queue[Key | None] = asyncio.Queue()
         self._waiting: dict[Key, float] = {}
         self._working: dict[Key, float] = {}
@@ -158,7 +162,7 @@ class WorkQueue:
     async def _reconcile_once(self, key: Key) -> None:
         """Run one reconcile in a separate task, so that its exception can be inspected without stopping the worker."""
         started = _now()
-        with structlog.contextvars.bound_contextvars(component=self.component, incident=str(key)):
+        with structlog.contextvars.bound_contextvars(component=self.component, incident=str(key)), self._open_span(key):
             task = asyncio.ensure_future(self._reconcile(key.namespace, key.name))
             try:
                 await asyncio.wait({task})
@@ -181,6 +185,7 @@ class WorkQueue:
             if requeue_after is not None:
                 self._requeue(key, requeue_after)
             return "Done"
+        record_span_error(error)
         failures = self._failures[key] = self._failures.get(key, 0) + 1
         delay = self._backoff.delay(failures, self._jitter())
         if isinstance(error, Throttled):

@@ -6,6 +6,7 @@ import abc
 import time
 from dataclasses import dataclass, replace
 
+from incident_commander.adapters.telemetry.tracing import set_span_attributes, trace_call
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Options, Price, Question, Reply
 
@@ -51,6 +52,20 @@ class PricedModel(abc.ABC):
 
         If the provider reports no usage, the cost is based on the question's input tokens and output limit.
         """
+        operation = "embeddings" if self.embeds else "chat"
+        attributes = {
+            "gen_ai.operation.name": operation,
+            "gen_ai.request.model": self.model,
+            "model.task": question.task,
+        }
+        with trace_call(f"{operation} {self.model}", attributes):
+            reply = await self._request_reply(question)
+            set_span_attributes(
+                {"gen_ai.usage.input_tokens": reply.input_tokens, "gen_ai.usage.output_tokens": reply.output_tokens}
+            )
+            return reply
+
+    async def _request_reply(self, question: Question) -> Reply:
         began = time.monotonic()
         question = replace(
             question, seconds=self._seconds or question.seconds, max_tokens=question.max_tokens + self.reasoning_tokens

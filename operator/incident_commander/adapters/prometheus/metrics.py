@@ -13,6 +13,7 @@ import structlog
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.answers import DENY_PARTIAL_RESPONSE, parse_response, parse_result
 from incident_commander.adapters.prometheus.transport import PrometheusHttp
+from incident_commander.adapters.telemetry.tracing import trace_call
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.ports import Query, Series
@@ -78,7 +79,8 @@ class PrometheusMetrics:
         clock = asyncio.get_running_loop().time
         started, succeeded = clock(), False
         try:
-            series = await self._run_query(query, endpoint, times)
+            with trace_call(f"prometheus {endpoint}", {"prometheus.query.name": query.name}):
+                series = await self._run_query(query, endpoint, times)
             succeeded = True
             return series
         finally:

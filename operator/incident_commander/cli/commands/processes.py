@@ -30,6 +30,8 @@ class Parts:
     add: Callable[[Process], None]
     settings: Mapping[str, Any] = field(default_factory=dict)
     impersonate: bool = False
+    service: str = ""
+    """The service name in traces. Defaults to the command's name."""
 
 
 def run(
@@ -52,7 +54,7 @@ def run(
         )
     from incident_commander.runtime.components import add_everything
 
-    return Parts(add_everything, {"keys_dir": keys_dir}, impersonate)
+    return Parts(add_everything, {"keys_dir": keys_dir}, impersonate, "all-in-one")
 
 
 def coordinator() -> Parts:
@@ -96,7 +98,11 @@ def agent(
     """Run one agent."""
     from incident_commander.runtime.components import add_one_agent
 
-    return Parts(lambda process: add_one_agent(process, role), {"agent_name": name, "key_file": key_file})
+    return Parts(
+        lambda process: add_one_agent(process, role),
+        {"agent_name": name, "key_file": key_file},
+        service=f"agent-{role}",
+    )
 
 
 def _text_option(help_text: str) -> Any:
@@ -127,7 +133,7 @@ def _as_process_command(command: Callable[..., Parts], *without: str) -> Callabl
     def serve(**given: Any) -> None:
         parts = command(**{name: given.pop(name) for name in command_parameters})
         try:
-            _serve(parts, _load_settings({**given, **parts.settings}))
+            _serve(parts, _load_settings({**given, **parts.settings}), parts.service or command.__name__)
         except (ConfigurationError, BackgroundTaskExited) as error:
             typer.echo(f"incident-commander: {error}", err=True)
             sys.exit(2 if isinstance(error, ConfigurationError) else 1)
@@ -154,23 +160,27 @@ def _load_settings(options: Mapping[str, Any]) -> Settings:
     return replace(settings, **overrides)
 
 
-def _serve(parts: Parts, settings: Settings) -> None:
+def _serve(parts: Parts, settings: Settings, service: str) -> None:
     """Connect to the API server and run the operator components in ``parts`` until the process stops."""
     import asyncio
 
     from incident_commander.adapters.kubernetes.transport import Transport
+    from incident_commander.adapters.telemetry.tracing import get_tracer
     from incident_commander.runtime.log_setup import configure
     from incident_commander.runtime.process import Process
+    from incident_commander.runtime.tracing import TracedTransport, configure_tracing
 
     configure(settings.log_level)
 
     async def main() -> None:
-        transport = await Transport.connect(settings.kubeconfig, settings.context)
+        transport_class = TracedTransport if get_tracer() else Transport
+        transport = await transport_class.connect(settings.kubeconfig, settings.context)
         process = Process(settings, transport, impersonate=parts.impersonate)
         parts.add(process)
         await process.run()
 
-    asyncio.run(main())
+    with configure_tracing(os.environ, service, settings.identity):
+        asyncio.run(main())
 
 
 app = group()

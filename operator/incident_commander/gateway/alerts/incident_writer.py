@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import random
+import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
 from incident_commander import errors
+from incident_commander.adapters.telemetry.tracing import IncidentRef, trace_incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.names import FIELD_MANAGER_GATEWAY
 from incident_commander.gateway.alerts import request_log
@@ -163,6 +165,7 @@ class Committer:
 
     async def _patch(self, lane: Lane, patch: Patch, batch: Batch, home: StoredIncident | None) -> None:
         batch.written = True
+        start_ns = time.time_ns()
         stored = await self._cluster.patch(
             INCIDENT,
             patch.known.namespace,
@@ -172,7 +175,8 @@ class Committer:
             field_manager=FIELD_MANAGER_GATEWAY,
         )
         known = known_incident(stored)
-        request_log.log_updated(known.key, lane, batch.news(patch.fates), patch.fates.values())
+        with trace_incident("add alerts", IncidentRef.from_object(stored), start_ns):
+            request_log.log_updated(known.key, lane, batch.news(patch.fates), patch.fates.values())
         batch.settle(patch.fates, known.key)
         self._incidents.stored(lane, known)
         if home is not None and known.key == home.key:
@@ -180,9 +184,11 @@ class Committer:
 
     async def _create(self, lane: Lane, create: Create, batch: Batch) -> None:
         batch.written = True
+        start_ns = time.time_ns()
         stored = await self._cluster.create(INCIDENT, lane.namespace, create.body, field_manager=FIELD_MANAGER_GATEWAY)
         known = known_incident(stored)
-        request_log.log_created(known.key, lane, batch.news(create.fates), create.fates.values())
+        with trace_incident("create incident", IncidentRef.from_object(stored), start_ns):
+            request_log.log_created(known.key, lane, batch.news(create.fates), create.fates.values())
         batch.settle(create.fates, known.key)
         batch.truncated.clear()
         self._incidents.stored(lane, known)
