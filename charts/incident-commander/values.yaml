@@ -37,6 +37,25 @@ prometheus:
     key: headers
   # -- Filter queries by clusterLabels. Set to false if Prometheus serves only this cluster and uses them only as external labels.
   shared: true
+  sigv4:
+    # -- AWS Region of an Amazon Managed Prometheus workspace. If set, queries are signed with each pod's IAM role; see docs/aws.md.
+    region: ""
+
+tracing:
+  # -- OTLP/HTTP endpoint for traces, for example http://otel-collector.monitoring:4318; see docs/tracing.md. If empty, tracing is off.
+  endpoint: ""
+  # -- Fraction of Incidents to trace, from 0 to 1.
+  sampleRatio: 1
+  headersSecret:
+    # -- Existing Secret with request headers for the endpoint, as name=value,name=value. Optional.
+    name: ""
+    # -- Key within the Secret.
+    key: headers
+  caSecret:
+    # -- Existing Secret with the endpoint's private CA (PEM). If empty, the public CAs are trusted.
+    name: ""
+    # -- Key within the Secret.
+    key: ca.crt
 
 # -- Log level: debug, info, warning or error.
 logLevel: info
@@ -403,6 +422,8 @@ networkPolicies:
   auditTo: []
   # -- Ports of audit sinks.
   auditPorts: [443, 5432]
+  # -- NetworkPolicyPeers for egress to the port in tracing.endpoint. Empty allows all destinations.
+  tracingTo: []
   # -- Additional egress rules for all pods.
   extraEgress: []
 

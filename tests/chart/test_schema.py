@@ -105,7 +105,7 @@ class TestWhatCannotBeMeantTogether:
             "actions.DeletePod=false",
         ]
         texts = [template("--set", ",".join([*everything, f"allInOne.enabled={one}"])) for one in ("true", "false")]
-        found = {name for text in texts for name in re.findall(r"\bINCIDENT_COMMANDER_[A-Z_]+", text)}
+        found = {name for text in texts for name in re.findall(r"\bINCIDENT_COMMANDER_[A-Z0-9_]+", text)}
         assert len(found) > 10
         for name in found:
             said = self.refused(f"extraEnv.{name}=x")

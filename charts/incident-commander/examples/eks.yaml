@@ -1,5 +1,5 @@
 # EKS overlay (-f production.yaml -f eks.yaml). AWS is optional; use this file for integrations such as an image in ECR or
-# Amazon Managed Prometheus behind a proxy.
+# Amazon Managed Prometheus. deploy/terraform creates the AWS resources and their values.
 #
 # EKS Pod Identity needs no annotation: associate a role with the ServiceAccount, for example
 #     aws eks create-pod-identity-association --cluster-name CLUSTER --namespace incident-commander \
@@ -8,7 +8,7 @@
 image:
   repository: 111122223333.dkr.ecr.eu-central-1.amazonaws.com/incident-commander
 imagePullSecrets: []
-# The coordinator is the only component that calls AWS (Bedrock, SNS, SES, audit sinks); see docs/aws.md. When one of
+# The coordinator calls Bedrock, SNS, SES and the audit sinks; see docs/aws.md. When one of
 # these is configured, its NetworkPolicy also allows the EKS Pod Identity agent.
 coordinator:
   serviceAccountAnnotations:

@@ -6,6 +6,7 @@ component names the Deployment, its pods and its ServiceAccount; settings are it
 {{- $root := .root -}}
 {{- $replicas := .settings.replicas | default 1 | int -}}
 {{- $prometheus := include "incident-commander.prometheusParts" . | fromYaml -}}
+{{- $tracing := include "incident-commander.tracingParts" . | fromYaml -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -72,7 +73,7 @@ spec:
           args: [{{ join ", " .args }}]
           env:
             {{- include "incident-commander.env" $root | nindent 12 }}
-            {{- range concat $prometheus.env (.env | default list) }}
+            {{- range concat $prometheus.env ($tracing.env | default list) (.env | default list) }}
             - {{ toYaml . | nindent 14 | trim }}
             {{- end }}
           ports:
@@ -101,13 +102,13 @@ spec:
             {{- toYaml .settings.resources | nindent 12 }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
-            {{- range concat $prometheus.mounts (.mounts | default list) }}
+            {{- range concat $prometheus.mounts ($tracing.mounts | default list) (.mounts | default list) }}
             - {{ toYaml . | nindent 14 | trim }}
             {{- end }}
       volumes:
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}
-        {{- range concat $prometheus.volumes (.volumes | default list) }}
+        {{- range concat $prometheus.volumes ($tracing.volumes | default list) (.volumes | default list) }}
         - {{ toYaml . | nindent 10 | trim }}
         {{- end }}
 {{- end }}
@@ -199,6 +200,9 @@ securityContext:
 {{- with $headers -}}
 {{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_PROMETHEUS_HEADERS" "value" (join "," .))) -}}
 {{- end -}}
+{{- with (.sigv4).region -}}
+{{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_PROMETHEUS_SIGV4_REGION" "value" .)) -}}
+{{- end -}}
 {{- if not .shared -}}
 {{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_PROMETHEUS_SHARED" "value" "false")) -}}
 {{- end -}}
@@ -215,6 +219,32 @@ securityContext:
 {{- end -}}
 {{- end -}}
 {{- toYaml $found -}}
+{{- end }}
+
+{{/* Map of env, volumes and mounts for components that export traces; empty for others. Arguments: {root, component}. */}}
+{{- define "incident-commander.tracingParts" -}}
+{{- $tracing := .root.Values.tracing | default dict -}}
+{{- if and $tracing.endpoint (not (has .component (list "console" "scanner"))) -}}
+env:
+  - {name: OTEL_EXPORTER_OTLP_ENDPOINT, value: {{ $tracing.endpoint | quote }}}
+  - {name: OTEL_TRACES_SAMPLER, value: parentbased_traceidratio}
+  - {name: OTEL_TRACES_SAMPLER_ARG, value: {{ dig "sampleRatio" 1 $tracing | quote }}}
+  {{- if ($tracing.headersSecret).name }}
+  - name: OTEL_EXPORTER_OTLP_HEADERS
+    valueFrom: {secretKeyRef: {{ toJson $tracing.headersSecret }}}
+  {{- end }}
+  {{- if ($tracing.caSecret).name }}
+  - {name: OTEL_EXPORTER_OTLP_CERTIFICATE, value: /var/run/incident-commander/tracing-ca/value}
+volumes:
+  - name: tracing-ca
+    secret:
+      secretName: {{ $tracing.caSecret.name | quote }}
+      defaultMode: 0440
+      items: [{key: {{ $tracing.caSecret.key | quote }}, path: value}]
+mounts:
+  - {name: tracing-ca, mountPath: /var/run/incident-commander/tracing-ca, readOnly: true}
+  {{- end }}
+{{- end -}}
 {{- end }}
 
 {{/* Name of the gateway's TLS Secret; empty if TLS is disabled. */}}

@@ -27,9 +27,19 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_PROMETHEUS_HEADERS" "prometheus.headers"
   "INCIDENT_COMMANDER_PROMETHEUS_HEADERS_FILE" "prometheus.headersSecret"
   "INCIDENT_COMMANDER_PROMETHEUS_SHARED" "prometheus.shared"
+  "INCIDENT_COMMANDER_PROMETHEUS_SIGV4_REGION" "prometheus.sigv4.region"
   "INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE" "prometheus.tokenSecret"
   "INCIDENT_COMMANDER_PROMETHEUS_URL" "prometheus.url"
 -}}
+{{- if (.Values.tracing).endpoint -}}
+{{- $set = merge $set (dict
+  "OTEL_EXPORTER_OTLP_CERTIFICATE" "tracing.caSecret"
+  "OTEL_EXPORTER_OTLP_ENDPOINT" "tracing.endpoint"
+  "OTEL_EXPORTER_OTLP_HEADERS" "tracing.headersSecret"
+  "OTEL_TRACES_SAMPLER" "tracing.sampleRatio"
+  "OTEL_TRACES_SAMPLER_ARG" "tracing.sampleRatio"
+) -}}
+{{- end -}}
 {{- range $name, $_ := .Values.extraEnv -}}
 {{- if and ($.Values.console).enabled (regexMatch "^INCIDENT_COMMANDER_CONSOLE_(AUTH|URL|SESSION_|OIDC_|IMPERSONATE_)" $name) -}}
 {{- fail (printf "extraEnv.%s: the chart sets this variable itself; use the console values" $name) -}}
@@ -45,6 +55,9 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- end -}}
 {{- end -}}
 {{- with .Values.prometheus -}}
+{{- if and (.sigv4).region (or .tokenSecret.name (not (hasPrefix "https://" .url))) -}}
+{{- fail "prometheus.sigv4.region is set; set prometheus.url to the workspace's https:// URL and leave prometheus.tokenSecret empty" -}}
+{{- end -}}
 {{- range $value, $name := dict "tokenSecret" .tokenSecret.name "caSecret" .caSecret.name "headersSecret" .headersSecret.name -}}
 {{- if and $name (not $.Values.prometheus.url) -}}
 {{- fail (printf "prometheus.%s.name is set and prometheus.url is not; set the URL" $value) -}}

@@ -4,6 +4,13 @@
 {{- $defaults := dict "https://" "443" "postgres://" "5432" "postgresql://" "5432" -}}
 {{- regexFind ":[0-9]+$" $authority | trimPrefix ":" | default (get $defaults (regexFind "^[a-z]+://" (lower .))) | default "80" -}}
 {{- end -}}
+{{- define "incident-commander.podIdentityEgress" -}}
+# Without static credentials, AWS clients get theirs from the EKS Pod Identity agent on the node.
+- ports: [{port: 80, protocol: TCP}]
+  to:
+    - ipBlock: {cidr: 169.254.170.23/32}
+    - ipBlock: {cidr: "fd00:ec2::23/128"}
+{{- end -}}
 {{- with .Values.networkPolicies }}
 {{- if .enabled }}
 # Baseline for all pods: allow metrics scrapes and egress to DNS and the API server. The policies below add to it.
@@ -161,6 +168,33 @@ spec:
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- if ($.Values.prometheus.sigv4).region }}
+    {{- include "incident-commander.podIdentityEgress" . | nindent 4 }}
+    {{- end }}
+{{- if ($.Values.tracing).endpoint }}
+---
+# Egress to the OpenTelemetry collector.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: tracing
+  namespace: {{ $.Release.Namespace }}
+  labels:
+    {{- include "incident-commander.labels" $ | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "incident-commander.selector" $ | nindent 6 }}
+    matchExpressions:
+      - {key: app.kubernetes.io/component, operator: NotIn, values: [console, scanner, setup, test]}
+  policyTypes: [Egress]
+  egress:
+    - ports: [{port: {{ include "incident-commander.urlPort" $.Values.tracing.endpoint }}, protocol: TCP}]
+      {{- with .tracingTo }}
+      to:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+{{- end }}
 {{- with .prometheusIngress }}
 {{- if .namespace }}
 ---
@@ -232,11 +266,7 @@ spec:
     {{- if and (has .type (list "bedrock" "bedrock-agent" "bedrock-embeddings" "dynamodb" "kinesis" "q-business" "s3" "ses" "sns")) (not .credentialsFile) }}{{ $_ := set $role "needed" true }}{{ end }}
     {{- end }}
     {{- if $role.needed }}
-    # Without static credentials, AWS clients get theirs from the EKS Pod Identity agent on the node.
-    - ports: [{port: 80, protocol: TCP}]
-      to:
-        - ipBlock: {cidr: 169.254.170.23/32}
-        - ipBlock: {cidr: "fd00:ec2::23/128"}
+    {{- include "incident-commander.podIdentityEgress" . | nindent 4 }}
     {{- end }}
 {{- end }}
 {{- end }}
