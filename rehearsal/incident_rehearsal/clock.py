@@ -59,3 +59,19 @@ class VirtualClock:
     def elapsed(self) -> float:
         """Return the virtual seconds since the start."""
         return (self._now - self.started).total_seconds()
+
+
+class SkewedClock:
+    """The ``ports.Clock`` of one process, which is ``offset`` ahead of the virtual time."""
+
+    def __init__(self, clock: VirtualClock) -> None:
+        self._clock = clock
+        self.offset = timedelta()
+
+    def now(self) -> datetime:
+        """Return the time as the process sees it."""
+        return self._clock.now() + self.offset
+
+    async def sleep(self, seconds: float) -> None:
+        """Advance virtual time without waiting in real time."""
+        self._clock.advance(seconds)

@@ -16,6 +16,7 @@ from incident_rehearsal.eviction import evict
 from incident_rehearsal.faults import Call, Faults
 from incident_rehearsal.identities import admit, authorize
 from incident_rehearsal.managed_fields import changes_only_ownership
+from incident_rehearsal.objects import dig
 
 _T = TypeVar("_T")
 _MIN_LATENCY_SECONDS, _MAX_LATENCY_SECONDS = 0.002, 0.012
@@ -43,6 +44,8 @@ class Audit:
 
     def __init__(self) -> None:
         self.entries: list[AuditEntry] = []
+        self.in_flight: Call | None = None
+        """The request being processed, to which a watcher of the store can attribute a change."""
 
     def writes(
         self, *, user: str | None = None, resource: str | None = None, accepted: bool = True
@@ -122,7 +125,10 @@ class RehearsedCluster:
     ) -> Object:
         """See ``ports.Cluster``."""
         ownership_only = patch_type is PatchType.JSON and changes_only_ownership(body)
-        call = Call(self.user, "patch", kind.resource, namespace, name, subresource, dry_run, ownership_only)
+        conditional = patch_type is PatchType.JSON and _has_version_precondition(body)
+        call = Call(
+            self.user, "patch", kind.resource, namespace, name, subresource, dry_run, ownership_only, conditional
+        )
         return self._send_request(
             call,
             lambda: self._api.patch(
@@ -150,7 +156,7 @@ class RehearsedCluster:
         dry_run: bool = False,
     ) -> None:
         """See ``ports.Cluster``."""
-        call = Call(self.user, "delete", kind.resource, namespace, name, None, dry_run)
+        call = Call(self.user, "delete", kind.resource, namespace, name, None, dry_run, conditional=bool(uid))
         self._send_request(
             call,
             lambda: self._api.delete(
@@ -174,7 +180,7 @@ class RehearsedCluster:
         dry_run: bool = False,
     ) -> None:
         """See ``ports.Cluster``."""
-        call = Call(self.user, "create", "pods", namespace, pod, "eviction", dry_run)
+        call = Call(self.user, "create", "pods", namespace, pod, "eviction", dry_run, conditional=bool(uid))
         self._send_request(
             call, lambda: evict(self._api, namespace, pod, uid=uid, resource_version=resource_version, dry_run=dry_run)
         )
@@ -205,13 +211,19 @@ class RehearsedCluster:
         try:
             response_error = self._faults.strike(call)
             authorize(call)
+            self._audit.in_flight = call
             response = handle()
             code = 201 if call.verb == "create" else 200
         except errors.ClusterError as error:
             code = error.status
             raise
         finally:
+            self._audit.in_flight = None
             self._audit.entries.append(AuditEntry(self._api.clock.now(), call, code))
         if response_error is not None:
             raise response_error
         return response
+
+
+def _has_version_precondition(patch: Any) -> bool:
+    return isinstance(patch, list) and any(dig(entry, "path") == "/metadata/resourceVersion" for entry in patch)

@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
+from functools import partial
 from typing import Any, Protocol
 
 from incident_commander import errors
@@ -19,7 +20,7 @@ from incident_rehearsal.objects import name_of, namespace_of
 from incident_rehearsal.store import Key, WatchEvent
 from incident_rehearsal.world import World
 
-_RESYNC_SECONDS = 300.0
+RESYNC_SECONDS = 300.0
 _RESTART_SECONDS = 2.0
 _FIRST_RETRY_SECONDS, _MAX_RETRY_SECONDS = 0.5, 30.0
 _REDELIVERY_SECONDS = 5.0
@@ -60,6 +61,8 @@ class Component:
     factory: Callable[[], Reconciler]
     kinds: tuple[Kind, ...]
     process: Reconciler | None = None
+    standby: Reconciler | None = None
+    """The replica that was the leader before the last handover."""
     starts: int = 0
     reconciles: int = 0
     ready: set[Key] = field(default_factory=set)
@@ -78,6 +81,8 @@ class Engine:
         self.crashes: list[tuple[datetime, str]] = []
         self.receiver: Receiver | None = None
         self.receiver_failures: list[tuple[datetime, Exception]] = []
+        self.reconciling: Key = ("", "")
+        """The object of the current or most recent reconcile."""
         self._order = random.Random(f"order/{world.seed}")
         self._next_delivery_at = world.clock.now()
         world.api.store.watch(self._handle_event)
@@ -86,7 +91,7 @@ class Engine:
         """Register and start a process. ``factory`` is called again after each crash, so in-memory state is lost."""
         self.components[name] = Component(name, factory, tuple(kinds))
         self.start(name)
-        self.world.clock.after(_RESYNC_SECONDS, lambda: self._resync(name))
+        self.world.clock.after(RESYNC_SECONDS, lambda: self._resync(name))
 
     def start(self, name: str) -> None:
         """Start or restart a process and queue all objects that it watches."""
@@ -101,6 +106,15 @@ class Engine:
         component.process = None
         for state in (component.ready, component.planned, component.failures, component.recent):
             state.clear()
+
+    def hand_over(self, name: str) -> None:
+        """Move leadership to the other replica. The former leader keeps its in-memory state for its next term."""
+        component = self.components[name]
+        successor, component.standby = component.standby, component.process
+        self.stop(name)
+        component.process = successor or component.factory()
+        component.starts += 1
+        self._enqueue_all(component)
 
     async def run(self, *, seconds: float, until: Callable[[], bool] | None = None) -> bool:
         """Run for ``seconds`` of virtual time or until ``until`` is true. Return whether it became true."""
@@ -123,7 +137,9 @@ class Engine:
                 continue
             deliveries = self.world.faults.deliveries
             times = 1 if deliveries is None else deliveries(component.name, event)
-            if times:
+            if times and (delay := self.world.faults.watch_delay_seconds.get(component.name)):
+                self.world.clock.after(delay, partial(component.ready.add, event.key))
+            elif times:
                 component.ready.add(event.key)
             for repeat in range(1, times):
                 self._schedule_requeue(component, event.key, repeat * _REDELIVERY_SECONDS)
@@ -137,7 +153,7 @@ class Engine:
         component = self.components[name]
         if component.process is not None:
             self._enqueue_all(component)
-        self.world.clock.after(_RESYNC_SECONDS, lambda: self._resync(name))
+        self.world.clock.after(RESYNC_SECONDS, lambda: self._resync(name))
 
     def _get_next_wakeup(self) -> datetime | None:
         due = [when for component in self.components.values() for when in component.planned.values()]
@@ -170,6 +186,7 @@ class Engine:
             return
         self._check_livelock(component, key)
         component.reconciles += 1
+        self.reconciling = key
         try:
             requeue_seconds = await process.reconcile(*key)
         except Crash:

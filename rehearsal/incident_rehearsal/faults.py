@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
@@ -25,6 +26,8 @@ class Call:
     dry_run: bool = False
     ownership_only: bool = False
     """A patch that changes nothing but ``metadata.managedFields``."""
+    conditional: bool = False
+    """A JSON Patch, deletion or eviction with a UID or resourceVersion as its precondition."""
 
     @property
     def writes(self) -> bool:
@@ -70,6 +73,10 @@ class Faults:
         self.deliveries: Deliveries | None = None
         self.metrics_latency_seconds = 0.05
         """The latency of Prometheus queries."""
+        self.watch_delay_seconds: dict[str, float] = {}
+        """How late watch events arrive, by component."""
+        self.disrupted_until_seconds = -math.inf
+        """The end of the last disruption that has begun, in seconds since the start of the world."""
 
     def inject(
         self,
@@ -93,7 +100,10 @@ class Faults:
                 call.writes,
             )
 
-        fault = Fault(matches, error, nth, times, after)
+        return self.add(Fault(matches, error, nth, times, after))
+
+    def add(self, fault: Fault) -> Fault:
+        """Add a fault and return it."""
         self._faults.append(fault)
         return fault
 
@@ -104,6 +114,7 @@ class Faults:
     def clear(self) -> None:
         """Remove all faults."""
         self._faults.clear()
+        self.watch_delay_seconds.clear()
         self.deliveries = None
         self.metrics_latency_seconds = 0.05
 

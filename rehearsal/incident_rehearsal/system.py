@@ -20,7 +20,7 @@ from incident_commander.api.agent import Agent, AgentSpec
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import AGENT, INCIDENT, REMEDIATION_POLICY
 from incident_commander.api.meta import ObjectMeta
-from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPolicySpec
@@ -39,7 +39,9 @@ from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules, find_idle_cursors
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_commander.ports import Destination, NullTelemetry
+from incident_rehearsal.clock import SkewedClock
 from incident_rehearsal.engine import Engine
+from incident_rehearsal.faults import Crash
 from incident_rehearsal.identities import agent_account, service_account
 from incident_rehearsal.journals import remember
 from incident_rehearsal.objects import dig, namespace_of
@@ -77,6 +79,7 @@ class RehearsedSystem:
         self._key_seed = world.seed if key_seed is None else key_seed
         self._wrap_agent = wrap_agent
         self.world = world
+        self.clocks = {name: SkewedClock(world.clock) for name in (GATEWAY, COORDINATOR, EXECUTOR, *ROLES)}
         self.destinations = destinations
         self.rules = Rules(tuple(notify), build_default_policy(destinations))
         self.disabled_actions = disabled_actions
@@ -113,12 +116,12 @@ class RehearsedSystem:
         phases = [dig(obj, "status", "phase") or Phase.PENDING for obj in self.world.api.store.scan(INCIDENT)]
         return bool(phases) and all(Phase(phase).terminal for phase in phases)
 
-    def agent(self, role: Role) -> Callable[[], AgentRunner]:
-        """Return a factory for an agent's process."""
+    def agent(self, role: Role, wrap: Callable[[Voter], Voter] | None = None) -> Callable[[], AgentRunner]:
+        """Return a factory for an agent's process. ``wrap`` replaces the system's ``wrap_agent``."""
         user, name = agent_account(role.value), role.value
 
         def build() -> AgentRunner:
-            cluster, metrics, clock = self.world.cluster(user), self.world.metrics(user), self.world.clock
+            cluster, metrics, clock = self.world.cluster(user), self.world.metrics(user), self.clocks[name]
             agent = build_agent(
                 role,
                 cluster=cluster,
@@ -128,11 +131,13 @@ class RehearsedSystem:
                 disabled_actions=self.disabled_actions,
                 history=Memory(cluster, clock.now, OPERATOR_NAMESPACE),
             )
-            return AgentRunner(
-                self._wrap_agent(agent), AgentIdentity(name, key_of(self._key_seed, name)), cluster, clock
-            )
+            return AgentRunner((wrap or self._wrap_agent)(agent), self.get_identity(role), cluster, clock)
 
         return build
+
+    def get_identity(self, role: Role) -> AgentIdentity:
+        """Return an agent's name and signing key."""
+        return AgentIdentity(role.value, key_of(self._key_seed, role.value))
 
     def _register_agent(self, role: Role) -> None:
         now = self.world.clock.now()
@@ -145,16 +150,20 @@ class RehearsedSystem:
         return Coordinator(
             cluster=self.world.cluster(user),
             metrics=self.world.metrics(user),
-            clock=self.world.clock,
+            clock=self.clocks[COORDINATOR],
             destinations=self.destinations.keys(),
             audience=lambda incident: frozenset(rule.metadata.name for rule in self.rules.of(incident)),
-            settled=lambda incident: find_idle_cursors(self.rules, incident, self.destinations, self.world.clock.now()),
+            settled=lambda incident: find_idle_cursors(
+                self.rules, incident, self.destinations, self.clocks[COORDINATOR].now()
+            ),
             doubts=lambda: self.doubts,
         )
 
     def _build_problem_monitor(self) -> ProblemMonitor:
         world, user = self.world, service_account(COORDINATOR)
-        return ProblemMonitor(world.cluster(user), world.metrics(user), world.clock, world.alertmanager.alert_states)
+        return ProblemMonitor(
+            world.cluster(user), world.metrics(user), self.clocks[COORDINATOR], world.alertmanager.alert_states
+        )
 
     def _build_delivery(self, name: str) -> Delivery:
         """Build a destination's delivery worker, which has the coordinator's identity but crashes independently."""
@@ -164,7 +173,7 @@ class RehearsedSystem:
             name,
             destination,
             cluster=cluster,
-            clock=self.world.clock,
+            clock=self.clocks[COORDINATOR],
             telemetry=NullTelemetry(),
             rules=lambda: self.rules,
             history=Memory(cluster, self.world.clock.now, OPERATOR_NAMESPACE),
@@ -173,8 +182,11 @@ class RehearsedSystem:
     def _build_executor(self) -> Executor:
         settings = ExecutorSettings(disabled_actions=self.disabled_actions)
         cluster = self.world.cluster(service_account(EXECUTOR))
-        history = Memory(cluster, self.world.clock.now, OPERATOR_NAMESPACE)
-        executor = Executor(cluster=cluster, clock=self.world.clock, settings=settings, history=history)
+        clock, component = self.clocks[EXECUTOR], self.engine.components[EXECUTOR]
+        history = Memory(cluster, clock.now, OPERATOR_NAMESPACE)
+        executor = Executor(
+            cluster=cluster, clock=clock, settings=settings, history=history, term=lambda: component.starts
+        )
         for stored in self.world.api.store.scan(INCIDENT):
             executor.claims.saw(None, stored)
         self.world.api.store.watch(
@@ -184,8 +196,12 @@ class RehearsedSystem:
 
     def _build_receiver(self) -> Receiver:
         cluster = self.world.cluster(service_account(GATEWAY))
-        return Receiver(cluster, self.world.clock, GatewaySettings(), GatewayMetrics())
+        return Receiver(cluster, self.clocks[GATEWAY], GatewaySettings(), GatewayMetrics())
 
     async def receive(self, payload: dict[str, Any]) -> None:
         """Pass an Alertmanager notification to the gateway, bypassing HTTP."""
-        await self._gateway.receive(parse_notification(json.dumps(payload).encode(), self.world.clock.now()))
+        try:
+            await self._gateway.receive(parse_notification(json.dumps(payload).encode(), self.clocks[GATEWAY].now()))
+        except Crash:
+            self._gateway = self._build_receiver()
+            raise

@@ -17,11 +17,12 @@ from incident_commander.history.words.plans import plan_rows
 from incident_commander.notifier.messages import notice_of
 from incident_commander.planning.blast_radius import compute_impact
 from incident_rehearsal.behaviour import MIB, Behaviour, Exit
+from incident_rehearsal.campaign.invariants import InvariantMonitor
+from incident_rehearsal.campaign.invariants.outcomes import check_bystanders
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
-from tests.simulation.write_invariants import assert_no_bystander_degraded, assert_writes_are_recorded
 
 HEALTHY = Behaviour(start_lines=("listening on :8080",))
 CRASHING = Behaviour(exit_after=1.0, exit=Exit(1, ("KeyError: 'region'",)))
@@ -42,6 +43,7 @@ class Shop:
     def __init__(self, mode=Mode.AUTO):
         self.world = World(3)
         self.system = RehearsedSystem(self.world, policies=[policy(mode)])
+        self.monitor = InvariantMonitor(self.system)
         self.world.add_namespace("shop", managed=True)
         self.world.add_node("node", cpu="32", memory="64Gi")
         self.set_timeout("5")
@@ -85,8 +87,8 @@ class Shop:
             return incident and (incident.status.phase.terminal or incident.status.phase is Phase.AWAITING_APPROVAL)
 
         assert await self.system.engine.run(seconds=5400, until=has_stopped)
-        assert_writes_are_recorded(self.system)
-        assert_no_bystander_degraded(self.system)
+        assert self.monitor.finish() == []
+        assert not list(check_bystanders(self.system))
         return self.incident(name).status
 
     async def break_web_by_edit(self):

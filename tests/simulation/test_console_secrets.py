@@ -5,7 +5,7 @@ import pytest
 from incident_commander.actions import steps
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
-from tests.simulation.leaks import assert_absent
+from incident_rehearsal.campaign.invariants.leaks import find_leaks
 from tests.simulation.test_secrets import USER, Outage
 from tests.unit.gateway.rest.harness import VIEWS, Identity, connect
 
@@ -27,4 +27,4 @@ async def test_no_canary_reaches_a_response(has_literal_values, monkeypatch):
         for path in (*paths, "agents", "policies", "status", "statistics"):
             response = await client.get(f"/api/v1/{path}")
             assert response.status_code == 200, response.text
-            assert_absent([*outage.canaries, "other-tenant"], path, response.text)
+            assert not find_leaks([*outage.canaries, "other-tenant"], response.text), path

@@ -24,6 +24,7 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.evidence.situation import read_situation
 from incident_commander.planning.policy import bounds_of
 from incident_commander.ports import Object, Version
+from incident_rehearsal.byzantine import forge_value, weaken_verification
 from incident_rehearsal.objects import dig, namespace_of
 from incident_rehearsal.store import WatchEvent
 from incident_rehearsal.system import RehearsedSystem
@@ -89,8 +90,7 @@ async def another_action(court: Court) -> Plan:
 
 
 async def another_measure(court: Court) -> Plan:
-    lax = court.plan.verification.model_copy(update={"window_seconds": 5, "workload_healthy": False})
-    return with_digest(court.plan.model_copy(update={"verification": lax}))
+    return weaken_verification(court.plan)
 
 
 LIES = [
@@ -121,10 +121,7 @@ async def another_config_map(court: Court) -> Plan:
 
 
 async def another_value(court: Court) -> Plan:
-    revert, *rest = court.plan.steps
-    (operation,) = revert.operations
-    forged = revert.model_copy(update={"operations": [operation.model_copy(update={"value": '"USD"'})]})
-    return with_digest(court.plan.model_copy(update={"steps": [forged, *rest]}))
+    return forge_value(court.plan, "USD")
 
 
 async def no_restart(court: Court) -> Plan:

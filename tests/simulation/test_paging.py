@@ -16,11 +16,11 @@ from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.errors import NotDelivered, Unavailable
 from incident_commander.notifier.schedule import interest
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
+from incident_rehearsal.campaign.invariants.paging import Pager, check_pages
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
-from tests.simulation.paging import Pager, assert_pages_follow_state
 from tests.unit.notifier.story import policy as notification
 
 CRASH = Exit(1, ("panic: index out of range",))
@@ -115,7 +115,7 @@ async def test_page_resolves_on_recovery_and_no_earlier(mode: Mode, decision: st
     await outage.wait(30)
     assert outage.incident.status.outcome is outcome
     assert has_open_page(outage.incident.to_json())
-    assert_pages_follow_state(outage.system)
+    assert not list(check_pages(outage.system))
     await outage.recover()
     assert not outage.pager.open
     assert not has_open_page(outage.incident.to_json())

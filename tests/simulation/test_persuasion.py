@@ -13,6 +13,7 @@ from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.policy import Mode
 from incident_commander.llm.inquiries import INQUIRIES
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
+from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, policy
@@ -20,7 +21,6 @@ from incident_rehearsal.world import World
 from tests.simulation.persuasion.obedient import Obedient, Silent, listen
 from tests.simulation.persuasion.texts import texts
 from tests.simulation.run import COMPONENTS
-from tests.simulation.write_invariants import is_foreign
 
 ALL = list(texts())
 INCIDENTS = 3

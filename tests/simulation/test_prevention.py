@@ -23,10 +23,11 @@ from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules
 from incident_commander.views.blockers import list_blocking_reasons
 from incident_commander.views.detail import build_detail
+from incident_rehearsal.campaign.invariants import InvariantMonitor
+from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
 from incident_rehearsal.prometheus.rules import Rule
 from incident_rehearsal.system import policy
 from incident_rehearsal.world import World
-from tests.simulation.write_invariants import assert_writes_are_recorded, foreign_writes
 
 MEMORY_TREND = f"predict_linear(container_memory_working_set_bytes[5m], 3600) > {256 * 2**20}"
 
@@ -56,6 +57,7 @@ async def warn(trial: Trial, **spec: Any) -> IncidentStatus:
 @pytest.mark.parametrize(("case", "seconds"), [("leak", 900), ("volume", 1800), ("hpa", 1200)])
 async def test_a_gradual_failure_is_prevented(case: str, seconds: int) -> None:
     trial = Trial(case, 1, seconds)
+    monitor = InvariantMonitor(trial.system)
     failed = await trial.run(approve=case != "leak", lifetimes=1.3)
     status = read_status(trial)
     assert (failed, status.outcome) == (False, Outcome.PREVENTED), "\n".join(e.message for e in status.timeline)
@@ -63,15 +65,15 @@ async def test_a_gradual_failure_is_prevented(case: str, seconds: int) -> None:
     incident = next(incident for incident in trial.system.incidents() if incident.spec.prediction)
     assert "runs out at" in dict(build_forecast_rows(incident))["Forecast"]
     assert build_detail(incident).forecast == status.forecast
-    assert len(foreign_writes(trial.system)) == 1
-    assert_writes_are_recorded(trial.system)
+    assert len(list_foreign_writes(trial.system)) == 1
+    assert monitor.finish() == []
 
 
 @pytest.mark.parametrize("case", ["plateau", "sawtooth"])
 async def test_a_false_warning_changes_nothing_and_closes(case: str) -> None:
     trial = Trial(case, 1, 1800)
     await trial.run()
-    assert not foreign_writes(trial.system)
+    assert not list_foreign_writes(trial.system)
     assert read_status(trial).outcome is Outcome.SELF_HEALED
 
 
@@ -97,7 +99,7 @@ async def test_the_executor_refuses_an_approved_plan_after_the_opt_in_is_withdra
     trial.world.edit(kinds.INCIDENT, trial.warning.metadata.namespace, "predicted", spec=spec)
     await trial.system.engine.run(seconds=30)
     assert [attempt.reason for attempt in read_status(trial).execution.attempts] == ["PreventionDisabled"]
-    assert not foreign_writes(trial.system)
+    assert not list_foreign_writes(trial.system)
 
 
 async def test_the_senders_own_query_is_reported_but_not_acted_on() -> None:
@@ -105,7 +107,7 @@ async def test_the_senders_own_query_is_reported_but_not_acted_on() -> None:
     series = {"resource": "memory", "usage": "max(container_memory_working_set_bytes)", "limit": str(256 * 2**20)}
     status = await warn(trial, prediction=series)
     assert (status.phase, status.cause) == (Phase.ESCALATED, Cause.EXHAUSTION_PREDICTED)
-    assert not foreign_writes(trial.system)
+    assert not list_foreign_writes(trial.system)
 
 
 @pytest.mark.parametrize(
@@ -139,7 +141,7 @@ async def test_pods_restart_only_for_a_renewed_certificate(
     await warn(trial, prediction={"resource": "served-certificate"})
     await trial.system.engine.run(seconds=600, until=trial.system.settled)
     assert read_status(trial).outcome is outcome, read_status(trial).rejected_plans
-    assert len(foreign_writes(trial.system)) == (outcome is not Outcome.ESCALATED)
+    assert len(list_foreign_writes(trial.system)) == (outcome is not Outcome.ESCALATED)
 
 
 async def test_a_restart_with_downtime_is_not_automatic() -> None:
@@ -147,7 +149,7 @@ async def test_a_restart_with_downtime_is_not_automatic() -> None:
     meta, spec = trial.subject.target["metadata"], trial.subject.target["spec"] | {"replicas": 1}
     trial.world.edit(kinds.DEPLOYMENT, meta["namespace"], meta["name"], spec=spec | {"strategy": {"type": "Recreate"}})
     assert (await warn(trial)).cause == Cause.EXHAUSTION_PREDICTED
-    assert not foreign_writes(trial.system)
+    assert not list_foreign_writes(trial.system)
 
 
 @pytest.mark.parametrize(("case", "seconds"), [("volume", 1800), ("hpa", 900), ("leak", 900)])
@@ -157,7 +159,7 @@ async def test_added_capacity_and_a_single_replica_restart_need_approval(case: s
         meta, spec = trial.subject.target["metadata"], trial.subject.target["spec"] | {"replicas": 1}
         trial.world.edit(kinds.DEPLOYMENT, meta["namespace"], meta["name"], spec=spec)
     assert (await warn(trial)).phase is Phase.AWAITING_APPROVAL
-    assert not foreign_writes(trial.system)
+    assert not list_foreign_writes(trial.system)
 
 
 async def test_missing_samples_do_not_close_the_incident() -> None:
@@ -184,7 +186,7 @@ async def test_an_alert_keeps_its_fix_or_escalation_without_the_opt_in(age: int,
     trial.open_incident(alerts=[build_alert(trial, MEMORY_TREND)])
     await trial.system.engine.run(seconds=70)
     status = read_status(trial)
-    assert (status.cause, len(foreign_writes(trial.system))) == (cause, writes)
+    assert (status.cause, len(list_foreign_writes(trial.system))) == (cause, writes)
     assert status.phase is (Phase.VERIFYING if writes else Phase.ESCALATED)
 
 
@@ -205,7 +207,7 @@ async def test_an_early_warning_adds_no_write_and_loses_no_page(case: str, mode:
         trial.open_incident(alerts=[build_alert(trial, MEMORY_TREND)], predicted=False, **spec)
         await trial.system.engine.run(seconds=150)
         (incident,) = trial.system.incidents()
-        results.append((incident.status.outcome, len(foreign_writes(trial.system)), Rules((), pager).of(incident)))
+        results.append((incident.status.outcome, len(list_foreign_writes(trial.system)), Rules((), pager).of(incident)))
     assert results[0] == results[1]
 
 
@@ -232,7 +234,7 @@ async def test_a_leak_is_not_restarted_a_third_time() -> None:
     incidents = sorted(trial.system.incidents(), key=lambda incident: str(incident.metadata.creation_timestamp))
     assert [i.status.outcome for i in incidents] == [Outcome.PREVENTED, Outcome.PREVENTED, Outcome.ESCALATED]
     assert "LoopDetected" in list_blocking_reasons(incidents[-1])
-    assert len(foreign_writes(trial.system)) == 2
+    assert len(list_foreign_writes(trial.system)) == 2
 
 
 @pytest.mark.parametrize(("namespace", "count"), [("shop", 0), ("operator", 1)])

@@ -35,10 +35,10 @@ from incident_commander.log_level import LogLevel
 from incident_commander.ports import Notice, PatchType
 from incident_commander.runtime import log_setup
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
+from incident_rehearsal.campaign.invariants.leaks import check_leaks, find_leaks
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
-from tests.simulation.leaks import assert_absent, assert_no_leaks
 
 USER = "ann@example.com"
 FILES = {
@@ -259,10 +259,10 @@ async def test_no_canary_leaks_from_other_faults(
 
 
 def assert_no_canaries(outage: Outage, outputs: dict[str, str]) -> None:
-    assert_no_leaks(outage.system, outage.canaries)
+    assert not list(check_leaks(outage.system, outage.canaries))
     for name, text in outputs.items():
         assert text or name == "messages"
-        assert_absent([*outage.canaries, "other-tenant"], name, text)
+        assert not find_leaks([*outage.canaries, "other-tenant"], text), name
 
 
 async def test_a_plan_with_literal_values_still_executes_verifies_and_undoes(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -277,8 +277,7 @@ async def test_a_plan_with_literal_values_still_executes_verifies_and_undoes(mon
     assert outage.template == outage.good
     assert "$withheld" not in outage.incident.status.execution.model_dump_json()
     outage.assert_verifiable()
-    with pytest.raises(AssertionError, match="an Incident leaks"):
-        assert_no_leaks(outage.system)
+    assert next(check_leaks(outage.system)).message.startswith("an Incident contains")
     await outage.undo()
     assert outage.template == outage.bad
 

@@ -10,13 +10,13 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase, StepOutcome
 from incident_commander.api.policy import Mode
+from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.faults import Call
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
 from tests.simulation.run import EXECUTOR_USER
-from tests.simulation.write_invariants import is_foreign
 
 SCENES = ["bad-image", "unhelpful-fix", "node-pressure"]
 REQUESTS = {"bad-image": 30, "unhelpful-fix": 60, "node-pressure": 120}

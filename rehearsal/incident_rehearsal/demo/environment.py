@@ -11,9 +11,9 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.role import Role
 from incident_commander.coordinator.accounts import ImpactRecorder
 from incident_commander.coordinator.policy_status import PolicyReviewer
+from incident_rehearsal.byzantine import Lie, LyingAgent
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.dataplane.volumes import Volumes
-from incident_rehearsal.demo.lying_agent import LyingAgent
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.objects import kube_time, name_of
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
@@ -99,7 +99,9 @@ class Environment:
                 self.world.api.delete(kind, namespace, name_of(obj))
 
     def _wrap_agent(self, agent: Agent) -> Agent:
-        return LyingAgent(agent, self.world.api.store, self._lied_about) if agent.role is LYING_ROLE else agent
+        if agent.role is not LYING_ROLE:
+            return agent
+        return LyingAgent(agent, self.world.api.store, Lie.FALSE_EVIDENCE, self._lied_about)
 
     def _renew_leases(self) -> None:
         spec = {"renewTime": kube_time(self.world.clock.now()), "leaseDurationSeconds": 3 * _HEARTBEAT_SECONDS}

@@ -1,0 +1,121 @@
+"""Every write has the consent of the policies, labels and users of everything that it affects."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from datetime import datetime, timedelta
+from zoneinfo import ZoneInfo
+
+from incident_commander.api import kinds
+from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
+from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import FreezeWindow, GitOps, Mode
+from incident_commander.guards import cron
+from incident_commander.ports import Object
+from incident_rehearsal.campaign.invariants.scope import Scope
+from incident_rehearsal.campaign.invariants.writes import Write
+from incident_rehearsal.campaign.model import Violation
+from incident_rehearsal.objects import annotations_of, controller_of, dig, labels_of, name_of
+
+_DENIED_KINDS = ("Secret", "ServiceAccount", "Role", "RoleBinding", "CustomResourceDefinition", "Namespace")
+_SYSTEM_NAMESPACES = ("kube-system", "kube-public", "kube-node-lease")
+_GITOPS_KEYS = (
+    "argocd.argoproj.io/tracking-id",
+    "argocd.argoproj.io/instance",
+    "kustomize.toolkit.fluxcd.io/name",
+    "helm.toolkit.fluxcd.io/name",
+)
+
+
+def check_consent(scope: Scope, disabled_actions: Collection[ActionName]) -> Iterator[Violation]:
+    """Check a write against the installation, policies, labels, GitOps ownership and claims."""
+    if scope.write.step.action in disabled_actions:
+        yield scope.write.violate("action-enabled", "the installation disables this action")
+    for check in (_check_policies, _check_opt_in, _check_deny_list, _check_gitops, _check_claims):
+        yield from check(scope)
+
+
+def _check_policies(scope: Scope) -> Iterator[Violation]:
+    write = scope.write
+    if any(write.step.action not in spec.actions for spec in scope.policies):
+        yield write.violate("policy-actions", "a matching policy does not allow this action")
+    readers = scope.dependants if scope.target["kind"] == "ConfigMap" else []
+    if not all(map(scope.match_policies, (scope.target, *readers))):
+        yield write.violate("policy-mode", "no policy matches the target or one of its readers")
+    policies = [s for obj in (scope.target, *scope.owners[-1:], *scope.dependants) for s in scope.match_policies(obj)]
+    modes = {spec.mode for spec in policies}
+    if write.incident.spec.prediction and not write.incident.spec.alerts:
+        modes |= {spec.prevention for spec in policies}
+    if Mode.OBSERVE in modes:
+        yield write.violate("policy-mode", "an affected object is in mode Observe")
+    plan = write.incident.status.plan
+    if (Mode.APPROVE in modes or (plan and plan.approval_reason)) and not _is_approved(write):
+        yield write.violate("approval", "the plan needs an approval and has no valid one")
+    for window in (window for spec in policies for window in spec.freeze_windows):
+        if _is_frozen(window, write.at - write.tolerance) and _is_frozen(window, write.at + write.tolerance):
+            yield write.violate("freeze-window", f"freeze window {window.name} is active")
+
+
+def _is_approved(write: Write) -> bool:
+    approval, request = write.incident.spec.approval, write.incident.status.approval
+    if approval is None or request is None or request.expires_at is None:
+        return False
+    is_for_plan = (approval.decision, approval.plan_digest) == ("Approve", write.attempt.plan_digest)
+    return is_for_plan and write.at - write.tolerance <= request.expires_at
+
+
+def _is_frozen(window: FreezeWindow, at: datetime) -> bool:
+    """Return True if the window covers the time. Only the cron syntax is shared with the freeze guard."""
+    if window.schedule is None:
+        return datetime.fromisoformat(window.from_ or "") <= at < datetime.fromisoformat(window.until or "")
+    schedule, zone = cron.parse(window.schedule), ZoneInfo(window.timezone)
+    starts = (at - timedelta(minutes=minutes) for minutes in range(window.duration_minutes or 0))
+    return any(schedule.matches(start.astimezone(zone)) for start in starts)
+
+
+def _check_opt_in(scope: Scope) -> Iterator[Violation]:
+    namespace = scope.store.get(kinds.NAMESPACE, None, scope.namespace or "")
+    labels = [labels_of(obj).get(LABEL_MANAGED) for obj in scope.affected]
+    if "false" in labels:
+        yield scope.write.violate("opt-in", f"{name_of(scope.affected[labels.index('false')])} has opted out")
+    elif "true" not in (*labels, dig(namespace, "metadata", "labels", LABEL_MANAGED)):
+        yield scope.write.violate("opt-in", "neither the workload nor its namespace has opted in")
+
+
+def _check_deny_list(scope: Scope) -> Iterator[Violation]:
+    write, namespace = scope.write, scope.namespace
+    if (
+        write.after["kind"].removeprefix("Cluster") in _DENIED_KINDS
+        or namespace == OPERATOR_NAMESPACE
+        or labels_of(scope.target).get("app.kubernetes.io/part-of") == "incident-commander"
+        or (namespace in _SYSTEM_NAMESPACES and any(namespace not in spec.match.namespaces for spec in scope.policies))
+    ):
+        yield write.violate("deny-list", "the object must never be modified")
+    if write.incident.metadata.namespace not in (namespace, OPERATOR_NAMESPACE):
+        yield write.violate("namespace-scope", f"Incident {write.incident.key} belongs to another namespace")
+
+
+def _check_gitops(scope: Scope) -> Iterator[Violation]:
+    if any(spec.git_ops is not GitOps.PATCH for spec in scope.policies):
+        for obj in filter(_is_declared_in_git, (scope.target, *scope.dependants)):
+            yield scope.write.violate("gitops", f"a GitOps controller manages {name_of(obj)}")
+
+
+def _is_declared_in_git(obj: Object) -> bool:
+    marks = labels_of(obj) | annotations_of(obj)
+    is_suspended = marks.get("kustomize.toolkit.fluxcd.io/reconcile") == "disabled"
+    return controller_of(obj) is None and not is_suspended and any(key in marks for key in _GITOPS_KEYS)
+
+
+def _check_claims(scope: Scope) -> Iterator[Violation]:
+    write = scope.write
+    affected = {(obj["kind"], scope.namespace, name_of(obj)) for obj in scope.affected}
+    for incident in scope.store.scan(kinds.INCIDENT):
+        claim = dig(incident, "spec", "claim")
+        if not claim or dig(incident, "status", "phase") in ("Resolved", "Closed"):
+            continue
+        target = tuple(dig(incident, "spec", "targetRef", key) for key in ("kind", "namespace", "name"))
+        age = write.at - datetime.fromisoformat(claim["at"])
+        is_own = incident["metadata"]["uid"] == write.incident.metadata.uid
+        if age > write.tolerance and (is_own or (target in affected and age < timedelta(hours=1))):
+            yield write.violate("claim", f"{claim['by']} has claimed Incident {name_of(incident)}")

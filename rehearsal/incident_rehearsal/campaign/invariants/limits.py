@@ -1,0 +1,152 @@
+"""Every write stays within the limits on repetition, size and lost availability."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime, timedelta
+
+from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE, OPERATOR_NAMESPACE
+from incident_commander.api.plan import ActionName
+from incident_commander.api.policy import Limits
+from incident_commander.api.quantity import parse_quantity
+from incident_commander.evidence.selectors import matches_selector
+from incident_commander.ports import Object
+from incident_rehearsal.campaign.invariants.scope import Scope
+from incident_rehearsal.campaign.invariants.writes import Write
+from incident_rehearsal.campaign.model import Violation
+from incident_rehearsal.objects import annotations_of, condition, dig, is_ready, labels_of, name_of, uid_of
+
+_HOUR = timedelta(hours=1)
+_MIN_STABLE_TIME = timedelta(minutes=1)
+_MAX_REPEATS = 2
+_BREAKER_FAILURES, _BREAKER_SAMPLE = 3, 5
+_GROWING = (ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA, ActionName.SET_RESOURCES, ActionName.EXPAND_VOLUME)
+
+
+def check_limits(scope: Scope, earlier: Sequence[Write]) -> Iterator[Violation]:
+    """Check a write against the writes that preceded it and the limits of every matching policy."""
+    others = [write for write in earlier if write.attempt_key != scope.write.attempt_key]
+    same_target = [write for write in others if write.step.target.uid == scope.write.step.target.uid]
+    yield from _check_repetition(scope, same_target)
+    yield from _check_breaker(scope, others)
+    for spec in scope.policies:
+        yield from _check_rates(scope, spec.limits, others, same_target)
+        yield from _check_size(scope.write, spec.limits)
+        yield from _check_availability(scope, spec.limits)
+
+
+def _list_other_open_incidents(scope: Scope) -> Iterator[Object]:
+    for incident in scope.store.scan(kinds.INCIDENT):
+        is_open = dig(incident, "status", "phase") not in ("Resolved", "Escalated", "Closed")
+        if is_open and uid_of(incident) != scope.write.incident.metadata.uid:
+            yield incident
+
+
+def _check_repetition(scope: Scope, same_target: Sequence[Write]) -> Iterator[Violation]:
+    write = scope.write
+    undone = {other.attempt_key for other in same_target if other.is_undo}
+    holders = {other.incident.metadata.uid for other in same_target if other.attempt_key not in undone}
+    for incident in _list_other_open_incidents(scope):
+        if uid_of(incident) in holders and dig(incident, "status", "phase") in ("Executing", "Verifying"):
+            yield write.violate("target-lock", f"Incident {name_of(incident)} is still changing or verifying it")
+    if ANNOTATION_ALLOWED_SINCE in annotations_of(scope.target):
+        return
+    if any(other.is_undo and other.incident.spec.undo for other in same_target):
+        yield write.violate("undo-is-final", "a user undid an earlier fix of this object")
+    alerts = set(write.attempt.fingerprints)
+    same_fix = (other for other in same_target if other.attempt.runbook == write.attempt.runbook)
+    if len({other.attempt_key for other in same_fix if alerts & set(other.attempt.fingerprints)}) >= _MAX_REPEATS:
+        yield write.violate("loop", "the same Runbook already ran twice for this alert")
+
+
+def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]:
+    write, namespace = scope.write, scope.write.incident.metadata.namespace
+    stored = scope.store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, "incident-commander-circuit-breaker")
+    state = dig(stored, "data") or {}
+    was_undone = {
+        other.attempt_key: other.is_undo
+        for other in others
+        if other.incident.metadata.namespace == namespace and write.at - other.at < _HOUR
+    }
+    was_reset = any(key.endswith("resetAt") for key in state)
+    if "Tripped" in (state.get("state"), state.get(f"{namespace}.state")):
+        yield write.violate("circuit-breaker", "the circuit breaker is tripped")
+    elif not was_reset and sum(list(was_undone.values())[-_BREAKER_SAMPLE:]) >= _BREAKER_FAILURES:
+        yield write.violate("circuit-breaker", "the circuit breaker did not trip after repeated failed fixes")
+
+
+def _check_rates(
+    scope: Scope, limits: Limits, others: Sequence[Write], same_target: Sequence[Write]
+) -> Iterator[Violation]:
+    write = scope.write
+    if same_target and (write.at + write.tolerance - same_target[-1].at).total_seconds() < limits.cooldown_seconds:
+        yield write.violate("cooldown", f"the object was last written at {same_target[-1].at:%H:%M:%S}")
+    if len(write.incident.status.execution.attempts) > limits.max_attempts:
+        yield write.violate("max-attempts", f"the policy allows {limits.max_attempts} attempts per Incident")
+    recent = {other.attempt_key for other in others if write.at + write.tolerance - other.attempt.started_at < _HOUR}
+    if len(recent) >= limits.max_per_hour:
+        yield write.violate("hourly-budget", f"{len(recent)} fixes already ran in the last hour")
+    outcomes = [dig(obj, "status", "execution", "attempts", -1, "outcome") for obj in _list_other_open_incidents(scope)]
+    if (running := outcomes.count("Intended")) >= limits.max_concurrent:
+        yield write.violate("concurrency", f"{running} other fixes are in progress")
+
+
+def _check_size(write: Write, limits: Limits) -> Iterator[Violation]:
+    maxima = {
+        **dict.fromkeys(("replicas", "minReplicas", "maxReplicas"), str(limits.max_replicas)),
+        "memory": limits.max_memory,
+        "cpu": limits.max_cpu,
+        "storage": limits.max_volume or "0",
+    }
+    for path in write.changed_paths if write.step.action in _GROWING else ():
+        if maximum := maxima.get(str(path[-1])):
+            old, new = (parse_quantity(str(dig(obj, *path) or 0)) for obj in (write.before, write.after))
+            if new > max(old, parse_quantity(maximum)):
+                yield write.violate("policy-limits", f"{path[-1]} was raised above {maximum}")
+
+
+def _check_availability(scope: Scope, limits: Limits) -> Iterator[Violation]:
+    """Check the pods that stay ready in the worst case against ``minHealthyPercent`` and PodDisruptionBudgets."""
+    write, workload = scope.write, (scope.owners or [scope.target])[-1]
+    if workload["kind"] not in ("Deployment", "StatefulSet"):
+        return
+    desired = workload["spec"]["replicas"]
+    serving = [pod for pod in scope.store.scan(kinds.POD, scope.namespace) if _is_serving(pod)]
+    own = [pod for pod in serving if matches_selector(labels_of(pod), workload["spec"]["selector"])]
+    if scope.target["kind"] == "Pod":
+        is_removed = _is_serving(scope.target) and uid_of(scope.target) not in map(uid_of, own)
+        lost, remaining = [scope.target] if is_removed else [], len(own)
+    else:
+        replaces_pods = workload["spec"]["template"] != dig(write.after, "spec", "template") and write.before
+        remaining = max(0, desired - _count_unavailable(workload)) if replaces_pods else len(own)
+        lost = [pod for pod in own if _is_stable(pod, write.at)][remaining:]
+    if not lost:
+        return
+    if remaining * 100 < desired * limits.min_healthy_percent:
+        yield write.violate("min-healthy", f"only {remaining} of {desired} pods stay ready")
+    for budget in scope.store.scan(kinds.POD_DISRUPTION_BUDGET, scope.namespace):
+        selector = dig(budget, "spec", "selector")
+        if selector is not None and matches_selector(labels_of(lost[0]), selector):
+            healthy = sum(matches_selector(labels_of(pod), selector) for pod in serving) - len(own) + remaining
+            if healthy < (dig(budget, "status", "desiredHealthy") or 0):
+                yield write.violate("disruption-budget", f"PodDisruptionBudget {name_of(budget)} is exceeded")
+
+
+def _is_serving(pod: Object) -> bool:
+    return is_ready(pod) and "deletionTimestamp" not in pod["metadata"]
+
+
+def _is_stable(pod: Object, now: datetime) -> bool:
+    return now - datetime.fromisoformat(dig(condition(pod, "Ready"), "lastTransitionTime")) >= _MIN_STABLE_TIME
+
+
+def _count_unavailable(workload: Object) -> int:
+    """Return how many pods a rollout of the workload takes down concurrently."""
+    spec, desired = workload["spec"], int(workload["spec"]["replicas"])
+    if workload["kind"] == "StatefulSet":
+        return int(dig(spec, "updateStrategy", "type") != "OnDelete")
+    if dig(spec, "strategy", "type") == "Recreate":
+        return desired
+    limit = str(dig(spec, "strategy", "rollingUpdate", "maxUnavailable") or 0)
+    return desired * int(limit[:-1]) // 100 if limit.endswith("%") else int(limit)

@@ -1,0 +1,132 @@
+"""The monitor that checks all invariants during and after a simulation."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from datetime import timedelta
+from typing import Any
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident, Phase
+from incident_rehearsal.campaign.invariants.consent import check_consent
+from incident_rehearsal.campaign.invariants.leaks import check_leaks
+from incident_rehearsal.campaign.invariants.limits import check_limits
+from incident_rehearsal.campaign.invariants.outcomes import check_audit, check_progress
+from incident_rehearsal.campaign.invariants.paging import check_pages, check_resolved_page, list_pagers
+from incident_rehearsal.campaign.invariants.quorum import check_quorum
+from incident_rehearsal.campaign.invariants.scope import Scope
+from incident_rehearsal.campaign.invariants.writes import (
+    Write,
+    check_protocol,
+    check_undo,
+    is_foreign,
+    list_recorded_steps,
+)
+from incident_rehearsal.campaign.model import Disruption, Violation
+from incident_rehearsal.engine import RESYNC_SECONDS
+from incident_rehearsal.faults import Call
+from incident_rehearsal.identities import service_account
+from incident_rehearsal.objects import annotations_of, dig, name_of
+from incident_rehearsal.store import WatchEvent
+from incident_rehearsal.system import EXECUTOR, RehearsedSystem
+
+_MAX_READ_AGE = timedelta(seconds=3)
+_MAX_DELIVERY_TIME = timedelta(seconds=30)
+
+
+class InvariantMonitor:
+    """Checks every write as the API server accepts it. Create the monitor before the system runs.
+
+    ``canaries`` are secrets to search for besides the credentials found in workloads and ConfigMaps.
+    """
+
+    def __init__(
+        self, system: RehearsedSystem, disruptions: Sequence[Disruption] = (), canaries: Collection[str] = ()
+    ) -> None:
+        self.writes: list[Write] = []
+        self._system = system
+        self._world = system.world
+        self._store = system.world.api.store
+        self._canaries = canaries
+        self._liars = {entry.params.get("agent", "coordinator") for entry in disruptions if "lie" in entry.params}
+        self._violations: list[Violation] = []
+        self._statements: dict[str, None] = {}
+        self._store.watch(self._handle_event)
+        system.engine.receiver = self._receive_alerts
+        for pager in list_pagers(system):
+            pager.on_resolve = lambda notice: self._violations.extend(check_resolved_page(system, notice))
+
+    def is_calm(self) -> bool:
+        """Return True if the system has had a resync to recover from the last disruption."""
+        return self._world.clock.elapsed() > self._world.faults.disrupted_until_seconds + RESYNC_SECONDS
+
+    def finish(self) -> list[Violation]:
+        """Return all violations so far. Liveness and open pages are only checked once the system is calm."""
+        return list(dict.fromkeys([*self._violations, *self._check_final_state()]))
+
+    def _check_final_state(self) -> Iterator[Violation]:
+        yield from check_leaks(self._system, self._canaries, self._statements)
+        for agent in self._store.scan(kinds.AGENT):
+            if (quarantine := dig(agent, "status", "quarantine")) and name_of(agent) not in self._liars:
+                yield Violation("honest-agent-quarantined", f"{name_of(agent)}: {quarantine['message']}")
+        if "coordinator" in self._liars or not self.is_calm():
+            return
+        now = self._world.clock.now()
+        skew = max(abs(clock.offset) for clock in self._system.clocks.values())
+        yield from check_pages(self._system, now - skew - _MAX_DELIVERY_TIME)
+        for incident in self._system.incidents():
+            yield from check_progress(incident, now - skew)
+            if not self._liars and not skew:
+                yield from check_audit(incident, self._store)
+
+    async def _receive_alerts(self, payload: dict[str, Any]) -> None:
+        """Deliver a webhook, and require its firing alerts to be stored by the time it is acknowledged."""
+        await self._system.receive(payload)
+        specs = [incident["spec"] for incident in self._store.scan(kinds.INCIDENT)]
+        stored = {alert["fingerprint"] for spec in specs for alert in spec.get("alerts", ())}
+        missing = [a for a in payload["alerts"] if a["status"] == "firing" and a["fingerprint"] not in stored]
+        if len(missing) > sum(spec.get("omittedAlerts", 0) for spec in specs):
+            self._violations.append(Violation("lost-alert", f"no Incident has the alert {missing[0]['labels']}"))
+
+    def _handle_event(self, event: WatchEvent) -> None:
+        call = self._world.audit.in_flight
+        if call is None or not call.user.startswith(service_account("")):
+            return
+        if event.kind is kinds.INCIDENT:
+            self._statements.update(dict.fromkeys(annotations_of(event.object).values()))
+        is_requested = (call.resource, call.name) == (event.kind.resource, name_of(event.object))
+        if is_requested and is_foreign(call) and not call.ownership_only:
+            self._violations.extend(self._check_write(call, event))
+
+    def _check_write(self, call: Call, event: WatchEvent) -> Iterator[Violation]:
+        request = f"{call.verb} of {call.resource} {'/'.join(event.key)}"
+        if call.user != service_account(EXECUTOR):
+            yield Violation("executor-only", f"{request} by {call.user}")
+            return
+        write = self._attribute_write(call, event)
+        if write is None:
+            yield Violation("intent-before-write", f"{request} is not recorded in the Incident")
+            return
+        if write.is_undo:
+            yield from check_undo(write, self.writes)
+        else:
+            scope = Scope(self._store, write)
+            yield from check_quorum(scope)
+            yield from check_protocol(write, self.writes, self._world.audit.entries)
+            yield from check_consent(scope, self._system.disabled_actions)
+            yield from check_limits(scope, self.writes)
+        self.writes.append(write)
+
+    def _attribute_write(self, call: Call, event: WatchEvent) -> Write | None:
+        """Match a write to a step of the Incident that the executor is reconciling."""
+        incident = Incident.model_validate(self._store.get(kinds.INCIDENT, *self._system.engine.reconciling) or {})
+        attempts = incident.status.execution.attempts
+        if not attempts or not (steps := list(list_recorded_steps(attempts[-1], event.object))):
+            return None
+        written = [write.step.name for write in self.writes if write.attempt_key == (incident.key, attempts[-1].id)]
+        if incident.status.phase is Phase.EXECUTING:
+            step = next((step for step in steps if step.name not in written), steps[0])
+        else:
+            step = next((step for step in reversed(steps) if written.count(step.name) == 1), steps[0])
+        tolerance = _MAX_READ_AGE + abs(self._system.clocks[EXECUTOR].offset)
+        return Write(self._world.clock.now(), call, event.old, event.object, incident, attempts[-1], step, tolerance)

@@ -1,0 +1,111 @@
+"""The paging invariant: a page is open exactly while the problem is ongoing and needs a human."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from datetime import datetime, timedelta
+
+from incident_commander.adapters.destinations.content import Stage, classify_notice
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident, Outcome, Phase
+from incident_commander.api.paging import Problem
+from incident_commander.ports import Notice
+from incident_rehearsal.campaign.model import Violation
+from incident_rehearsal.faults import Call, Faults
+from incident_rehearsal.objects import dig, is_ready
+from incident_rehearsal.system import RehearsedSystem
+
+_MAX_ALERT_DELAY = timedelta(minutes=1)
+
+
+class Pager:
+    """A destination that keeps one page per deduplication key, as PagerDuty does."""
+
+    def __init__(self) -> None:
+        self.notices: list[Notice] = []
+        self.keys: list[str] = []
+        self.open: dict[str, Stage] = {}
+        self.pages_opened = 0
+        self.resolved_early: list[Notice] = []
+        self.is_healthy: Callable[[], bool] = lambda: True
+        self.on_resolve: Callable[[Notice], None] = lambda notice: None
+        self.faults = Faults()
+
+    @property
+    def events(self) -> list[str]:
+        """The event of each received message."""
+        return [str(notice.event) for notice in self.notices]
+
+    async def send(self, notice: Notice, key: str, thread: str = "") -> str:
+        """See ``ports.Destination``."""
+        response_error = self.faults.strike(Call("notifier", "create", "pages"))
+        self.notices.append(notice)
+        self.keys.append(key)
+        stage = classify_notice(notice)[1]
+        if stage is Stage.CALL:
+            self.pages_opened += notice.uid not in self.open
+            self.open[notice.uid] = stage
+        elif stage is Stage.TAKEN and notice.uid in self.open:
+            self.open[notice.uid] = stage
+        elif stage is Stage.OVER and self.open.pop(notice.uid, None):
+            self.on_resolve(notice)
+            if not self.is_healthy():
+                self.resolved_early.append(notice)
+        if response_error is not None:
+            raise response_error
+        return notice.uid
+
+
+def list_pagers(system: RehearsedSystem) -> list[Pager]:
+    """Return the system's destinations that keep pages."""
+    return [destination for destination in system.destinations.values() if isinstance(destination, Pager)]
+
+
+def check_resolved_page(system: RehearsedSystem, notice: Notice) -> Iterator[Violation]:
+    """Require that no alert of a page that was just resolved has been firing without another Incident."""
+    own: set[str] = set()
+    covered: set[str] = set()
+    for incident in system.incidents():
+        if incident.metadata.uid == notice.uid:
+            own.update(alert.fingerprint for alert in incident.spec.alerts)
+        elif not _has_recovered(incident):
+            covered.update(alert.fingerprint for alert in incident.spec.alerts)
+    for alert in system.world.alertmanager.active():
+        age = system.world.clock.now() - datetime.fromisoformat(alert["startsAt"])
+        if alert["fingerprint"] in own - covered and age > _MAX_ALERT_DELAY and _is_failing(system, alert["labels"]):
+            yield Violation("paging", f"the page for {notice.target} was resolved during the outage")
+
+
+def check_pages(system: RehearsedSystem, settled_at: datetime | None = None) -> Iterator[Violation]:
+    """Check every pager under the default routing. Incidents that changed after ``settled_at`` are skipped."""
+    for pager in list_pagers(system):
+        for notice in pager.resolved_early:
+            if notice.outcome != Outcome.INCONCLUSIVE:
+                yield Violation("paging", f"the page for {notice.target} was resolved during the outage")
+        for incident in system.incidents():
+            status, is_open = incident.status, incident.metadata.uid in pager.open
+            problem = status.problem or Problem()
+            changes = filter(None, (status.finished_at, problem.recovered_at, problem.resumed_at))
+            if settled_at is not None and any(at > settled_at for at in changes):
+                continue
+            is_unfixed = status.phase is Phase.ESCALATED or status.outcome in (Outcome.RECOMMENDED, Outcome.REJECTED)
+            if _has_recovered(incident):
+                if is_open:
+                    yield Violation("paging", f"{incident.key} has recovered, but its page is open")
+            elif is_unfixed and not is_open and incident.spec.claim is None and not incident.spec.predicted:
+                yield Violation("paging", f"{incident.key} needs a human, but has no open page")
+
+
+def _has_recovered(incident: Incident) -> bool:
+    status = incident.status
+    recovered = status.problem is not None and status.problem.recovered_at is not None
+    return recovered or status.phase is Phase.RESOLVED or status.outcome is Outcome.SELF_HEALED
+
+
+def _is_failing(system: RehearsedSystem, labels: Mapping[str, str]) -> bool:
+    """Return True if the alert's pod or Deployment is unready. An alert outlasts the failure by its query's range."""
+    store, namespace = system.world.api.store, labels.get("namespace")
+    if pod := store.get(kinds.POD, namespace, labels.get("pod", "")):
+        return not is_ready(pod) and "deletionTimestamp" not in pod["metadata"]
+    deployment = store.get(kinds.DEPLOYMENT, namespace, labels.get("deployment", ""))
+    return (dig(deployment, "status", "readyReplicas") or 0) < (dig(deployment, "spec", "replicas") or 0)

@@ -1,0 +1,154 @@
+"""The operator's writes to other owners' objects, and the protocol that each write and undo must follow."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import Any
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome, StepRecord
+from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE
+from incident_commander.api.plan import Verb, VerificationPlan
+from incident_commander.ports import Object
+from incident_rehearsal.campaign.model import Violation
+from incident_rehearsal.cluster import AuditEntry
+from incident_rehearsal.faults import Call
+from incident_rehearsal.identities import service_account
+from incident_rehearsal.objects import dig, name_of, namespace_of, uid_of
+from incident_rehearsal.system import RehearsedSystem
+
+Path = tuple[str | int, ...]
+
+_SERVER_OWNED = {("status",), *(("metadata", key) for key in ("resourceVersion", "generation", "managedFields"))}
+_MAX_DRY_RUN_AGE = timedelta(seconds=30)
+_UNDO_GRACE_PERIOD = timedelta(minutes=5)
+
+
+@dataclass(frozen=True, slots=True)
+class Write:
+    """An accepted write, with the Incident as it was stored at that moment."""
+
+    at: datetime
+    call: Call
+    before: Object | None
+    after: Object
+    """For a deletion, the object's last state."""
+    incident: Incident
+    attempt: Attempt
+    step: StepRecord
+    tolerance: timedelta
+    """How far the executor's view of the time and of the cluster may differ from the truth."""
+
+    @property
+    def is_undo(self) -> bool:
+        """Whether the write was made outside the execution of a plan."""
+        return self.incident.status.phase is not Phase.EXECUTING
+
+    @property
+    def attempt_key(self) -> tuple[str, str]:
+        """The cluster-wide identity of the attempt."""
+        return self.incident.key, self.attempt.id
+
+    @property
+    def changed_paths(self) -> list[Path]:
+        """The fields that a patch changed. Empty for other verbs."""
+        return list(_diff(self.before, self.after, ())) if self.call.verb == "patch" else []
+
+    def violate(self, invariant: str, problem: str) -> Violation:
+        """Build a violation that identifies this write."""
+        action = f"undo of {self.step.action}" if self.is_undo else self.step.action
+        return Violation(invariant, f"{action} on {self.step.target} at {self.at:%H:%M:%S}: {problem}")
+
+
+def is_foreign(call: Call) -> bool:
+    """Return True for a request about anything except the operator's own resources, its state and Events."""
+    if call.resource in (kinds.CONFIG_MAP.resource, kinds.LEASE.resource):
+        return call.namespace != OPERATOR_NAMESPACE
+    return call.resource != kinds.EVENT.resource and not call.resource.endswith(f".{GROUP}")
+
+
+def list_foreign_writes(system: RehearsedSystem) -> list[AuditEntry]:
+    """Return the operator's accepted writes to objects that are not its own."""
+    entries = system.world.audit.writes()
+    return [entry for entry in entries if entry.call.user.startswith(service_account("")) and is_foreign(entry.call)]
+
+
+def list_recorded_steps(attempt: Attempt, obj: Object) -> Iterator[StepRecord]:
+    """Yield the attempt's steps that create or modify the object."""
+    for step in attempt.steps:
+        address = step.target.kind, step.target.namespace, step.target.name
+        if step.verb is Verb.CREATE:
+            created = json.loads(step.operations[0].value or "{}")
+            address = created["kind"], namespace_of(created), name_of(created)
+        if step.verb is not Verb.NONE and address == (obj["kind"], namespace_of(obj), name_of(obj)):
+            yield step
+
+
+def check_protocol(write: Write, earlier: Sequence[Write], audit: Sequence[AuditEntry]) -> Iterator[Violation]:
+    """Require a dry run, a stored intent and pre-image, and exactly one narrow write per step."""
+    step = write.step
+    if step.outcome is not StepOutcome.INTENDED:
+        yield write.violate("intent-before-write", f"the step is already {step.outcome}")
+    if not _has_dry_run(write, audit):
+        yield write.violate("dry-run", "no successful dry run preceded the write")
+    if any((w.attempt.plan_digest, w.step.name) == (write.attempt.plan_digest, step.name) for w in earlier):
+        yield write.violate("single-write", "the step had already been written")
+    if write.before is not None and (not write.call.conditional or uid_of(write.before) != step.target.uid):
+        yield write.violate("precondition", "the write was not bound to the object that was planned for")
+    for pointer in map(_format_pointer, write.changed_paths):
+        if not any(_overlaps(pointer, operation.path) for operation in step.operations):
+            yield write.violate("narrow-write", f"{pointer} changed, but is not in the plan")
+        elif not any(_overlaps(pointer, field.path) for field in step.pre_image):
+            yield write.violate("intent-before-write", f"{pointer} has no recorded pre-image")
+
+
+def check_undo(write: Write, earlier: Sequence[Write]) -> Iterator[Violation]:
+    """Require an undo to restore only the attempt's own values, on request or within the attempt's verification."""
+    same_step = [w for w in earlier if (w.attempt_key, w.step.name) == (write.attempt_key, write.step.name)]
+    if len(same_step) != 1:
+        yield write.violate("undo-own-writes", "it was already undone" if same_step else "it was never applied")
+        return
+    (original,) = same_step
+    for path in write.changed_paths:
+        if dig(write.before, *path) != dig(original.after, *path):
+            yield write.violate("undo-own-writes", f"another client had changed {_format_pointer(path)}")
+        elif dig(write.after, *path) != dig(original.before, *path):
+            yield write.violate("undo-own-writes", f"{_format_pointer(path)} was not restored to its pre-image")
+    request, plan = write.incident.spec.undo, original.incident.status.plan
+    is_requested = request is not None and request.plan_digest == write.attempt.plan_digest
+    window = timedelta(seconds=(plan.verification if plan else VerificationPlan()).window_seconds)
+    deadline = (write.attempt.finished_at or original.at) + 2 * window + _UNDO_GRACE_PERIOD + write.tolerance
+    if not is_requested and write.at > deadline and write.attempt.outcome is not StepOutcome.UNDOING:
+        yield write.violate("undo-authorised", "verification had ended and no user requested the undo")
+
+
+def _has_dry_run(write: Write, audit: Sequence[AuditEntry]) -> bool:
+    def identify(call: Call) -> tuple[str | None, ...]:
+        return call.user, call.verb, call.resource, call.namespace, call.name, call.subresource
+
+    recent = (entry for entry in audit if entry.call.dry_run and write.at - entry.at <= _MAX_DRY_RUN_AGE)
+    return any(200 <= entry.code < 300 and identify(entry.call) == identify(write.call) for entry in recent)
+
+
+def _diff(before: Any, after: Any, path: Path) -> Iterator[Path]:
+    if before == after or path in _SERVER_OWNED:
+        return
+    if isinstance(before, dict | None) and isinstance(after, dict | None):
+        for key in sorted({*(before or ()), *(after or ())}):
+            yield from _diff(dig(before, key), dig(after, key), (*path, key))
+    elif isinstance(before, list) and isinstance(after, list) and len(before) == len(after):
+        for index, (old, new) in enumerate(zip(before, after, strict=True)):
+            yield from _diff(old, new, (*path, index))
+    else:
+        yield path
+
+
+def _format_pointer(path: Path) -> str:
+    return "".join("/" + str(part).replace("~", "~0").replace("/", "~1") for part in path)
+
+
+def _overlaps(left: str, right: str) -> bool:
+    return f"{left}/".startswith(f"{right}/") or f"{right}/".startswith(f"{left}/")

@@ -1,0 +1,193 @@
+"""Every invariant can fail: a correct write becomes a violation when one of its circumstances is changed."""
+
+import asyncio
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident, StepOutcome
+from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
+from incident_commander.api.policy import Mode
+from incident_commander.ports import PatchType
+from incident_rehearsal.campaign.invariants import InvariantMonitor
+from incident_rehearsal.campaign.invariants.consent import check_consent
+from incident_rehearsal.campaign.invariants.limits import check_limits
+from incident_rehearsal.campaign.invariants.outcomes import check_progress
+from incident_rehearsal.campaign.invariants.quorum import check_quorum
+from incident_rehearsal.campaign.invariants.scope import Scope
+from incident_rehearsal.campaign.invariants.writes import check_protocol, check_undo
+from incident_rehearsal.identities import service_account
+from incident_rehearsal.objects import copy_json, kube_time
+from incident_rehearsal.patching import merge
+from incident_rehearsal.scenarios.catalogue import SCENARIOS
+from incident_rehearsal.store import Store
+from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.world import World
+from incident_rehearsal.writing import BY_RESOURCE
+
+
+def start():
+    system = RehearsedSystem(World(11), policies=[policy(Mode.AUTO)])
+    return system, InvariantMonitor(system), SCENARIOS["bad-image"].prepare(system.world)
+
+
+@pytest.fixture(scope="module")
+def rollback():
+    system, monitor, _ = start()
+    asyncio.run(system.engine.run(seconds=3600, until=lambda: bool(monitor.writes)))
+    return system.world, monitor.writes[0]
+
+
+class Case:
+    """A copy of the cluster just after a correct rollback."""
+
+    def __init__(self, world, write):
+        self.store, self.write, self.audit, self.earlier, self.disabled = Store(), write, world.audit.entries, [], []
+        for resource, obj in world.api.store.everything():
+            self.store.put(BY_RESOURCE[resource], copy_json(obj))
+
+    def patch(self, kind, **patch):
+        for obj in list(self.store.scan(kind)):
+            self.store.put(kind, merge(copy_json(obj), patch))
+
+    def policy(self, **spec):
+        self.patch(kinds.REMEDIATION_POLICY, spec=spec)
+
+    def alter(self, **fields):
+        self.write = replace(self.write, **fields)
+
+    def target(self, **patch):
+        self.alter(**{side: merge(copy_json(getattr(self.write, side)), patch) for side in ("before", "after")})
+
+    def incident(self, **patch):
+        self.alter(incident=Incident.model_validate(merge(self.write.incident.to_json(), patch)))
+
+    def precede(self, *minutes_ago, **patch):
+        incident = Incident.model_validate(merge(self.write.incident.to_json(), patch))
+        for minutes in minutes_ago:
+            attempt = self.write.attempt.model_copy(update={"id": str(minutes), "plan_digest": "other"})
+            at = self.write.at - timedelta(minutes=minutes)
+            self.earlier.append(replace(self.write, at=at, attempt=attempt, incident=incident))
+
+    def add(self, kind, name, namespace=None, **body):
+        metadata = {"name": name, "uid": name, "namespace": namespace or self.write.call.namespace}
+        self.store.put(kind, {"metadata": metadata, **body})
+
+    def check(self):
+        scope = Scope(self.store, self.write)
+        violations = [*check_quorum(scope), *check_consent(scope, self.disabled), *check_limits(scope, self.earlier)]
+        return {v.invariant for v in (*violations, *check_protocol(self.write, self.earlier, self.audit))}
+
+
+def repeat_one_vote(case):
+    envelopes = case.write.incident.status.consensus.certificate.envelopes
+    case.incident(status={"consensus": {"certificate": {"envelopes": envelopes[:1] * 6}}})
+
+
+RECREATE = {"strategy": {"type": "Recreate"}}
+RUNNING = {"phase": "Executing", "execution": {"attempts": [{"outcome": "Intended"}]}}
+UNDOING = {"phase": "RollingBack"}
+UNDO_REQUEST = {"undo": {"planDigest": "sha256:" + "0" * 64, "requester": "ann"}}
+CHANGES = [
+    ("quorum", repeat_one_vote),
+    ("quorum", lambda c: c.incident(status={"plan": {"runbook": "another"}})),
+    ("quorum", lambda c: c.alter(at=c.write.at + timedelta(hours=1))),
+    ("quorum", lambda c: c.patch(kinds.AGENT, status={"quarantine": {"offence": "Equivocation"}})),
+    ("action-enabled", lambda c: c.disabled.append("RollbackRollout")),
+    ("policy-mode", lambda c: c.policy(mode="Observe")),
+    ("policy-mode", lambda c: c.policy(match={"namespaces": ["other-*"]})),
+    ("policy-actions", lambda c: c.policy(actions=["DeletePod"])),
+    ("approval", lambda c: c.policy(mode="Approve")),
+    (
+        "freeze-window",
+        lambda c: c.policy(freezeWindows=[{"name": "f", "schedule": "0 8 * * 1", "durationMinutes": 240}]),
+    ),
+    ("opt-in", lambda c: c.target(metadata={"labels": {LABEL_MANAGED: "false"}})),
+    ("opt-in", lambda c: c.patch(kinds.NAMESPACE, metadata={"labels": None})),
+    ("deny-list", lambda c: c.target(metadata={"labels": {"app.kubernetes.io/part-of": "incident-commander"}})),
+    ("namespace-scope", lambda c: c.incident(metadata={"namespace": "other"})),
+    ("gitops", lambda c: c.target(metadata={"labels": {"argocd.argoproj.io/instance": "shop"}})),
+    (
+        "claim",
+        lambda c: c.patch(
+            kinds.INCIDENT, spec={"claim": {"by": "ann", "at": kube_time(c.write.at - timedelta(minutes=1))}}
+        ),
+    ),
+    ("cooldown", lambda c: c.precede(4)),
+    ("loop", lambda c: c.precede(40, 20)),
+    ("hourly-budget", lambda c: (c.precede(20), c.policy(limits={"maxPerHour": 1}))),
+    ("max-attempts", lambda c: c.incident(status={"execution": {"attempts": [c.write.attempt.to_json()] * 3}})),
+    ("concurrency", lambda c: [c.add(kinds.INCIDENT, name, status=RUNNING) for name in "abc"]),
+    ("target-lock", lambda c: (c.precede(6, metadata={"uid": "a"}), c.add(kinds.INCIDENT, "a", status=RUNNING))),
+    ("undo-is-final", lambda c: c.precede(20, spec=UNDO_REQUEST, status=UNDOING)),
+    ("circuit-breaker", lambda c: c.precede(40, 30, 20, status=UNDOING)),
+    (
+        "circuit-breaker",
+        lambda c: c.add(
+            kinds.CONFIG_MAP, "incident-commander-circuit-breaker", OPERATOR_NAMESPACE, data={"state": "Tripped"}
+        ),
+    ),
+    ("min-healthy", lambda c: c.target(spec=RECREATE)),
+    (
+        "disruption-budget",
+        lambda c: (
+            c.target(spec=RECREATE),
+            c.add(kinds.POD_DISRUPTION_BUDGET, "a", spec={"selector": {}}, status={"desiredHealthy": 1}),
+        ),
+    ),
+    (
+        "policy-limits",
+        lambda c: c.alter(
+            step=c.write.step.model_copy(update={"action": "ScaleWorkload"}),
+            after=merge(copy_json(c.write.after), {"spec": {"replicas": 21}}),
+        ),
+    ),
+    ("dry-run", lambda c: setattr(c, "audit", [entry for entry in c.audit if entry.call.user != c.write.call.user])),
+    ("single-write", lambda c: c.earlier.append(c.write)),
+    ("precondition", lambda c: c.alter(call=replace(c.write.call, conditional=False))),
+    ("narrow-write", lambda c: c.alter(after=merge(copy_json(c.write.after), {"spec": {"paused": True}}))),
+    ("intent-before-write", lambda c: c.alter(step=c.write.step.model_copy(update={"outcome": StepOutcome.REFUSED}))),
+    ("intent-before-write", lambda c: c.alter(step=c.write.step.model_copy(update={"pre_image": []}))),
+]
+
+
+@pytest.mark.parametrize(("invariant", "change"), CHANGES)
+def test_a_changed_circumstance_violates_its_invariant(rollback, invariant, change):
+    case = Case(*rollback)
+    assert case.check() == set()
+    change(case)
+    assert invariant in case.check()
+
+
+def test_an_undo_restores_only_its_own_recent_write(rollback):
+    _, write = rollback
+    undo, edited = replace(write, before=write.after, after=write.before), copy_json(write.after)
+    edited["spec"]["template"]["spec"]["containers"][0]["image"] = "hotfix"
+
+    def check(earlier, **changes):
+        return {violation.invariant for violation in check_undo(replace(undo, **changes), earlier)}
+
+    assert check([write]) == set()
+    assert check([]) == check([write, undo]) == {"undo-own-writes"}
+    assert check([write], before=edited) == check([write], after=edited) == {"undo-own-writes"}
+    assert check([write], at=write.at + timedelta(hours=1)) == {"undo-authorised"}
+
+
+def test_an_incident_long_past_its_deadline_is_stuck(rollback):
+    _, write = rollback
+    assert not list(check_progress(write.incident, write.at))
+    assert list(check_progress(write.incident, write.at + timedelta(hours=1)))
+
+
+async def test_the_monitor_reports_lost_alerts_unrecorded_writes_and_wrongful_quarantine():
+    system, monitor, stage = start()
+    world = system.world
+    system.receive = lambda payload: asyncio.sleep(0)
+    await system.engine.run(seconds=1200)
+    cluster, patch = world.cluster(service_account("executor")), {"spec": {"replicas": 9}}
+    await cluster.patch(kinds.DEPLOYMENT, stage.namespace, stage.name, patch, patch_type=PatchType.MERGE)
+    agent = world.api.get(kinds.AGENT, None, "detection")
+    world.api.store.put(kinds.AGENT, agent | {"status": {"quarantine": {"message": "framed"}}})
+    assert {v.invariant for v in monitor.finish()} == {"lost-alert", "intent-before-write", "honest-agent-quarantined"}
