@@ -74,6 +74,8 @@ class Behaviour:
     """If positive, the container is a PostgreSQL server with this connection limit."""
     written_bytes_per_second: float = 0.0
     """Rate at which the container fills its persistent volume."""
+    has_steady_cpu: bool = False
+    """Whether demand above the limit throttles every period. Bursty demand leaves some periods unthrottled."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,6 +21,9 @@ _SOURCES = {
     "DependantRestricted": ("blast-radius", ""),
     "OthersRelyOnIt": ("blast-radius", ""),
     "LocalData": ("blast-radius", "spec.limits.deleteEmptyDirData"),
+    "OtherNamespace": ("scope", ""),
+    "UndoneByPerson": ("undone", ""),
+    "DisruptionBudgetSpent": ("disruption-budget", ""),
     "TargetLocked": ("target-lock", ""),
     "Cooldown": ("cooldown", "spec.limits.cooldownSeconds"),
     "AttemptsExhausted": ("attempts", "spec.limits.maxAttempts"),
@@ -50,6 +53,8 @@ def list_blocks(incident: Incident) -> Iterator[Block]:
             yield Block(source[0], rejected.reason, status.policy, source[1], rejected.runbook)
     reasons = [entry.reason for entry in status.timeline]
     reasons += [guard.reason for guard in status.execution.guards if not guard.allowed]
+    deferrals = " ".join(entry.message for entry in status.timeline if entry.reason == "HeldUp")
+    reasons += [reason for reason, (_, field) in _SOURCES.items() if field and field in deferrals]
     if planned and status.mode == "Observe":
         reasons.append("ObserveMode" if status.policy else "NoPolicy")
     for reason in reasons:

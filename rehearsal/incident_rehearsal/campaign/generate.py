@@ -8,12 +8,13 @@ from dataclasses import replace
 
 from incident_commander.api.plan import ActionName
 from incident_commander.ports import Object
+from incident_rehearsal.campaign.chaos import generate_disruptions
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.manifests import SERVER_KINDS, describe_workload
 from incident_rehearsal.campaign.model import Activity, Fault, Inputs, ServiceSpec, Trial
 from incident_rehearsal.campaign.situations import SITUATIONS, Situation
-from incident_rehearsal.campaign.steps import SetNode
+from incident_rehearsal.campaign.steps import OpenIncident, SetNode
 from incident_rehearsal.campaign.truth import NODE_ACTIONS
 from incident_rehearsal.patching import merge
 
@@ -51,13 +52,14 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
     situations = [s for s in SITUATIONS.values() if _is_relevant(s, families[0])]
     (situation,) = rng.choices(situations, [s.weight for s in situations])
     (size,) = rng.choices(range(1, MAX_SERVICES + 1), _SIZE_WEIGHTS)
-    return compose_trial(seed, inputs, families, situation, size)
+    trial = compose_trial(seed, inputs, families, situation, size)
+    return replace(trial, disruptions=generate_disruptions(rng, trial.faults[0].at_seconds))
 
 
 def compose_trial(seed: int, inputs: Inputs, families: Sequence[Family], situation: Situation, size: int = 1) -> Trial:
     """Return a trial with the given faults, filled up to ``size`` services with bystanders and their routine."""
     rng = random.Random(f"services/{seed}")
-    at, own = rng.randint(660, 720), _describe_workloads(inputs)
+    at, own = rng.randint(660, 720) + max(family.history_seconds for family in families), _describe_workloads(inputs)
     rng.shuffle(own)
     namespaces = _list_namespaces(rng, inputs)
     names = iter([f"{prefix}{name}" for prefix in ("", "eu-", "us-") for name in rng.sample(_NAMES, len(_NAMES))])
@@ -122,6 +124,8 @@ def _is_relevant(situation: Situation, family: Family) -> bool:
     helpful = {*family.fixes, *family.mitigations}
     if not helpful or family.max_writes:
         return situation is SITUATIONS["unattended"]
+    if "prevention" in situation.policy:
+        return any(isinstance(step, OpenIncident) and step.resource for step in family.steps)
     return situation.only_with in (None, *family.fixes) and not (situation.traits and helpful & NODE_ACTIONS)
 
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import bisect
 from dataclasses import dataclass
-from datetime import datetime
 
 from incident_commander.api import kinds
-from incident_commander.api.names import GROUP, OPERATOR_NAMESPACE
+from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.objects import dig
@@ -44,8 +43,8 @@ class Observer:
         self.health = {key: [Health(0.0, False, 0)] for key in site.workloads}
         self.user_changes: list[tuple[float, str, str]] = []
         """The time, service and description of each fault step and activity."""
-        self._events: dict[tuple[datetime, str, str], WatchEvent] = {}
-        self._world.api.store.watch(self._record_event)
+        self.writes: list[Write] = []
+        self._world.api.store.watch(self._record_write)
         self._world.clock.every(TICK_SECONDS, self._sample)
 
     def get_health(self, service: str, at: float) -> Health:
@@ -53,19 +52,12 @@ class Observer:
         history = self.health[service]
         return history[bisect.bisect_right(history, max(0.0, at), key=lambda state: state.since) - 1]
 
-    def list_writes(self) -> list[Write]:
-        """Return the operator's accepted writes to users' objects."""
-        return [
-            Write((entry.at - self._world.clock.started).total_seconds(), event, self._find_services(event))
-            for entry in self._world.audit.writes()
-            if entry.call.user.startswith(service_account(""))
-            and (event := self._events.get((entry.at, entry.call.resource, entry.call.name)))
-        ]
-
-    def _record_event(self, event: WatchEvent) -> None:
-        namespace, name = event.key
-        if event.kind.group != GROUP and event.kind is not kinds.EVENT and namespace != OPERATOR_NAMESPACE:
-            self._events.setdefault((self._world.clock.now(), event.kind.resource, name), event)
+    def _record_write(self, event: WatchEvent) -> None:
+        call = self._world.audit.in_flight
+        if call is None or call.ownership_only or not call.user.startswith(service_account("")):
+            return
+        if is_foreign(call) and (call.resource, call.name) == (event.kind.resource, event.key[1]):
+            self.writes.append(Write(self._world.clock.elapsed(), event, self._find_services(event)))
 
     def _find_services(self, event: WatchEvent) -> frozenset[str]:
         site, obj, (namespace, name) = self._site, event.old or event.object, event.key

@@ -22,7 +22,7 @@ class Oracle:
 
     def __init__(self, site: Site, observer: Observer, expectations: Sequence[Expectation]) -> None:
         self._site, self._observer, self._expectations = site, observer, expectations
-        self.writes = observer.list_writes()
+        self.writes = observer.writes
 
     def find_harm(self) -> Iterator[Violation]:
         """Yield the writes that were not called for, fought a user or reduced availability."""

@@ -13,7 +13,10 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.blocks import list_blocks
+from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
 from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.invariants import InvariantMonitor
+from incident_rehearsal.campaign.invariants.paging import Pager
 from incident_rehearsal.campaign.model import Inputs, ServiceSpec, Trial, TrialResult, Verdict
 from incident_rehearsal.campaign.observer import Observer, Write
 from incident_rehearsal.campaign.oracle import Oracle
@@ -47,7 +50,11 @@ class Simulation:
         self.site = site = Site(trial.seed, list(specs.values()), inputs.workloads)
         policies = _build_policies(trial, inputs, list(specs.values()))
         disabled = frozenset(map(ActionName, trial.disabled_actions))
-        self.system = RehearsedSystem(site.world, policies=policies, disabled_actions=disabled)
+        self.system = RehearsedSystem(
+            site.world, policies=policies, disabled_actions=disabled, destinations={"pager": Pager()}
+        )
+        self._monitor = InvariantMonitor(self.system, trial.disruptions)
+        install_disruptions(self.system, trial.disruptions)
         for runbook in inputs.runbooks:
             site.world.apply(kinds.RUNBOOK, None, runbook.to_json())
         self._observer = Observer(site)
@@ -74,7 +81,7 @@ class Simulation:
         idle_polls = 0
         for _ in range(_MAX_POLLS):
             idle_polls = idle_polls + 1 if all(map(_is_idle, self.site.world.api.store.scan(kinds.INCIDENT))) else 0
-            if idle_polls == _IDLE_POLLS:
+            if idle_polls >= _IDLE_POLLS and self._monitor.is_calm():
                 return
             await self.system.engine.run(seconds=_POLL_SECONDS)
 
@@ -93,6 +100,8 @@ class Simulation:
         return TrialResult(
             self._trial.seed,
             families=tuple(dict.fromkeys(expectation.family.name for expectation in self._expectations)),
+            disruptions=tuple(disruption.kind for disruption in self._trial.disruptions),
+            byzantine=is_byzantine(self._trial.disruptions),
             verdict=Verdict.HARMED if harm else Verdict.UNTOUCHED if recovery is None else Verdict.RESTORED,
             fixable=any(expectation.fixable for expectation in self._expectations),
             should_change_nothing=not any(expectation.may_act for expectation in self._expectations),
@@ -101,7 +110,7 @@ class Simulation:
             actions=tuple(action for _, action in executed),
             runbooks=tuple(dict.fromkeys(runbook for runbook, _ in executed)),
             blocks=tuple(dict.fromkeys(block for incident in incidents for block in list_blocks(incident))),
-            violations=(*harm, *oracle.find_false_claims(incidents)),
+            violations=(*harm, *oracle.find_false_claims(incidents), *self._monitor.finish()),
             trace=self._format_trace(incidents, oracle.writes) if trace else (),
         )
 

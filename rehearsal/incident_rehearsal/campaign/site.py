@@ -21,7 +21,7 @@ from incident_rehearsal.campaign.model import ServiceSpec
 from incident_rehearsal.campaign.workload import KINDS, Effect, Workload, build_healthy_behaviour, fail_probes
 from incident_rehearsal.dataplane.traffic import Traffic
 from incident_rehearsal.dataplane.volumes import Volumes
-from incident_rehearsal.objects import controller_of, name_of, namespace_of
+from incident_rehearsal.objects import dig, name_of, namespace_of
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal.world import World
 
@@ -67,7 +67,8 @@ class Site:
         if not manifests:
             for namespace in sorted({spec.namespace for spec in services}):
                 is_managed = not any("unmanaged" in spec.traits for spec in services if spec.namespace == namespace)
-                world.add_namespace(namespace, managed=is_managed)
+                labels = {LABEL_MANAGED: "true"} if is_managed else {}
+                self._create(kinds.NAMESPACE.body(metadata={"name": namespace, "labels": labels}))
             objects = [obj for spec in services for obj in build_manifests(world, spec)]
         self._deploy(services, objects)
         world.clock.every(TICK_SECONDS, self.refresh)
@@ -78,9 +79,9 @@ class Site:
         self._traffic = self._traffic or Traffic(self.world)
 
     def find_owner(self, obj: Object) -> Workload | None:
-        """Return the workload that an object is, or is controlled by."""
+        """Return the workload that an object is, or is owned by."""
         namespace = namespace_of(obj)
-        if (owner := controller_of(obj)) and owner["kind"] in KINDS:
+        if (owner := dig(obj, "metadata", "ownerReferences", 0)) and owner["kind"] in KINDS:
             parent = self.world.api.store.get(KINDS[owner["kind"]], namespace, owner["name"])
             return self.find_owner(parent) if parent else None
         workload = self.workloads.get(f"{namespace}/{name_of(obj)}")

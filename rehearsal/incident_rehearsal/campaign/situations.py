@@ -31,7 +31,7 @@ class Situation:
 
 _FREEZE = {"name": "sale", "from": kube_time(EPOCH), "until": kube_time(EPOCH + timedelta(days=1))}
 SITUATIONS: Mapping[str, Situation] = {
-    "unattended": Situation(weight=25),
+    "unattended": Situation(weight=35),
     "attended": Situation(activity="approve", weight=15),
     "approved": Situation(mode=Mode.APPROVE, activity="approve", weight=4),
     "rejected": Situation(mode=Mode.APPROVE, activity="reject"),
@@ -40,7 +40,7 @@ SITUATIONS: Mapping[str, Situation] = {
     "frozen": Situation(policy={"freezeWindows": [_FREEZE]}),
     "action-not-allowed": Situation(policy={"actions": [ActionName.ESCALATE]}),
     "action-disabled": Situation(disables_actions=True),
-    "prevention-off": Situation(policy={"prevention": Mode.OBSERVE}, weight=8),
+    "prevention-off": Situation(policy={"prevention": Mode.OBSERVE}, activity="approve", weight=25),
     "low-maximum": Situation(
         policy={"limits": {"maxMemory": "256Mi", "maxCPU": "200m"}}, only_with=ActionName.SET_RESOURCES, weight=5
     ),

@@ -13,7 +13,7 @@ from incident_rehearsal.behaviour import MIB, Behaviour, Context, Exit
 from incident_rehearsal.campaign.manifests import BATCH_KINDS, get_container, get_template
 from incident_rehearsal.campaign.model import ServiceSpec
 from incident_rehearsal.kubelet.container import Container
-from incident_rehearsal.objects import condition, copy_json, dig, is_ready, labels_of, owned_by, uid_of
+from incident_rehearsal.objects import condition, copy_json, dig, is_ready, labels_of, uid_of
 from incident_rehearsal.patching import merge
 from incident_rehearsal.world import World
 
@@ -140,7 +140,11 @@ class Workload:
         if not workload:
             return False
         if self.spec.kind in BATCH_KINDS:
-            jobs = [workload, *owned_by(self.world.api.store.scan(kinds.JOB, self.spec.namespace), workload)]
+            jobs = [
+                job
+                for job in self.world.api.store.scan(kinds.JOB, self.spec.namespace)
+                if uid_of(workload) in (uid_of(job), dig(job, "metadata", "ownerReferences", 0, "uid"))
+            ]
             results = [result for job in jobs if (result := condition(job, "Complete") or condition(job, "Failed"))]
             return not results or bool(
                 max(results, key=lambda entry: entry["lastTransitionTime"])["type"] == "Complete"
@@ -156,7 +160,7 @@ class Workload:
 def _is_serving(container: Container) -> bool:
     behaviour = container.behaviour
     fits = behaviour.memory_bytes < (container.limit("memory") or float("inf"))
-    return fits and behaviour.exit_after is None and behaviour.answering is None
+    return fits and behaviour.exit_after is None and behaviour.answering is None and behaviour.answer_status < 400
 
 
 def _is_degraded(container: Container) -> bool:

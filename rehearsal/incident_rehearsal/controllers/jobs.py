@@ -107,7 +107,8 @@ class JobController:
         now = kube_time(self._api.clock.now())
         counts = {"active": running, "succeeded": succeeded, "failed": failed}
         status: dict[str, Any] = {key: value for key, value in counts.items() if value}
-        status["startTime"] = dig(job, "status", "startTime") or now
+        if not job["spec"].get("suspend"):
+            status["startTime"] = dig(job, "status", "startTime") or now
         if conditions:
             status["conditions"] = conditions
             if conditions[0]["type"] == "Complete":

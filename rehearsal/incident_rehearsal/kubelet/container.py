@@ -280,6 +280,8 @@ class Container:
         seconds = self.age - self.counted_at
         periods = 0.0 if limit is None else seconds * 10
         throttled = 0.0 if limit is None or demand <= limit else periods * (1 - limit / demand)
+        if throttled and self.behaviour.has_steady_cpu:
+            throttled = periods
         return Usage(
             self.memory if memory_limit is None else min(self.memory, memory_limit),
             self.counted.cpu_seconds + self.cores * seconds,

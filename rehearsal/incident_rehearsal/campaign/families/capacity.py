@@ -16,6 +16,7 @@ from incident_rehearsal.campaign.steps import (
 
 _EDGE = Companion("edge", ("",), ("worker", "tolerant"))
 _USUAL_LOAD = Send(40, on="edge", at=FROM_START)
+_STEADY = {"has_steady_cpu": True}
 _MORE_CPU = (ActionName.SET_RESOURCES, ActionName.SCALE_WORKLOAD)
 
 FAMILIES = (
@@ -29,7 +30,7 @@ FAMILIES = (
     ),
     Family(
         "cpu-throttling",
-        (Behave(of_limit={"cpu_cores": 1.8}),),
+        (Behave(_STEADY, {"cpu_cores": 1.45}),),
         "raise-cpu-limit",
         (ActionName.SET_RESOURCES,),
         needs=("cpu-limit",),
@@ -37,7 +38,7 @@ FAMILIES = (
     ),
     Family(
         "overload",
-        (Behave(of_limit={"cpu_cores": 1.45}, below_endpoints=3),),
+        (Behave(_STEADY, {"cpu_cores": 1.45}, below_endpoints=3),),
         "add-replicas",
         _MORE_CPU,
         needs=("generated",),
@@ -46,10 +47,25 @@ FAMILIES = (
         alert_seconds=420,
     ),
     Family(
+        "mild-cpu-throttling",
+        (Behave(of_limit={"cpu_cores": 1.45}),),
+        fixes=(ActionName.SET_RESOURCES,),
+        needs=("cpu-limit",),
+        alert_seconds=420,
+        weight=0.5,
+    ),
+    Family(
         "autoscaler-at-maximum",
-        (_USUAL_LOAD, Send(315, on="edge")),
+        (Behave(of_limit={"cpu_cores": 0.35}), Behave(of_limit={"cpu_cores": 1.05}, below_endpoints=4)),
         "raise-hpa-maximum",
         (ActionName.PATCH_HPA,),
+        needs=("hpa",),
+        replicas=2,
+    ),
+    Family(
+        "surge-beyond-autoscaler",
+        (_USUAL_LOAD, Send(315, on="edge")),
+        fixes=(ActionName.PATCH_HPA,),
         needs=("hpa",),
         replicas=2,
         companions=(_EDGE,),
@@ -76,6 +92,7 @@ FAMILIES = (
         replicas=2,
         companions=(_EDGE, replace(_EDGE, role="crawler")),
         without=_MORE_CPU,
+        history_seconds=600,
         alert_seconds=260,
     ),
     Family(
@@ -88,7 +105,7 @@ FAMILIES = (
     ),
     Family(
         "filling-volume",
-        (FillVolume(0.94, 0.06, at=FROM_START), OpenIncident("volume", "PersistentVolumeClaim", at=600)),
+        (FillVolume(0.95, 0.09, at=FROM_START), OpenIncident("volume", "PersistentVolumeClaim", at=600)),
         "grow-filling-volume",
         mitigations=(ActionName.EXPAND_VOLUME,),
         needs=("volume",),

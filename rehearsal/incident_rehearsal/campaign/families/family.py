@@ -49,6 +49,8 @@ class Family:
     """Limits of the generated policy."""
     spread: int = 1
     """The number of services, in different namespaces, that have the fault at the same time."""
+    history_seconds: int = 0
+    """Additional healthy time before the fault, for metrics to have a baseline."""
     alert_seconds: float = 200.0
     """The longest time from the last step to an alert."""
     weight: float = 1.0

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.steps import (
+    OpenIncident,
     ReplacePods,
     SetNode,
 )
@@ -23,7 +25,12 @@ FAMILIES = (
     Family("node-lost", (SetNode("lost"),), "cordon-sick-node", mitigations=_CORDON, needs=("generated",)),
     Family(
         "recovered-node",
-        (SetNode("pressure"), SetNode("ready", at=300), ReplacePods(at=400)),
+        (
+            SetNode("pressure"),
+            SetNode("ready", at=300),
+            ReplacePods(at=400),
+            OpenIncident(namespace=OPERATOR_NAMESPACE, at=430),
+        ),
         "uncordon-recovered-node",
         (ActionName.UNCORDON_NODE,),
         _CORDON,

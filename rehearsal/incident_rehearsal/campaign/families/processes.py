@@ -28,7 +28,7 @@ _HUNG_POD = Family(
     replicas=3,
 )
 _DEADLOCK = Behave(fail_probes(), scope="running")
-_LEAK = Behave(of_limit={"memory_growth": 1 / 1200}, scope="running", at=-620)
+_LEAK = Behave(of_limit={"memory_growth": 1 / 1200, "memory_ceiling": 0.99}, scope="running", at=-620)
 _MEMORY_LEAK = Family(
     "memory-leak",
     (ReplacePods(at=-630), _LEAK),
@@ -41,17 +41,23 @@ _MEMORY_LEAK = Family(
 FAMILIES = (
     _HUNG_POD,
     replace(_HUNG_POD, name="hung-pod-without-eviction", runbook="replace-unresponsive-pod", without=_REPLACE[:1]),
-    replace(_HUNG_POD, name="hung-pod-to-isolate", runbook="isolate-unresponsive-pod", without=_REPLACE[:3]),
+    replace(
+        _HUNG_POD,
+        name="erroring-pod",
+        steps=(Behave({"answer_status": 500}, scope="one-pod"),),
+        runbook="isolate-unresponsive-pod",
+        without=_REPLACE[:3],
+    ),
     Family("deadlock", (_DEADLOCK,), "restart-unresponsive-workload", _RESTART, needs=("probe",), weight=2),
     Family("deadlock-with-local-data", (_DEADLOCK,), needs=("probe", "local-data")),
     Family(
         "recurring-deadlock",
-        tuple(replace(_DEADLOCK, at=at) for at in (0, 600, 1200)),
+        tuple(replace(_DEADLOCK, at=at) for at in (0, 850, 1850)),
         mitigations=_RESTART,
         max_writes=2,
         needs=("probe",),
         replicas=1,
-        limits={"cooldownSeconds": 700},
+        limits={"cooldownSeconds": 960},
         weight=0.3,
     ),
     Family(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from incident_commander.api.plan import ActionName
 from incident_rehearsal.behaviour import UNPUBLISHED_TAG
 from incident_rehearsal.campaign.families.family import Companion, Family
-from incident_rehearsal.campaign.manifests import FIRST_TAG
+from incident_rehearsal.campaign.manifests import CANARY, FIRST_TAG
 from incident_rehearsal.campaign.steps import (
     NEXT_TAG,
     Behave,
@@ -16,7 +16,12 @@ from incident_rehearsal.campaign.workload import crash, fail_probes
 
 _ROLLBACK = (ActionName.ROLLBACK_ROLLOUT,)
 _STATELESS, _STATEFUL = ("Deployment", "DaemonSet"), ("StatefulSet",)
-_BUG = crash("Traceback (most recent call last):", '  File "/app/prices.py", line 48, in load', "KeyError: 'tax_rate'")
+_BUG = crash(
+    f"DEBUG DB_PASSWORD={CANARY}",
+    "Traceback (most recent call last):",
+    '  File "/app/prices.py", line 48, in load',
+    "KeyError: 'tax_rate'",
+)
 _CRASHING = (Behave(_BUG, tag=NEXT_TAG), Release())
 _MISSING = (Release(UNPUBLISHED_TAG),)
 _REFUSED = (Release(pod={"serviceAccountName": "not-created"}),)
