@@ -27,6 +27,7 @@ nav:
       - runbooks.md
       - rehearse.md
       - diagnosis.md
+      - diagnosis-rules.md
       - consensus.md
       - blast-radius.md
       - common-cause.md
@@ -111,5 +112,6 @@ nav:
       - reference/remediationpolicies.md
       - reference/runbooks.md
       - reference/serviceprofiles.md
+      - reference/diagnosisrules.md
       - reference/settings.md
       - reference/sinks.md

@@ -633,6 +633,43 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   items: {type: string, maxLength: 1024}
+                ruleMatches:
+                  description: Advice from the namespace's DiagnosisRules. It is only displayed.
+                  type: array
+                  maxItems: 4
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    required: [object, quote, rule]
+                    properties:
+                      rule:
+                        description: Name of the DiagnosisRule.
+                        type: string
+                        maxLength: 256
+                      meaning:
+                        description: What the message means, according to the rule.
+                        type: string
+                        maxLength: 256
+                      remedy:
+                        description: What the rule recommends.
+                        type: string
+                        maxLength: 256
+                      link:
+                        description: URL of further instructions.
+                        type: string
+                        maxLength: 256
+                      noise:
+                        description: True if the rule marks the message as known noise.
+                        type: boolean
+                      object:
+                        description: Kind/namespace/name of the object that the message is about.
+                        type: string
+                        maxLength: 256
+                      quote:
+                        description: The matched message, redacted.
+                        type: string
+                        maxLength: 256
                 outage:
                   description: 'For a prediction: the Incident that an alert later opened for the same target.'
                   type: string

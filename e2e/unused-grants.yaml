@@ -148,3 +148,7 @@
   verbs: [get, list, patch]
   resources: ["notificationpolicies.incidentcommander.io", "notificationpolicies/status.incidentcommander.io"]
   why: who is told is asked where destinations are configured, as in the scenario `messages`
+- identities: [coordinator]
+  verbs: [patch]
+  resources: [diagnosisrules/status.incidentcommander.io]
+  why: no scenario creates a DiagnosisRule; tests/functional/operator covers its status

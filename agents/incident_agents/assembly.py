@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import replace
+from functools import partial
 
 from incident_agents.agent import Agent
 from incident_agents.communication.agent import CommunicationAgent
@@ -22,6 +23,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
 from incident_commander.evidence.scope import FULL, VOTER_SCOPE
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
+from incident_commander.rules.live import read_advice
 
 
 def build_agent(
@@ -61,7 +63,7 @@ def build_agent(
         case Role.DETECTION:
             agent = DetectionAgent(evidence, metrics)
         case Role.DIAGNOSIS:
-            agent = DiagnosisAgent(evidence)
+            agent = DiagnosisAgent(evidence, partial(read_advice, cluster, clock))
         case Role.PREDICTION:
             agent = PredictionAgent(evidence, cluster)
         case Role.RESOLUTION:

@@ -15,7 +15,7 @@ spec:
         apiVersions: ["*"]
         operations: [CREATE, UPDATE, DELETE]
         resources:
-          [agents, agents/*, notificationpolicies, notificationpolicies/*, remediationpolicies, remediationpolicies/*, runbooks, runbooks/*]
+          [agents, agents/*, diagnosisrules, diagnosisrules/*, notificationpolicies, notificationpolicies/*, remediationpolicies, remediationpolicies/*, runbooks, runbooks/*]
   matchConditions:
     - name: is-of-the-operator
       expression: >-

@@ -49,13 +49,17 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [agents, notificationpolicies, remediationpolicies, runbooks]
     verbs: [get, list]
+  # Validate DiagnosisRules.
+  - apiGroups: [incidentcommander.io]
+    resources: [diagnosisrules]
+    verbs: [list]
   # Watch Incidents; label old ones as archived and delete them later.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [delete, get, list, patch, watch]
   # Record agent quarantine and suspicion, Incident progress and policy validity.
   - apiGroups: [incidentcommander.io]
-    resources: [agents/status, incidents/status, notificationpolicies/status, remediationpolicies/status]
+    resources: [agents/status, diagnosisrules/status, incidents/status, notificationpolicies/status, remediationpolicies/status]
     verbs: [patch]
   # Outage cost estimates.
   - apiGroups: [incidentcommander.io]

@@ -54,8 +54,22 @@ metadata:
 rules:
   # Read-only access.
   - apiGroups: [incidentcommander.io]
-    resources: [incidents, serviceprofiles]
+    resources: [diagnosisrules, incidents, serviceprofiles]
     verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: incident-rule-editor
+  labels:
+    app.kubernetes.io/part-of: incident-commander
+    # Aggregated into the edit role, and through it into admin.
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  # A rule quotes log lines in Incidents: bind this only to users who may read the namespace's logs.
+  - apiGroups: [incidentcommander.io]
+    resources: [diagnosisrules]
+    verbs: [create, delete, get, list, patch, update, watch]
 ---
 # For incident-commander report month and kubectl incident similar, which show Incidents from all namespaces.
 apiVersion: rbac.authorization.k8s.io/v1

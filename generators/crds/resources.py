@@ -8,6 +8,7 @@ from typing import Any
 from generators.crds.schema import structural
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
+from incident_commander.api.diagnosis_rule import DiagnosisRule
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Model
 from incident_commander.api.notification_policy import NotificationPolicy
@@ -163,6 +164,17 @@ RESOURCES = (
             Column("ServiceAccount", "spec.serviceAccount", "ServiceAccount of the agent."),
             Column("Expires", "spec.publicKeys[0].notAfter", "Expiry of the first key."),
         ),
+    ),
+    Resource(
+        kinds.DIAGNOSIS_RULE,
+        DiagnosisRule,
+        "drule",
+        columns=(
+            Column("Source", "spec.source", "Log, Event or Condition."),
+            Column("Ignore", "spec.ignore", "Whether the message is known noise.", "boolean"),
+            Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether the rule is valid."),
+        ),
+        wide=(Column("Message", 'status.conditions[?(@.type=="Accepted")].message', "Why the rule is invalid."),),
     ),
     Resource(
         kinds.SERVICE_PROFILE,

@@ -24,7 +24,7 @@ from incident_rehearsal.objects import annotations_of, dig
 _ACCOUNT_PREFIX = f"system:serviceaccount:{OPERATOR_NAMESPACE}:"
 _INCIDENTS = f"incidents.{GROUP}"
 _AGENTS = f"agents.{GROUP}"
-_POLICIES = (f"remediationpolicies.{GROUP}", f"notificationpolicies.{GROUP}")
+_POLICIES = (f"remediationpolicies.{GROUP}", f"notificationpolicies.{GROUP}", f"diagnosisrules.{GROUP}")
 _EVENTS = "events"
 _COORDINATOR_STATE = ("incident-commander-model-costs", *records.NAMES)
 _LEASES = "leases.coordination.k8s.io"

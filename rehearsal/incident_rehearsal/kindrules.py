@@ -45,6 +45,7 @@ _RESOURCES_WITH_STATUS = frozenset(
         f"incidents.{GROUP}",
         f"remediationpolicies.{GROUP}",
         f"notificationpolicies.{GROUP}",
+        f"diagnosisrules.{GROUP}",
         f"agents.{GROUP}",
     }
 )

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
+
 from incident_agents.agent import Ballot, Case
 from incident_agents.diagnosis.aftermath import diagnose_after_change
 from incident_agents.diagnosis.vote import vote
@@ -9,7 +11,7 @@ from incident_agents.evidence_source import EvidenceSource
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
-from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis
+from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis, RuleMatch
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.redaction.echoes import hide_echoes
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
@@ -18,6 +20,9 @@ from incident_commander.verification.cause import is_cause_check_requested
 _MIN_CONFIDENCE_CHANGE = 5
 """A smaller change in confidence is not worth a status write, which wakes every agent."""
 
+Adviser = Callable[[str, Evidence, Diagnosis], Awaitable[list[RuleMatch]]]
+"""Returns a namespace's advice on a finished diagnosis."""
+
 
 class DiagnosisAgent:
     """Diagnoses an Incident from evidence about its target and the related objects."""
@@ -25,7 +30,8 @@ class DiagnosisAgent:
     role = Role.DIAGNOSIS
     speaks_in = frozenset({Phase.DIAGNOSING, Phase.VERIFYING})
 
-    def __init__(self, source: EvidenceSource) -> None:
+    def __init__(self, source: EvidenceSource, adviser: Adviser | None = None) -> None:
+        self._adviser = adviser
         self._source = source
 
     async def speak(self, case: Case) -> Diagnosis | None:
@@ -40,20 +46,19 @@ class DiagnosisAgent:
         previous_top = _get_top_hypothesis(before) if before is not None else None
         if previous_top is not None and previous_top.confidence >= MIN_CONFIDENCE:
             return None
-        diagnosis = _prepare_for_readers(case, *await self._source.diagnosis(case.incident))
+        evidence, diagnosis = await self._source.diagnosis(case.incident)
+        diagnosis = _prepare_for_readers(case, evidence, diagnosis)
         # "All alerts are benign" applies only to the alerts that the Incident had at the time.
         alerts_changed = (
             bool(diagnosis.explained)
             and case.own is not None
             and case.own.generation != case.incident.metadata.generation
         )
-        return (
-            diagnosis
-            if previous_top is None
-            or alerts_changed
-            or _is_worth_publishing(previous_top, _get_top_hypothesis(diagnosis))
-            else None
-        )
+        if previous_top and not (alerts_changed or _is_worth_publishing(previous_top, _get_top_hypothesis(diagnosis))):
+            return None
+        namespace = case.incident.metadata.namespace
+        matches = await self._adviser(namespace, evidence, diagnosis) if self._adviser and namespace else None
+        return diagnosis.model_copy(update={"rule_matches": matches or None})
 
     async def _diagnose_after_change(self, case: Case, before: Diagnosis | None) -> Diagnosis | None:
         verification = case.incident.status.verification

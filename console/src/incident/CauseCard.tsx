@@ -7,7 +7,7 @@ import { capitalize, humanize } from "../design/format";
 import { Notice } from "../design/Notice";
 import { StatusItem } from "../design/StatusItem";
 
-export function CauseCard({ incident: { hypotheses, summary } }: { incident: Schemas["IncidentDetail"] }) {
+export function CauseCard({ incident: { hypotheses, ruleMatches, summary } }: { incident: Schemas["IncidentDetail"] }) {
   const [leading, ...others] = hypotheses;
   return (
     <Card
@@ -27,6 +27,12 @@ export function CauseCard({ incident: { hypotheses, summary } }: { incident: Sch
       ) : (
         <p className="muted">No cause has been identified.</p>
       )}
+      {ruleMatches?.map(({ rule, noise, meaning, remedy, link, quote }) => (
+        <Facts
+          key={rule}
+          items={{ Rule: rule, Meaning: meaning, Advice: remedy, Link: link, [noise ? "Noise" : "Matched"]: quote }}
+        />
+      ))}
       {others.length > 0 && (
         <details>
           <summary>Other hypotheses ({others.length})</summary>

@@ -34,11 +34,13 @@ from incident_commander.api.plan import MAX_STEPS, ActionName, FieldValue, Opera
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.api.statement import (
     MAX_REJECTED_PLANS,
+    MAX_RULE_MATCHES,
     Assessment,
     Decision,
     Forecast,
     Hypothesis,
     RejectedPlan,
+    RuleMatch,
     Severity,
 )
 
@@ -613,6 +615,8 @@ class IncidentStatus(Model):
     """The diagnosis agent's hypotheses, most likely first."""
     gaps: Annotated[list[Text], Field(max_length=16)] = []
     """Evidence that could not be read."""
+    rule_matches: Annotated[list[RuleMatch], Field(max_length=MAX_RULE_MATCHES)] | None = None
+    """Advice from the namespace's DiagnosisRules. It is only displayed."""
     outage: ShortText | None = None
     """For a prediction: the Incident that an alert later opened for the same target."""
     hit_rate: ShortText | None = None

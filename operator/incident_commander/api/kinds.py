@@ -113,6 +113,7 @@ REMEDIATION_POLICY = _cluster_scoped(GROUP, VERSION, "remediationpolicies", "Rem
 NOTIFICATION_POLICY = _cluster_scoped(GROUP, VERSION, "notificationpolicies", "NotificationPolicy")
 RUNBOOK = _cluster_scoped(GROUP, VERSION, "runbooks", "Runbook")
 AGENT = _cluster_scoped(GROUP, VERSION, "agents", "Agent")
+DIAGNOSIS_RULE = Kind(GROUP, VERSION, "diagnosisrules", "DiagnosisRule")
 SERVICE_PROFILE = Kind(GROUP, VERSION, "serviceprofiles", "ServiceProfile")
 
 ALL: tuple[Kind, ...] = tuple(value for value in list(globals().values()) if isinstance(value, Kind))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from typing import Annotated, Literal
 
-from pydantic import Field
+from pydantic import ConfigDict, Field
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import LongText, Message, Model, Percent, ShortText, TargetRef, Text, Timestamp
@@ -110,6 +110,30 @@ class Assessment(Model):
     """Supporting evidence."""
 
 
+MAX_RULE_MATCHES = 4
+
+
+class RuleMatch(Model):
+    """A DiagnosisRule that matched. All fields are untrusted plain text."""
+
+    model_config = ConfigDict(use_attribute_docstrings=True)
+
+    rule: ShortText
+    """Name of the DiagnosisRule."""
+    meaning: ShortText = ""
+    """What the message means, according to the rule."""
+    remedy: ShortText = ""
+    """What the rule recommends."""
+    link: ShortText = ""
+    """URL of further instructions."""
+    noise: bool = False
+    """True if the rule marks the message as known noise."""
+    object: ShortText
+    """Kind/namespace/name of the object that the message is about."""
+    quote: ShortText
+    """The matched message, redacted."""
+
+
 class Diagnosis(Model):
     """The diagnosis agent's statement: hypotheses, most likely first, and gaps in the evidence."""
 
@@ -122,6 +146,8 @@ class Diagnosis(Model):
     """True if every firing alert has a lasting, harmless explanation and needs no page. Otherwise omitted."""
     after: ShortText | None = None
     """ID of the preceding attempt, if this diagnosis checks whether that attempt removed the cause."""
+    rule_matches: Annotated[list[RuleMatch], Field(max_length=MAX_RULE_MATCHES)] | None = None
+    """Advice from the namespace's DiagnosisRules. It is only displayed."""
 
 
 class Forecast(Model):

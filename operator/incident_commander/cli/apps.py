@@ -18,6 +18,7 @@ from incident_commander.cli.commands import (
     memory,
     notify,
     report,
+    rules,
     setup,
 )
 from incident_commander.cli.options import command
@@ -43,6 +44,7 @@ _GROUPS = {
     "keys": setup.keys,
     "crds": setup.crds,
     "memory": memory.app,
+    "rules": rules.app,
 }
 
 

@@ -320,6 +320,10 @@ def _select_evidence(incident: Incident, message: str) -> Iterator[str]:
     )
     for citation in (preferred or [*new.values()])[:_MAX_EVIDENCE_LINES]:
         yield f"{_truncate_middle(' '.join(citation.value.split()))} ({describe_source(citation)})"
+    # Last, so that trimming drops a user's text before any evidence.
+    for match in (incident.status.rule_matches or [])[:1]:
+        advice = f"known noise: {match.quote}" if match.noise else f"{match.meaning} {match.remedy}".strip()
+        yield f"DiagnosisRule {match.rule}: {advice}"
 
 
 def _is_informative(value: str) -> bool:

@@ -45,7 +45,7 @@ MAY_WRITE: dict[str, set[tuple[str, str]]] = {
     },
     "coordinator": EVENTS
     | {("delete", INCIDENTS), ("patch", INCIDENTS)}
-    | {("patch", f"{plural}/status.{GROUP}") for plural in ("agents", "incidents", *POLICIES)},
+    | {("patch", f"{plural}/status.{GROUP}") for plural in ("agents", "diagnosisrules", "incidents", *POLICIES)},
     "executor": EXECUTOR_WRITES | {("patch", STATUS)},
     **{agent: {("patch", INCIDENTS)} for agent in AGENTS},
     # Whatever is not a dry-run, admission refuses.
@@ -101,6 +101,7 @@ def test_none_of_ours_can_become_more(installed_cluster: Installed, who: str, ve
 
 
 FOR_DIAGNOSIS = (
+    kinds.DIAGNOSIS_RULE,
     kinds.API_SERVICE,
     kinds.CONFIG_MAP,
     kinds.ENDPOINTS,

@@ -13,7 +13,7 @@ from incident_agents.diagnosis.report.report import Report, Root
 from incident_agents.diagnosis.report.ruled_out import Examined
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.meta import Model, Percent, Timestamp
-from incident_commander.api.statement import Citation, CitationKind, Hypothesis
+from incident_commander.api.statement import Citation, CitationKind, Hypothesis, RuleMatch
 from incident_commander.evidence.series import sparkline
 
 API_VERSION: Literal["incidentcommander.io/v1alpha1"] = "incidentcommander.io/v1alpha1"
@@ -228,6 +228,8 @@ class DiagnosisReport(_Part):
     """The time series that the first hypothesis cites."""
     onsets: list[Onset]
     """The order in which series changed. Empty if all changed together."""
+    rule_matches: list[RuleMatch] = []
+    """Advice from DiagnosisRules, and samples of the noise that they removed."""
 
 
 def document(report: Report) -> DiagnosisReport:
@@ -248,6 +250,7 @@ def document(report: Report) -> DiagnosisReport:
         ruled_out=[_convert_check(e) for e in report.ruled_out if e.answered],
         not_examined=[_convert_check(e) for e in report.ruled_out if not e.answered],
         gaps=list(report.not_seen),
+        rule_matches=list(report.rule_matches),
         looked_at=dict(report.looked_at),
         timeline=[
             TimelineEntry(time=c.at, type="Symptom" if c.symptom else "Change", object=c.ref, message=c.text)

@@ -17,7 +17,7 @@ from incident_agents.diagnosis.report.to_change import ToChange, add_location, t
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.statement import Citation, Hypothesis
+from incident_commander.api.statement import Citation, Hypothesis, RuleMatch
 from incident_commander.evidence.changes import Change, timeline
 from incident_commander.evidence.evidence import Evidence
 
@@ -79,6 +79,7 @@ class Report:
     """Checks that lacked evidence and could change the verdict."""
     concerned: frozenset[str] = frozenset()
     """The objects of the first cause and its effects, as ``Kind/namespace/name``."""
+    rule_matches: Sequence[RuleMatch] = ()
 
 
 def report_of(subject: str, workup: Workup) -> Report:
@@ -106,6 +107,7 @@ def report_of(subject: str, workup: Workup) -> Report:
         changes=[_mark_truncation(change) for change in timeline(evidence)],
         alerts=group_alerts(workup.case, concerned),
         concerned=concerned,
+        rule_matches=workup.diagnosis.rule_matches or (),
         series=find_cited_series(evidence, hypotheses[0]) if hypotheses else (),
         order=order_by_change_point(evidence),
         lead=_build_lead(unknown) if unknown is not None and not roots else None,

@@ -44,6 +44,10 @@ rules:
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes]
     verbs: [get, list]
+  # Attach the namespace's advice to a diagnosis.
+  - apiGroups: [incidentcommander.io]
+    resources: [diagnosisrules]
+    verbs: [list]
   # Identify the controller of an Ingress.
   - apiGroups: [networking.k8s.io]
     resources: [ingressclasses]

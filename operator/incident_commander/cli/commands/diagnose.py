@@ -42,7 +42,7 @@ def diagnose(
         list[str] | None,
         typer.Argument(
             help=(
-                "A workload, Service, PVC or node; `bundle` and a directory; or files of logs and kubectl output (- "
+                "A workload, Service, PVC or node; `bundle` and a dump; or files of logs and kubectl output (- "
                 "for standard input). Default: the whole namespace."
             ),
             metavar="[KIND/NAME | bundle DIR [KIND/NAME] | FILE... [KIND/NAME]]",
@@ -57,11 +57,23 @@ def diagnose(
     ] = None,
     prometheus_url: PrometheusOption = None,
     alertmanager_url: AlertmanagerOption = None,
+    rules_path: Annotated[
+        Path | None,
+        typer.Option(
+            "--rules",
+            metavar="DIR",
+            exists=True,
+            help="Apply the DiagnosisRules in this folder or file.",
+            show_default=False,
+        ),
+    ] = None,
 ) -> Work:
     """Find the root cause of a failure (read-only).
 
     Works on a live namespace, a bundle (see `bundle --help`), or pasted logs and the output of kubectl describe, get
     and events. Prints the cause, the application's error, the next step and the evidence.
+
+    `bundle` also reads kubectl cluster-info dump, troubleshoot.sh support bundles and OpenShift must-gather.
 
     -o wide adds metrics, alerts, the timeline, ruled-out causes and missing evidence. For the -o json schema, see
     docs/reference/diagnosisreport.md.
@@ -69,9 +81,14 @@ def diagnose(
     Exits with 0 if a cause is found or everything is healthy, and with 1 if the result is unknown or inconclusive.
     """
     from incident_commander.cli.diagnose import work
+    from incident_commander.cli.render.text import styled
     from incident_commander.cli.work.gather import Addresses
-    from incident_commander.cli.work.session import session_of
+    from incident_commander.cli.work.session import console, session_of
+    from incident_commander.rules.validation import compile_files
 
+    rules, errors = compile_files(rules_path) if rules_path else ([], [])
+    for error in errors:
+        console(stderr=True).print(styled(f"warning: skipped {error}", "yellow", 2000))
     arguments = what or []
     if graph is not None and output not in (Form.TEXT, Form.WIDE):
         raise typer.BadParameter(f"cannot be combined with -o {output}", param_hint="--graph")
@@ -86,7 +103,7 @@ def diagnose(
         requested_target = arguments[2] if len(arguments) > 2 else None
         raise typer.Exit(
             work.diagnose_folder(
-                Path(arguments[1]), requested_target, namespace, graph or output, session_of(ctx).program
+                Path(arguments[1]), requested_target, namespace, graph or output, session_of(ctx).program, rules
             )
         )
     files = list(itertools.takewhile(work.is_text, arguments))
@@ -98,7 +115,7 @@ def diagnose(
             )
         requested_target = arguments[len(files)] if len(arguments) > len(files) else None
         raise typer.Exit(
-            work.diagnose_pasted(files, requested_target, namespace, graph or output, session_of(ctx).program)
+            work.diagnose_pasted(files, requested_target, namespace, graph or output, session_of(ctx).program, rules)
         )
     if arguments and work.is_folder(arguments[0]):
         advice = " ".join(("diagnose", _BUNDLE, *arguments))
@@ -108,4 +125,4 @@ def diagnose(
             f"expected one KIND/NAME or bundle DIR, but got {' '.join(arguments)!r}", param_hint="KIND/NAME"
         )
     target, addresses = arguments[0] if arguments else None, Addresses.given(ctx, prometheus_url, alertmanager_url)
-    return lambda desk: work.diagnose_live(desk, target, addresses, graph or output)
+    return lambda desk: work.diagnose_live(desk, target, addresses, graph or output, rules)

@@ -13,6 +13,7 @@ from incident_commander.cli.diagnose.choosing import select_changes, without_ale
 from incident_commander.cli.diagnose.words import consequences, counts
 from incident_commander.cli.render.text import when
 from incident_commander.evidence.series import plot
+from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.citations import describe_source
 
 _MAX_CAUSES, _MAX_ENTRIES = 4, 40
@@ -53,6 +54,7 @@ def name(hypothesis: Hypothesis) -> str:
 
 
 def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
+    yield "Diagnosis rules", (Line(*row) for row in format_advice(report.rule_matches))
     for rank, root in enumerate(report.roots[:_MAX_CAUSES]):
         lines = [Line(root.cause.summary)] if rank else []
         lines += [Line(f"Explains: {consequences(root.effects)}")] if rank and root.effects else []

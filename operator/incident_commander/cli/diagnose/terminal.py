@@ -22,6 +22,7 @@ from incident_commander.cli.render.text import moment, safe, styled
 from incident_commander.evidence.changes import Change
 from incident_commander.evidence.gaps import CAPTURE_PREFIX, format_names, shorten_gap
 from incident_commander.evidence.logs.gist import gist
+from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.citations import describe_source
 
 _STYLE = {
@@ -51,7 +52,12 @@ def page(report: Report) -> RenderableType:
     heading = (
         [Text.assemble(("Evidence", "bold"), styled(f" ({source})", "dim"))] if evidence else [styled(source, "dim")]
     )
-    return Group(*_render_verdict(report), *heading, *evidence, *_render_other_causes(report), *_render_footer(report))
+    advice = (
+        Text.assemble((f"{label}: ", "bold cyan"), styled(text)) for label, text in format_advice(report.rule_matches)
+    )
+    return Group(
+        *_render_verdict(report), *advice, *heading, *evidence, *_render_other_causes(report), *_render_footer(report)
+    )
 
 
 def render_full_report(report: Report) -> RenderableType:

@@ -36,13 +36,17 @@ from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.progress import progress
 from incident_commander.cli.work.session import CommandContext, console, fail
 from incident_commander.cli.work.targets import parse_target
-from incident_commander.errors import BundleError, IncidentCommanderError
-from incident_commander.evidence.evidence import target_of
+from incident_commander.errors import BundleError, ClusterError, IncidentCommanderError
+from incident_commander.evidence.evidence import Evidence, target_of
 from incident_commander.evidence.gaps import NOT_IN_BUNDLE
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.graph import graph
 from incident_commander.evidence.scope import ON_DEMAND_LIMITS
 from incident_commander.history.changes.memory import Memory
+from incident_commander.rules.live import list_rules
+from incident_commander.rules.matching import find_advice
+from incident_commander.rules.noise import remove_noise
+from incident_commander.rules.validation import CompiledRule, compile_resources
 
 
 def diagnose_bundle(
@@ -51,6 +55,7 @@ def diagnose_bundle(
     target: TargetRef | None = None,
     namespace: str | None = None,
     alerts: Sequence[Alert] = (),
+    rules: Sequence[CompiledRule] = (),
 ) -> Workup:
     """Diagnose a bundle as of its capture time. Raises ``BundleError``.
 
@@ -62,31 +67,48 @@ def diagnose_bundle(
     if bundle.implied is not None:
         gaps = [gap.replace(NOT_IN_BUNDLE, NOT_PASTED) for gap in evidence.gaps]
         evidence = replace(evidence, gaps=gaps, pasted=True)
-    workup = work_up(evidence, None, evidence.captured_at)
+    workup = _diagnose_with_rules(evidence, rules)
     return replace(workup, diagnosis=remove_placeholders(workup.diagnosis, bundle))
 
 
+def _diagnose_with_rules(evidence: Evidence, rules: Sequence[CompiledRule]) -> Workup:
+    evidence, noise = remove_noise(rules, evidence)
+    workup = work_up(evidence, None, evidence.captured_at)
+    advice = find_advice([compiled for compiled in rules if not compiled.rule.ignore], evidence, workup.diagnosis)
+    return replace(workup, diagnosis=workup.diagnosis.model_copy(update={"rule_matches": [*advice, *noise] or None}))
+
+
 def diagnose_folder(
-    path: Path, target: str | None, namespace: str | None, form: Form | Drawing, program: str
+    path: Path,
+    target: str | None,
+    namespace: str | None,
+    form: Form | Drawing,
+    program: str,
+    rules: Sequence[CompiledRule] = (),
 ) -> ExitCode:
     """Diagnose a bundle or dump offline and print the report."""
     if str(path) == STDIN:
-        return diagnose_pasted([STDIN], target, namespace, form, program)
+        return diagnose_pasted([STDIN], target, namespace, form, program, rules)
     advice = "specify a folder, tar or zip with Kubernetes objects as JSON or YAML; see `bundle --help` to create one"
     recorded = _OfflineSource(
         f"bundle {path}", f"diagnose the bundle {path}", lambda: open_bundle(path, namespace), advice
     )
-    return _diagnose_offline(recorded, target, namespace, form, program)
+    return _diagnose_offline(recorded, target, namespace, form, program, rules)
 
 
 def diagnose_pasted(
-    names: Sequence[str], target: str | None, namespace: str | None, form: Form | Drawing, program: str
+    names: Sequence[str],
+    target: str | None,
+    namespace: str | None,
+    form: Form | Drawing,
+    program: str,
+    rules: Sequence[CompiledRule] = (),
 ) -> ExitCode:
     """Diagnose pasted text from files (``-`` for standard input) and print the report."""
     sources = ", ".join("standard input" if name == STDIN else name for name in names)
     advice = "paste a log, or the output of kubectl describe, kubectl get events or kubectl get -o yaml"
     recorded = _OfflineSource(sources, f"diagnose {sources}", lambda: open_inputs(names, namespace), advice)
-    return _diagnose_offline(recorded, target, namespace, form, program)
+    return _diagnose_offline(recorded, target, namespace, form, program, rules)
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,14 +122,19 @@ class _OfflineSource:
 
 
 def _diagnose_offline(
-    source: _OfflineSource, target: str | None, namespace: str | None, form: Form | Drawing, program: str
+    source: _OfflineSource,
+    target: str | None,
+    namespace: str | None,
+    form: Form | Drawing,
+    program: str,
+    rules: Sequence[CompiledRule] = (),
 ) -> ExitCode:
     operation = source.tried
     try:
         with progress(console(stderr=True), f"reading {source.subject}"):
             bundle = source.opened()
             target_ref = resolve_target(bundle, target, namespace, operation)
-            workup = diagnose_bundle(bundle, target=target_ref, namespace=namespace)
+            workup = diagnose_bundle(bundle, target=target_ref, namespace=namespace, rules=rules)
             if target_ref is not None:
                 require_known_target(bundle, workup.case.evidence, target_ref, operation)
             workup = replace(workup, diagnosis=add_target_references(workup.diagnosis, bundle))
@@ -144,10 +171,14 @@ def _is_object_reference(word: str) -> bool:
 
 
 async def diagnose_live(
-    desk: CommandContext, target: str | None, addresses: Addresses, form: Form | Drawing
+    desk: CommandContext,
+    target: str | None,
+    addresses: Addresses,
+    form: Form | Drawing,
+    rules: Sequence[CompiledRule] = (),
 ) -> ExitCode:
     """Diagnose a live namespace, or one object in it, and print the report."""
-    subject, workup = await examine_live(desk, target, addresses)
+    subject, workup = await examine_live(desk, target, addresses, rules=rules)
     code = _print_report(subject, workup, form)
     evidence = workup.case.evidence
     forbidden = not evidence.asked(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
@@ -155,7 +186,11 @@ async def diagnose_live(
 
 
 async def examine_live(
-    desk: CommandContext, target: str | None, addresses: Addresses, operator_namespace: str = OPERATOR_NAMESPACE
+    desk: CommandContext,
+    target: str | None,
+    addresses: Addresses,
+    operator_namespace: str = OPERATOR_NAMESPACE,
+    rules: Sequence[CompiledRule] = (),
 ) -> tuple[str, Workup]:
     """Gather and diagnose live evidence. Return the report's subject and the diagnosis."""
     ref = None
@@ -185,7 +220,13 @@ async def examine_live(
                 history=Memory(desk.cluster, desk.now, operator_namespace),
             )
         evidence = replace(evidence, gaps=(*evidence.gaps, *active.gaps))
-        workup = work_up(evidence, None, evidence.captured_at)
+        try:
+            installed = compile_resources(await list_rules(desk.cluster, desk.namespace))
+            replaced = {local.rule.name for local in rules if local.rule.namespace in (None, desk.namespace)}
+            rules = [*rules, *(compiled for compiled in installed if compiled.rule.name not in replaced)]
+        except ClusterError as error:
+            evidence = replace(evidence, gaps=(*evidence.gaps, f"{kinds.DIAGNOSIS_RULE.resource}: {error.reason}"))
+        workup = _diagnose_with_rules(evidence, rules)
     return str(ref) if ref is not None else f"namespace {desk.namespace}", workup
 
 

@@ -29,6 +29,7 @@ from incident_commander.cli.render.details import details
 from incident_commander.cli.render.text import duration, moment, safe, styled, wrap_text
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.logs.gist import gist
+from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.plans import Row, describe_verification, plan_rows
 from incident_commander.history.words.seen_before import seen_before
@@ -106,6 +107,7 @@ def incident_page(
         parts.append(styled(message, limit=2000 if wide else _MAX_MESSAGE_LENGTH))
     rows = [
         *cause_rows(status.hypotheses, status.message, status.plan),
+        *format_advice(status.rule_matches),
         *_build_model_rows(status.explanation, program),
         *_build_status_rows(incident, now, effects),
         *_build_change_rows(incident, changed, program, wide),

@@ -96,6 +96,7 @@ def diagnose(view: View) -> Transition:
         assessment=assessment,
         hypotheses=diagnosis.hypotheses,
         gaps=diagnosis.gaps,
+        rule_matches=diagnosis.rule_matches,
         forecast=forecast,
         cause=best.cause.value if best else Cause.UNKNOWN.value,
         confidence=best.confidence if best else 0,

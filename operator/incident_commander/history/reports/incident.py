@@ -62,6 +62,7 @@ from incident_commander.history.reports.verdicts import (
     needs_manual_action,
     verdict,
 )
+from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.commands import commands
 from incident_commander.history.words.forecast import build_forecast_rows
@@ -370,6 +371,8 @@ def _build_cause(incident: Incident) -> Iterator[Block]:
                 for other in others
             ]
         )
+    if status.rule_matches:
+        yield Items([Line(*row) for row in format_advice(status.rule_matches)])
     if status.gaps:
         yield Items([Line("Could not be read", gap) for gap in status.gaps])
 

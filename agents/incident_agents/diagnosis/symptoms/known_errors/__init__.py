@@ -36,7 +36,6 @@ example         a line that must match; ``unlike`` is a similar line that must n
 from __future__ import annotations
 
 import re
-import tomllib
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property, lru_cache
@@ -48,6 +47,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence.logs import lexicon
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.sieve import Sieve
+from incident_commander.rules.loader import InvalidRule, Rule, load_file
 
 ANY = "*"
 _MAX_NAME_LENGTH = 60
@@ -140,18 +140,17 @@ def _shorten_name(name: str) -> str:
 
 def read(path: Path) -> Iterable[KnownError]:
     """Yield the entries of a catalogue file in order."""
-    for name, entry in tomllib.loads(path.read_text(encoding="utf-8")).items():
-        yield _parse_entry(name, system=path.stem, **entry)
+    for rule in load_file(path):
+        if isinstance(rule, InvalidRule):
+            raise InvalidRule(f"{path}: {rule}")
+        yield _build_error(rule, system=path.stem, **rule.hints)
 
 
-def _parse_entry(
-    name: str, *, phrases: Iterable[str] = (), meanings: Iterable[str] = (), cause: str = "", **rest: Any
-) -> KnownError:
-    patterns = Phrases(phrases) if phrases else lexicon.phrases(*(meanings or [name]))
-    typed = {key: rest.pop(key) for key in Remedy.__slots__ if key in rest}
-    return KnownError(
-        name, Remedy(rest.pop("remedy"), **typed), phrases=patterns, cause=Cause(cause) if cause else None, **rest
-    )
+def _build_error(rule: Rule, *, meanings: Iterable[str] = (), cause: str = "", **hints: Any) -> KnownError:
+    patterns = Phrases(rule.patterns) if rule.patterns else lexicon.phrases(*(meanings or [rule.name]))
+    remedy = Remedy(rule.remedy, explanation=rule.meaning, **{k: hints.pop(k) for k in Remedy.__slots__ if k in hints})
+    hints |= {"source": rule.link, "cause": Cause(cause) if cause else None}
+    return KnownError(rule.name, remedy, patterns, rule.examples[0], rule.counterexamples[0], **hints)
 
 
 def _get_priority(path: Path) -> tuple[int, str]:

@@ -1,0 +1,1 @@
+"""DiagnosisRules and built-in signatures: loading, validation and matching."""

@@ -1,0 +1,119 @@
+"""Loading of DiagnosisRules and the built-in TOML signatures into one form."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import yaml
+from pydantic import ValidationError
+
+from incident_commander.api.diagnosis_rule import DiagnosisRule, RuleSource
+from incident_commander.errors import IncidentCommanderError
+from incident_commander.evidence import fields
+
+MAX_FILE_BYTES = 1024 * 1024
+
+
+class InvalidRule(IncidentCommanderError):
+    """A rule or rule file that cannot be used."""
+
+
+@dataclass(frozen=True, slots=True)
+class Rule:
+    """A rule from any origin. Without a namespace, which only files can omit, it applies everywhere."""
+
+    name: str
+    patterns: Sequence[str]
+    meaning: str
+    remedy: str
+    link: str
+    examples: Sequence[str]
+    counterexamples: Sequence[str]
+    source: RuleSource = RuleSource.LOG
+    namespace: str | None = None
+    labels: Mapping[str, str] = field(default_factory=dict)
+    ignore: bool = False
+    hints: Mapping[str, Any] = field(default_factory=dict)
+    """A built-in signature's input to the engine, such as its cause. A DiagnosisRule cannot set any."""
+
+    def check_examples(self, search: Callable[[str], object]) -> None:
+        """Raise ``InvalidRule`` unless ``search`` matches every example and no counterexample."""
+        for key, texts, expected in (("match", self.examples, True), ("noMatch", self.counterexamples, False)):
+            for index, text in enumerate(texts):
+                if bool(search(text)) is not expected:
+                    problem = "does not match" if expected else "matches"
+                    raise InvalidRule(f"spec.examples.{key}[{index}]: the pattern {problem} it; correct either one")
+
+
+def load_file(path: Path) -> Iterator[Rule | InvalidRule]:
+    """Yield each rule in a signature catalogue or manifest file, or its error. Other kinds of object are skipped."""
+    try:
+        with path.open("rb") as file:
+            content = file.read(MAX_FILE_BYTES + 1)
+        if len(content) > MAX_FILE_BYTES:
+            raise ValueError(f"larger than {MAX_FILE_BYTES:,} bytes; split it")
+        if path.suffix == ".toml":
+            yield from (_parse_signature(name, entry) for name, entry in tomllib.loads(content.decode()).items())
+            return
+        for document in yaml.safe_load_all(content):
+            for body in fields.items(document, "items") or [document]:
+                if fields.text(body, "kind") == "DiagnosisRule":
+                    try:
+                        yield parse_resource(body)
+                    except InvalidRule as error:
+                        yield InvalidRule(f"{fields.name(body)}: {error}")
+    except (OSError, ValueError, RecursionError, yaml.YAMLError) as error:
+        yield InvalidRule(" ".join(str(error).split()))
+
+
+def parse_resource(body: Mapping[str, Any]) -> Rule:
+    """Convert a DiagnosisRule object. Raises ``InvalidRule``."""
+    try:
+        resource = DiagnosisRule.model_validate({**body, "status": {}})
+    except ValidationError as error:
+        raise InvalidRule(
+            "; ".join(f"{'.'.join(map(str, e['loc']))}: {e['msg']}" for e in error.errors()[:3])
+        ) from error
+    spec, name = resource.spec, resource.metadata.name
+    _reject_unknown_fields("spec", body["spec"], spec.to_json())
+    if not 0 < len(name) <= 253:
+        raise InvalidRule("metadata.name: must have 1 to 253 characters")
+    return Rule(
+        name=name,
+        patterns=[spec.pattern],
+        meaning=spec.meaning,
+        remedy=spec.remedy,
+        link=spec.link,
+        examples=spec.examples.match,
+        counterexamples=spec.examples.no_match,
+        source=spec.source,
+        namespace=resource.metadata.namespace,
+        labels=spec.selector.match_labels,
+        ignore=spec.ignore,
+    )
+
+
+def _reject_unknown_fields(path: str, given: Mapping[str, Any], parsed: Mapping[str, Any]) -> None:
+    """Raise ``InvalidRule`` for a misspelled field, since a dropped selector would widen the rule."""
+    for key, value in given.items():
+        if key not in parsed:
+            raise InvalidRule(f"{path}.{key}: unknown field; expected one of {', '.join(parsed)}")
+        if isinstance(value, dict):
+            _reject_unknown_fields(f"{path}.{key}", value, parsed[key])
+
+
+def _parse_signature(name: str, entry: dict[str, Any]) -> Rule:
+    return Rule(
+        name=name,
+        patterns=entry.pop("phrases", ()),
+        meaning=entry.pop("explanation", ""),
+        remedy=entry.pop("remedy"),
+        link=entry.pop("source", ""),
+        examples=[entry.pop("example")],
+        counterexamples=[entry.pop("unlike")],
+        hints=entry,
+    )

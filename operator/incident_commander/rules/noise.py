@@ -1,0 +1,49 @@
+"""Removal of known noise from evidence. An import contract limits this to read-only commands."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import compress
+
+from incident_commander.api import kinds
+from incident_commander.api.statement import RuleMatch
+from incident_commander.evidence import fields
+from incident_commander.evidence.evidence import Evidence, Log
+from incident_commander.ports import Object
+from incident_commander.rules.matching import Message, Messages, build_matches
+from incident_commander.rules.validation import CompiledRule
+
+
+def remove_noise(rules: Sequence[CompiledRule], evidence: Evidence) -> tuple[Evidence, list[RuleMatch]]:
+    """Return a copy of the evidence without known noise, and a sample of what each rule removed."""
+    noise_rules = [compiled for compiled in rules if compiled.rule.ignore]
+    if not noise_rules:
+        return evidence, []
+    messages, samples = Messages(evidence), dict[int, Message]()
+
+    def is_signal(message: Message) -> bool:
+        index = next((n for n, compiled in enumerate(noise_rules) if message.matches(compiled)), None)
+        if index is not None:
+            samples[index] = message
+        return index is None
+
+    def filter_log(log: Log) -> Log:
+        mask = [is_signal(messages.from_line(log, line)) for line in log.lines]
+        return replace(log, lines=tuple(compress(log.lines, mask)), numbers=tuple(compress(log.numbers, mask)))
+
+    def filter_conditions(obj: Object) -> Object:
+        before = fields.items(obj, "status", "conditions")
+        # Blanks preserve the indices in citations. Without Ready, a pod or node would look unready.
+        protected = "Ready" if obj.get("kind") in ("Pod", "Node") else None
+        after = [
+            condition if condition.get("type") == protected or is_signal(messages.from_condition(obj, index)) else {}
+            for index, condition in enumerate(before)
+        ]
+        return obj if after == before else {**obj, "status": {**obj["status"], "conditions": after}}
+
+    objects = {resource: tuple(map(filter_conditions, listed)) for resource, listed in evidence.objects.items()}
+    if evidence.asked(kinds.EVENT):
+        objects[kinds.EVENT.resource] = tuple(e for e in evidence.of(kinds.EVENT) if is_signal(messages.from_event(e)))
+    filtered = replace(evidence, objects=objects, logs=tuple(map(filter_log, evidence.logs)))
+    return filtered, build_matches(((noise_rules[index], sample) for index, sample in samples.items()), evidence)
