@@ -27,10 +27,10 @@ def generate_files(pod_count: int, suffix: str) -> Iterator[tuple[str, str]]:
     for number in range(pod_count // _PODS_PER_NAMESPACE):
         namespace, objects = f"team-{number}", []
         for index in range(_PODS_PER_NAMESPACE):
-            is_ready = bool(number or index)
-            owner = deployment(name=f"app-{number}-{index}", replicas=1, ready=int(is_ready))
-            revision = replica_set(owner, "6d4b75cb6d", ready=int(is_ready))
-            member = pod(revision, "abcde", running() if is_ready else crash_looping())
+            name, is_ready = f"app-{number}-{index}", bool(number or index)
+            owner = deployment(name, replicas=1, ready=int(is_ready))
+            revision = replica_set(owner, "6d4b75cb6d", replicas=1, ready=int(is_ready))
+            member = pod(revision, "abcde", running(name) if is_ready else crash_looping(name))
             member["metadata"]["annotations"] = {f"example.com/key-{n}": f"value-{n}" for n in range(150)}
             objects += [owner, revision, member]
             error = "" if is_ready else "Error: environment variable LEDGER_URL is not set\n"
