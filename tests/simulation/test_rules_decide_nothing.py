@@ -27,7 +27,7 @@ async def run_with_rules(scenario: str, **spec: Any) -> tuple[Any, Any]:
     return status.pop("ruleMatches", None), (status, len(run.workload_writes()), run.stage.template())
 
 
-@pytest.mark.parametrize("scenario", ["bad-release", "fix-that-does-not-help"])
+@pytest.mark.parametrize("scenario", ["crashing-release", "unhelpful-fix"])
 async def test_only_the_matches_differ(scenario: str) -> None:
     matches, expected = await run_with_rules(scenario, pattern="(invalid")
     assert matches is None

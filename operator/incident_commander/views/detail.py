@@ -14,7 +14,7 @@ from incident_commander.api.incident import (
     Verification,
 )
 from incident_commander.api.meta import Model, Timestamp
-from incident_commander.api.statement import Citation, Forecast, Hypothesis, RejectedPlan
+from incident_commander.api.statement import Citation, Forecast, Hypothesis, RejectedPlan, RuleMatch
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.plans import undo_rows
@@ -76,6 +76,7 @@ class IncidentDetail(Model):
     verification: Verification | None
     impact: Impact | None
     timeline: list[TimelineEntry]
+    rule_matches: list[RuleMatch] | None = None
 
 
 def build_detail(incident: Incident) -> IncidentDetail:
@@ -91,6 +92,7 @@ def build_detail(incident: Incident) -> IncidentDetail:
         snooze=spec.snooze,
         hypotheses=[_build_hypothesis_view(hypothesis) for hypothesis in status.hypotheses],
         gaps=status.gaps,
+        rule_matches=status.rule_matches,
         forecast=status.forecast,
         hit_rate=status.hit_rate,
         outage=status.outage,
