@@ -13,9 +13,10 @@ def status_patch(before: IncidentStatus, after: IncidentStatus) -> dict[str, Any
 
     ``execution`` is never included, because the executor owns it.
     """
-    old, new = before.to_json(), after.to_json()
+    changed = {name for name, value in after if value != getattr(before, name)} - {"execution"}
+    old, new = (s.model_dump(mode="json", by_alias=True, exclude_none=True, include=changed) for s in (before, after))
     patch: dict[str, Any] = {}
-    for key in sorted((old.keys() | new.keys()) - {"execution"}):
+    for key in sorted(old.keys() | new.keys()):
         if key not in new:
             patch[key] = None
         elif old.get(key) != new[key]:

@@ -11,13 +11,16 @@ from incident_commander.api.quantity import parse_quantity
 
 def value(obj: Any, *path: str | int) -> Any:
     """Return the value at the path, or None. Integers index lists."""
+    return _follow_path(obj, path)
+
+
+def _follow_path(obj: Any, path: tuple[str | int, ...]) -> Any:
+    """Walk a path. The accessors call this directly, because unpacking the path again costs as much as the walk."""
     for step in path:
-        if isinstance(step, int):
-            if not isinstance(obj, list) or not 0 <= step < len(obj):
-                return None
-            obj = obj[step]
-        elif isinstance(obj, dict):
+        if isinstance(obj, dict) and isinstance(step, str):
             obj = obj.get(step)
+        elif isinstance(obj, list) and isinstance(step, int) and 0 <= step < len(obj):
+            obj = obj[step]
         else:
             return None
     return obj
@@ -25,25 +28,25 @@ def value(obj: Any, *path: str | int) -> Any:
 
 def text(obj: Any, *path: str | int) -> str:
     """Return the string at the path, or an empty string."""
-    raw = value(obj, *path)
+    raw = _follow_path(obj, path)
     return raw if isinstance(raw, str) else ""
 
 
 def integer(obj: Any, *path: str | int) -> int | None:
     """Return the integer at the path, or None."""
-    raw = value(obj, *path)
+    raw = _follow_path(obj, path)
     return raw if isinstance(raw, int) and not isinstance(raw, bool) else None
 
 
 def flag(obj: Any, *path: str | int) -> bool | None:
     """Return the boolean at the path, or None."""
-    raw = value(obj, *path)
+    raw = _follow_path(obj, path)
     return raw if isinstance(raw, bool) else None
 
 
 def mapping(obj: Any, *path: str | int) -> dict[str, Any]:
     """Return the dict at the path, or an empty dict."""
-    raw = value(obj, *path)
+    raw = _follow_path(obj, path)
     return raw if isinstance(raw, dict) else {}
 
 
@@ -54,13 +57,13 @@ def strings(obj: Any, *path: str | int) -> dict[str, str]:
 
 def items(obj: Any, *path: str | int) -> list[dict[str, Any]]:
     """Return the dicts in the list at the path, skipping other items."""
-    raw = value(obj, *path)
+    raw = _follow_path(obj, path)
     return [item for item in raw if isinstance(item, dict)] if isinstance(raw, list) else []
 
 
 def get_strings(obj: Any, *path: str | int) -> list[str]:
     """Return the strings in the list at the path, skipping other items."""
-    raw = value(obj, *path)
+    raw = _follow_path(obj, path)
     return [item for item in raw if isinstance(item, str)] if isinstance(raw, list) else []
 
 
@@ -80,7 +83,7 @@ def parse_moment(written: str) -> datetime | None:
 
 def quantity(obj: Any, *path: str | int) -> Decimal | None:
     """Return the Kubernetes quantity (string or integer) at the path, or None."""
-    raw = value(obj, *path)
+    raw = _follow_path(obj, path)
     if isinstance(raw, int) and not isinstance(raw, bool):
         return Decimal(raw)
     if not isinstance(raw, str):

@@ -43,8 +43,9 @@ def teams(obj: Object) -> list[str]:
 def controller(obj: Object) -> Owner | None:
     """Return the object's controller reference, or None."""
     for ref in fields.items(obj, "metadata", "ownerReferences"):
-        if fields.flag(ref, "controller"):
-            return Owner(*(fields.text(ref, key) for key in ("apiVersion", "kind", "name", "uid")))
+        if ref.get("controller") is True:
+            values = ref.get("apiVersion"), ref.get("kind"), ref.get("name"), ref.get("uid")
+            return Owner(*[value if isinstance(value, str) else "" for value in values])
     return None
 
 
