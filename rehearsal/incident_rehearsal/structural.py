@@ -57,13 +57,14 @@ def prune_object(obj: Object, schema: Schema) -> None:
             prune(obj[key], inner)
 
 
-def complaints(obj: Object, schema: Schema) -> Iterator[str]:
-    """Yield an object's schema violations, with the API server's messages."""
+def complaints(obj: Object, schema: Schema, old: Object | None = None) -> Iterator[str]:
+    """Yield an object's schema violations, with the API server's messages. Parts equal to ``old`` are skipped."""
     for key, inner in schema.get("properties", {}).items():
         if key in ("apiVersion", "kind", "metadata"):
             continue
         if key in obj:
-            yield from _validate_value(obj[key], inner, key)
+            if old is None or key not in old or old[key] != obj[key]:
+                yield from _validate_value(obj[key], inner, key)
         elif key in schema.get("required", ()):
             yield f"{key}: Required value"
 

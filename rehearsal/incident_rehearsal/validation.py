@@ -64,7 +64,7 @@ def _find_violations(kind: Kind, new: Object, old: Object | None, subresource: s
     yield from _validate_metadata(new)
     schema = schemas().get(kind.resource) if kind.group == GROUP else None
     if schema is not None:
-        yield from complaints(new, schema)
+        yield from complaints(new, schema, old)
         return
     if subresource == "status":
         return

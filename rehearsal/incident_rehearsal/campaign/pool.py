@@ -5,6 +5,7 @@ The standard library's pools cannot kill one task, and lose or fail other tasks 
 
 from __future__ import annotations
 
+import gc
 import logging
 import multiprocessing
 import signal
@@ -126,6 +127,9 @@ class _Worker:
 def _serve_trials(connection: Connection, simulate: Simulate) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.CRITICAL))
+    # Trials allocate many short-lived objects. Collect less often, and never traverse the imported modules.
+    gc.freeze()
+    gc.set_threshold(50_000, 2, 2)
     with suppress(EOFError, OSError):
         while True:
             trial = connection.recv()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Callable, Mapping
-from typing import NamedTuple
+from dataclasses import dataclass
 
 from incident_rehearsal.prometheus import functions
 from incident_rehearsal.prometheus.labels import Labels, LabelSet
@@ -24,7 +24,8 @@ from incident_rehearsal.prometheus.syntax import (
 from incident_rehearsal.prometheus.tsdb import Tsdb
 
 
-class Sample(NamedTuple):
+@dataclass(slots=True)
+class Sample:
     """One element of an instant vector. ``at`` is when it was scraped."""
 
     labels: LabelSet
@@ -33,6 +34,8 @@ class Sample(NamedTuple):
 
 
 Vector = list[Sample]
+Window = tuple[list[float], list[float]]
+"""The times and the values of one series in a range."""
 _PER_SAMPLE: Mapping[str, Callable[[float, list[float]], float]] = {
     "clamp_min": lambda value, extra: max(value, extra[0]),
     "clamp_max": lambda value, extra: min(value, extra[0]),
@@ -57,10 +60,10 @@ class Evaluator:
         return [Sample(LabelSet(), value, at)] if isinstance(value, float) else value
 
     def _evaluate(self, node: Node, at: float) -> Vector | float:
-        if isinstance(node, Number):
-            return node.value
         if isinstance(node, Selector):
             return self._select(node, at)
+        if isinstance(node, Number):
+            return node.value
         if isinstance(node, Aggregate):
             return self._aggregate(node, at)
         if isinstance(node, Binary):
@@ -79,7 +82,7 @@ class Evaluator:
                 samples.append(Sample(points.labels, sample[1], sample[0]))
         return samples
 
-    def _evaluate_range(self, node: Node, at: float) -> list[tuple[LabelSet, functions.Points, float, float]]:
+    def _evaluate_range(self, node: Node, at: float) -> list[tuple[LabelSet, Window, float, float]]:
         """Return the labels, points, start and end of each series in a range vector."""
         if isinstance(node, Selector) and node.range_seconds is not None:
             end = at - node.offset_seconds
@@ -89,13 +92,15 @@ class Evaluator:
             return self._evaluate_subquery(node, at)
         raise PromQLError("a range vector is needed here, such as metric[5m]")
 
-    def _evaluate_subquery(self, node: Subquery, at: float) -> list[tuple[LabelSet, functions.Points, float, float]]:
+    def _evaluate_subquery(self, node: Subquery, at: float) -> list[tuple[LabelSet, Window, float, float]]:
         start = at - node.range_seconds
-        series: dict[Labels, list[tuple[float, float]]] = {}
+        series: dict[Labels, Window] = {}
         moment = math.floor(start / node.step_seconds + 1) * node.step_seconds
         while moment <= at:
             for sample in self.vector(node.expression, moment):
-                series.setdefault(sample.labels.pairs, []).append((moment, sample.value))
+                times, values = series.setdefault(sample.labels.pairs, ([], []))
+                times.append(moment)
+                values.append(sample.value)
             moment += node.step_seconds
         return [(LabelSet(key), points, start, at) for key, points in series.items()]
 
@@ -109,7 +114,7 @@ class Evaluator:
             ranged = self._evaluate_range(arguments[0], at)
             return (
                 []
-                if any(points for _, points, _, _ in ranged)
+                if any(times for _, (times, _), _, _ in ranged)
                 else [Sample(_get_equality_labels(arguments[0]), 1.0, at)]
             )
         if name == "label_replace":
@@ -130,10 +135,12 @@ class Evaluator:
             for argument in (arguments[:1] if has_leading_parameter else arguments[1:])
         ]
         samples = []
-        for labels, points, start, end in self._evaluate_range(arguments[1 if has_leading_parameter else 0], at):
-            if not points:
+        for labels, (times, values), start, end in self._evaluate_range(
+            arguments[1 if has_leading_parameter else 0], at
+        ):
+            if not times:
                 continue
-            value = _apply_range_function(name, points, start, end, parameters)
+            value = _apply_range_function(name, times, values, start, end, parameters)
             if value is not None:
                 keeps_name = name == "last_over_time"
                 samples.append(Sample(labels if keeps_name else labels.unnamed, value, at))
@@ -276,15 +283,16 @@ def _apply_set_operator(node: Binary, left: Vector, right: Vector) -> Vector:
 
 
 def _apply_range_function(
-    name: str, points: functions.Points, start: float, end: float, extra: list[float]
+    name: str, times: list[float], values: list[float], start: float, end: float, extra: list[float]
 ) -> float | None:
     if name in ("rate", "increase", "delta"):
-        return functions.extrapolated(points, start, end, counter=name != "delta", per_second=name == "rate")
+        return functions.extrapolated(times, values, start, end, counter=name != "delta", per_second=name == "rate")
+    points = list(zip(times, values, strict=True))
     if name == "predict_linear":
         line = functions.regression(points, end)
         return None if line is None else line[1] + line[0] * extra[0]
     if name == "quantile_over_time":
-        return functions.quantile(extra[0], [value for _, value in points])
+        return functions.quantile(extra[0], values)
     return functions.RANGE[name](points)
 
 

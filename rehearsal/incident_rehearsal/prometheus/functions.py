@@ -10,22 +10,26 @@ Points = Sequence[tuple[float, float]]
 """(unix seconds, value), in time order."""
 
 
-def extrapolated(points: Points, start: float, end: float, *, counter: bool, per_second: bool) -> float | None:
+def extrapolated(
+    times: list[float], values: list[float], start: float, end: float, *, counter: bool, per_second: bool
+) -> float | None:
     """Compute ``rate``, ``increase`` or ``delta``: the change in a window, extrapolated to its bounds."""
-    if len(points) < 2:
+    if len(times) < 2:
         return None
-    change = points[-1][1] - points[0][1]
-    if counter:
-        for (_, before), (_, after) in pairwise(points):
+    change = values[-1] - values[0]
+    if counter and values != sorted(values):
+        for before, after in pairwise(values):
             if after < before:
                 change += before
-    sampled_seconds = points[-1][0] - points[0][0]
-    mean_interval = sampled_seconds / (len(points) - 1)
-    to_start, to_end = points[0][0] - start, end - points[-1][0]
+    if change == 0:
+        return 0.0
+    sampled_seconds = times[-1] - times[0]
+    mean_interval = sampled_seconds / (len(times) - 1)
+    to_start, to_end = times[0] - start, end - times[-1]
     threshold = mean_interval * 1.1
     to_start = to_start if to_start < threshold else mean_interval / 2
-    if counter and change > 0 and points[0][1] >= 0:
-        to_start = min(to_start, sampled_seconds * (points[0][1] / change))
+    if counter and change > 0 and values[0] >= 0:
+        to_start = min(to_start, sampled_seconds * (values[0] / change))
     to_end = to_end if to_end < threshold else mean_interval / 2
     result = change * (sampled_seconds + to_start + to_end) / sampled_seconds
     return result / (end - start) if per_second else result

@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
+from functools import lru_cache
 
 from incident_commander.consensus.canonical import digest
 from incident_rehearsal.prometheus.evaluator import Evaluator, Sample
@@ -41,7 +42,7 @@ class ActiveAlert:
     @property
     def fingerprint(self) -> str:
         """A hash of the labels. Prometheus uses FNV-1a, but only equality matters here."""
-        return digest(dict(self.labels)).removeprefix("sha256:")[:16]
+        return _hash_labels(tuple(self.labels.items())).removeprefix("sha256:")[:16]
 
 
 @dataclass(slots=True)
@@ -62,7 +63,7 @@ class RuleState:
         active: dict[str, ActiveAlert] = {}
         for sample in evaluator.vector(self.tree, now.timestamp()):
             labels = self._build_labels(sample)
-            key = digest(labels)
+            key = _hash_labels(tuple(labels.items()))
             since = self.active[key].pending_since if key in self.active else now
             fired = self.active[key].fired_at if key in self.active else None
             if fired is None and (now - since).total_seconds() >= self.rule.for_seconds:
@@ -76,6 +77,11 @@ class RuleState:
     def _build_labels(self, sample: Sample) -> dict[str, str]:
         labels = {key: value for key, value in sample.labels.items() if key != "__name__"}
         return labels | {"alertname": self.rule.alert, "severity": self.rule.severity}
+
+
+@lru_cache(maxsize=1024)
+def _hash_labels(labels: tuple[tuple[str, str], ...]) -> str:
+    return digest(dict(labels))
 
 
 def _render_template(template: str, sample: Sample) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from datetime import datetime
+from functools import lru_cache
 
 from incident_commander import errors
 from incident_commander.ports import Query, Series
@@ -17,12 +18,13 @@ from incident_rehearsal.prometheus.evaluator import Evaluator, Vector
 from incident_rehearsal.prometheus.exporters import KubeStateMetrics, applications, cadvisor
 from incident_rehearsal.prometheus.labels import Labels
 from incident_rehearsal.prometheus.rules import Rule, RuleState
-from incident_rehearsal.prometheus.syntax import Node, PromQLError, parse
+from incident_rehearsal.prometheus.syntax import PromQLError, parse
 from incident_rehearsal.prometheus.tsdb import Scraped, Tsdb
 from incident_rehearsal.store import Store
 
 _TIMEOUT_SECONDS = 10.0
 """The client's query timeout."""
+_parse_cached = lru_cache(maxsize=1024)(parse)
 
 
 class Prometheus:
@@ -46,7 +48,6 @@ class Prometheus:
         self._alertmanager = alertmanager
         self._interval = interval_seconds
         self._rules: list[RuleState] = []
-        self._trees: dict[str, Node] = {}
         self.tsdb = Tsdb()
         self._evaluator = Evaluator(self.tsdb)
         self.down_jobs: set[str] = set()
@@ -85,12 +86,12 @@ class Prometheus:
 
     def evaluate(self, promql: str, at: datetime) -> Vector:
         """Evaluate an instant query. Raises ``PromQLError``."""
-        return self._evaluator.vector(self._parse_cached(promql), at.timestamp())
+        return self._evaluator.vector(_parse_cached(promql), at.timestamp())
 
     def evaluate_range(self, promql: str, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
         """Evaluate a range query. Raises ``PromQLError``."""
         self.evaluate(promql, start)  # Reports errors in the parts that are skipped below.
-        tree, empty_until = drop_empty_alternatives(self._parse_cached(promql), self.tsdb), self.beginning(promql)
+        tree, empty_until = drop_empty_alternatives(_parse_cached(promql), self.tsdb), self.beginning(promql)
         series: dict[Labels, list[tuple[float, float]]] = {}
         moment, last = start.timestamp(), end.timestamp()
         while moment <= last:
@@ -101,13 +102,7 @@ class Prometheus:
 
     def beginning(self, promql: str) -> float:
         """Return a time before which the expression has no results. Raises ``PromQLError``."""
-        return beginning(self._parse_cached(promql), self.tsdb)
-
-    def _parse_cached(self, promql: str) -> Node:
-        tree = self._trees.get(promql)
-        if tree is None:
-            tree = self._trees[promql] = parse(promql)
-        return tree
+        return beginning(_parse_cached(promql), self.tsdb)
 
 
 class RehearsedMetrics:

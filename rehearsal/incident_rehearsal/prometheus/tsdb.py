@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache
+from typing import NamedTuple
 
 from incident_rehearsal.prometheus.labels import Labels, LabelSet
 
@@ -20,8 +21,7 @@ def label_set(name: str, labels: Mapping[str, str]) -> Labels:
     return tuple(sorted([("__name__", name), *((k, v) for k, v in labels.items() if v)]))
 
 
-@dataclass(frozen=True, slots=True)
-class Matcher:
+class Matcher(NamedTuple):
     """``label OPERATOR "value"``."""
 
     label: str
@@ -43,25 +43,27 @@ def _compile_pattern(pattern: str) -> re.Pattern[str]:
 
 @dataclass(slots=True)
 class Points:
-    """One series. A value of None is a staleness marker."""
+    """One series."""
 
     labels: LabelSet
     times: list[float] = field(default_factory=list)
-    values: list[float | None] = field(default_factory=list)
+    values: list[float] = field(default_factory=list)
+    stale_at: dict[int, float] = field(default_factory=dict)
+    """The times of the staleness markers, by the index of the preceding sample."""
 
     def at(self, moment: float) -> tuple[float, float] | None:
         """Return the latest sample within the lookback window, or None if there is none or it is stale."""
         index = bisect.bisect_right(self.times, moment) - 1
         if index < 0 or self.times[index] <= moment - LOOKBACK_SECONDS:
             return None
-        value = self.values[index]
-        return None if value is None else (self.times[index], value)
+        if index in self.stale_at and self.stale_at[index] <= moment:
+            return None
+        return self.times[index], self.values[index]
 
-    def between(self, after: float, until: float) -> list[tuple[float, float]]:
-        """Return the samples in ``(after, until]``."""
+    def between(self, after: float, until: float) -> tuple[list[float], list[float]]:
+        """Return the times and the values of the samples in ``(after, until]``."""
         low, high = bisect.bisect_right(self.times, after), bisect.bisect_right(self.times, until)
-        pairs = zip(self.times[low:high], self.values[low:high], strict=True)
-        return [(moment, value) for moment, value in pairs if value is not None]
+        return self.times[low:high], self.values[low:high]
 
 
 class Tsdb:
@@ -83,17 +85,17 @@ class Tsdb:
         seen: dict[int, Points] = {}
         previous, current = self._scraped.get(job, {}), {}
         for sample in samples:
-            entry = current[id(sample)] = previous.get(id(sample)) or (sample, self._look_up_series(sample))
+            key = id(sample)
+            entry = current[key] = previous.get(key) or (sample, self._look_up_series(sample))
             points = entry[1]
-            if id(points) not in seen:
-                seen[id(points)] = points
+            if (key := id(points)) not in seen:
+                seen[key] = points
                 points.times.append(moment)
                 points.values.append(sample[2])
         self._scraped[job] = current
-        for key, points in self._active_series.get(job, {}).items():
-            if key not in seen:
-                points.times.append(moment)
-                points.values.append(None)
+        active = self._active_series.get(job, {})
+        for key in active.keys() - seen.keys():
+            active[key].stale_at[len(active[key].times) - 1] = moment
         self._active_series[job] = seen
 
     def select(self, matchers: tuple[Matcher, ...]) -> Sequence[Points]:
