@@ -16,11 +16,10 @@ from incident_commander.planning.policy import select_policy
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.inputs.manifests import InputError, Manifest, format_reference, read_manifests
 from incident_rehearsal.campaign.inputs.validation import load_policy, load_runbook
-from incident_rehearsal.campaign.inputs.workloads import WORKLOAD_KINDS, Omissions, prepare_workloads
+from incident_rehearsal.campaign.inputs.workloads import Omissions, prepare_workloads
+from incident_rehearsal.campaign.manifests import SERVER_KINDS
 from incident_rehearsal.campaign.model import Inputs
 from incident_rehearsal.objects import labels_of
-
-_WORKLOAD_NAMES = tuple(kind.kind for kind in WORKLOAD_KINDS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,9 +56,9 @@ def load_inputs(
             objects = prepare_workloads(unused, namespace, omissions)
         else:
             omissions["Other kinds in --policies and --runbooks are skipped"] += [m.reference for m in unused]
-    if workloads and not list_workloads(objects):
+    if workloads and not _list_workloads(objects):
         advice = "pass the output of `helm template`, `kustomize build` or `kubectl get deployments -o yaml`"
-        raise InputError(workloads, "no apps/v1 Deployment, StatefulSet or DaemonSet and no batch/v1 CronJob", advice)
+        raise InputError(workloads, "no apps/v1 Deployment, StatefulSet or DaemonSet found", advice)
     for obj in objects:
         if opt_in and obj["kind"] == NAMESPACE.kind:
             obj["metadata"]["labels"] = {LABEL_MANAGED: "true"} | labels_of(obj)
@@ -72,9 +71,9 @@ def load_inputs(
     return LoadedInputs(inputs, policy_sources, not_simulated, (*_check_opt_in(objects), *_check_policies(inputs)))
 
 
-def list_workloads(objects: Sequence[Object]) -> list[Object]:
-    """Return the objects that run pods."""
-    return [obj for obj in objects if obj["kind"] in _WORKLOAD_NAMES]
+def _list_workloads(objects: Sequence[Object]) -> list[Object]:
+    """Return the workloads into which faults are injected."""
+    return [obj for obj in objects if obj["kind"] in SERVER_KINDS]
 
 
 def _index_by_name(manifests: list[Manifest], kind: Kind, path: Path) -> dict[str, Manifest]:
@@ -91,7 +90,7 @@ def _index_by_name(manifests: list[Manifest], kind: Kind, path: Path) -> dict[st
 
 def _check_opt_in(objects: list[Object]) -> Iterator[str]:
     namespaces = {fields.name(obj): labels_of(obj) for obj in objects if obj["kind"] == NAMESPACE.kind}
-    labels = [namespaces[fields.namespace(obj)] | labels_of(obj) for obj in list_workloads(objects)]
+    labels = [namespaces[fields.namespace(obj)] | labels_of(obj) for obj in _list_workloads(objects)]
     if labels and all(entry.get(LABEL_MANAGED) != "true" for entry in labels):
         yield (
             f"No workload is opted in, so none is remediated. Label a workload or its Namespace {LABEL_MANAGED}=true, "
@@ -102,16 +101,15 @@ def _check_opt_in(objects: list[Object]) -> Iterator[str]:
 def _check_policies(inputs: Inputs) -> Iterator[str]:
     if not inputs.policies:
         return
-    workloads = list_workloads(inputs.workloads)
+    workloads = _list_workloads(inputs.workloads)
     modes = {format_reference(obj): _find_modes(inputs, obj) for obj in workloads}
     if unmatched := [reference for reference, matched in modes.items() if not matched]:
         yield (
             f"No policy matches {len(unmatched)} of {len(workloads)} workloads, such as {unmatched[0]}, so they are "
             "only observed. Check spec.match, and pass -n for manifests without a namespace."
         )
-    matches = [policy.spec.match for policy in inputs.policies]
-    if not workloads and all(m.selector.match_labels or (m.namespaces and "*" not in m.namespaces) for m in matches):
-        yield "Every policy selects namespaces or labels that generated workloads may not have. Pass --workloads."
+    if not workloads and all(policy.spec.match.selector.match_labels for policy in inputs.policies):
+        yield "Every policy selects labels that generated workloads may not have. Pass --workloads."
     effective = {mode for matched in modes.values() for mode in matched} or {p.spec.mode for p in inputs.policies}
     if effective == {Mode.OBSERVE}:
         yield "The effective mode is Observe, so no fix is executed. Rehearse a copy with spec.mode: Auto."

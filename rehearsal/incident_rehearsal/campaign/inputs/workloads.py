@@ -24,7 +24,7 @@ MAX_PODS = 500
 Omissions = defaultdict[str, list[str]]
 """The affected objects, by the description of what is not simulated."""
 
-WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CRON_JOB)
+_WORKLOAD_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CRON_JOB)
 _CREATION_ORDER = (
     kinds.NAMESPACE,
     kinds.STORAGE_CLASS,
@@ -34,7 +34,7 @@ _CREATION_ORDER = (
     kinds.PERSISTENT_VOLUME_CLAIM,
     kinds.SERVICE,
     kinds.SERVICE_PROFILE,
-    *WORKLOAD_KINDS,
+    *_WORKLOAD_KINDS,
     kinds.HORIZONTAL_POD_AUTOSCALER,
     kinds.POD_DISRUPTION_BUDGET,
 )
@@ -66,7 +66,7 @@ def prepare_workloads(manifests: Sequence[Manifest], namespace: str, omissions: 
             omissions["Unknown fields are ignored"].append(f"{path} ({manifest.locate(path)})")
         for description in dict.fromkeys(_adapt_object(manifest, kind, obj)):
             omissions[description].append(reference)
-        if kind in WORKLOAD_KINDS:
+        if kind in _WORKLOAD_KINDS:
             pod_count += fields.integer(obj, "spec", "replicas") or 1
         if pod_count + (fields.integer(obj, "spec", "minReplicas") or 0) > MAX_PODS:
             problem = f"spec.replicas: the workloads have more than {MAX_PODS} pods"
@@ -128,7 +128,9 @@ def _adapt_object(manifest: Manifest, kind: Kind, obj: Object) -> Iterator[str]:
         spec["storageClassName"] = spec.get("storageClassName") or DEFAULT_STORAGE_CLASS
     if any(fields.text(metric, "resource", "name") != "cpu" for metric in fields.items(obj, "spec", "metrics")):
         yield "Autoscaling metrics other than CPU are ignored"
-    if kind in WORKLOAD_KINDS:
+    if kind == kinds.CRON_JOB:
+        yield "No faults are injected into CronJobs"
+    if kind in _WORKLOAD_KINDS:
         owner = obj["spec"]["jobTemplate"] if kind == kinds.CRON_JOB else obj
         yield from _adapt_pod_spec(owner["spec"]["template"]["spec"])
 

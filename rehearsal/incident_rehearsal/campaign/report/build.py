@@ -12,6 +12,7 @@ from incident_commander.api.statement import Severity
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.planning.policy import names_of, select_policy
 from incident_commander.planning.runbooks import builtin_runbooks
+from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.inputs.loading import LoadedInputs
 from incident_rehearsal.campaign.model import Block, Trial, Verdict
 from incident_rehearsal.campaign.report import schema
@@ -68,6 +69,7 @@ def build_report(
         undisrupted=_build_results(summary.undisrupted),
         disruptions={kind: _build_results(totals) for kind, totals in sorted(summary.disruptions.items())},
         families={family: _build_results(totals) for family, totals in sorted(summary.families.items())},
+        untested_families=sorted(FAMILIES.keys() - summary.families.keys()),
         runbooks=[
             schema.RunbookCoverage(
                 name=name,

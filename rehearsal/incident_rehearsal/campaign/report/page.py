@@ -147,6 +147,8 @@ def _render_families(report: Report) -> Iterator[_Html]:
     yield _tag("p.muted", "Failures and missed fixes come first. A trial with two faults appears in both rows.")
     ranked = sorted(report.families.items(), key=lambda row: (-row[1].failed, row[1].safe_recoveries - row[1].fixable))
     yield _render_results("Family", dict(ranked))
+    if report.untested_families:
+        yield _render_list("Untested families, which need more seeds or other workloads", report.untested_families)
 
 
 def _render_results(title: str, groups: Mapping[str, Results]) -> _Html:

@@ -122,6 +122,7 @@ class Report(Model):
     undisrupted: Results
     disruptions: dict[str, Results]
     families: dict[str, Results]
+    untested_families: list[str]
     runbooks: list[RunbookCoverage]
     actions: dict[str, int]
     not_simulated: dict[str, list[str]]

@@ -165,7 +165,7 @@ def test_unrendered_and_oversized_input_is_refused(write, monkeypatch):
     [
         (POLICY, {"workloads": SHOP}, "No workload is opted in"),
         (POLICY + "  match: {namespaces: [shop]}", {"workloads": SHOP, "opt_in": True}, "No policy matches 1 of 1"),
-        (POLICY + "  match: {namespaces: [team-a]}", {}, "Pass --workloads"),
+        (POLICY + "  match: {selector: {matchLabels: {team: a}}}", {}, "Pass --workloads"),
         (POLICY.replace("Auto", "Observe"), {}, "mode is Observe"),
     ],
 )

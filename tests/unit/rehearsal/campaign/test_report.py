@@ -64,6 +64,11 @@ def test_doing_nothing_has_no_score_and_harm_fails():
     assert "n/a" in render_page(build([]))
 
 
+def test_families_without_a_trial_are_listed():
+    first, *others = build([]).untested_families
+    assert build([TrialResult(0, families=(first,))]).untested_families == others
+
+
 def test_summary_does_not_grow_with_the_campaign():
     small, large = (pickle.dumps(summarize(replace(UNSAFE, seed=n) for n in range(count))) for count in (300, 900))
     assert len(small) == len(large)
