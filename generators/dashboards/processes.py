@@ -193,8 +193,15 @@ PROCESSES: tuple[Row, ...] = (
         "Predictions",
         (
             Panel(
+                "Time to exhaustion",
+                "The most urgent warning of each resource, with its 80% interval.",
+                Unit.SECONDS,
+                [Target(most(predictions.SCANNER_RUNWAY, ("resource", "estimate")), "{{resource}} {{estimate}}")],
+                width=24,
+            ),
+            Panel(
                 "Predictions by result",
-                "Retained Incidents from the scanner.",
+                "Retained predicted Incidents.",
                 Unit.SHORT,
                 [Target(most(predictions.PREDICTIONS, ("result",)), "{{result}}")],
                 width=12,

@@ -41,9 +41,9 @@ async def find_early_warning(cluster: Cluster, incident: Incident) -> str:
     series, target = incident.spec.prediction, incident.metadata.labels.get(names.LABEL_PREDICTED_TARGET)
     if series is None or not target or incident.spec.alerts:
         return ""
-    others = await cluster.list(INCIDENT, incident.metadata.namespace, labels=f"{names.LABEL_TARGET_HASH}={target}")
+    others = await cluster.list(INCIDENT, incident.metadata.namespace, labels=names.LABEL_PREDICTED_TARGET)
     ongoing = (other for other in others if fields.items(other, "spec", "alerts") and find_risk_end(other) is None)
-    return next((fields.name(other) for other in ongoing if is_same_resource(other, series)), "")
+    return next((fields.name(other) for other in ongoing if is_same_resource(other, series, target)), "")
 
 
 async def _link_outage(cluster: Cluster, prediction: Object) -> bool:

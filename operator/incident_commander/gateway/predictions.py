@@ -7,7 +7,7 @@ import contextlib
 from dataclasses import replace
 
 from incident_commander.api.kinds import INCIDENT
-from incident_commander.api.names import FIELD_MANAGER_GATEWAY, LABEL_PREDICTED_TARGET, LABEL_TARGET_HASH
+from incident_commander.api.names import FIELD_MANAGER_GATEWAY, LABEL_PREDICTED_TARGET
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import AlreadyExists
 from incident_commander.evidence import fields
@@ -17,7 +17,6 @@ from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.intake.predictions import (
     MAX_OPEN_PER_NAMESPACE,
     build_predicted_incident,
-    hash_resource,
     is_current,
     is_same_resource,
 )
@@ -45,11 +44,10 @@ class PredictionReceiver:
         labels = {key: value for key, value in series.labels.items() if key != "container"}
         lane = await self._targets.lane(replace(candidates(labels), suggested=()), series.labels)
         now = self._clock.now()
-        selector = f"{LABEL_TARGET_HASH} in ({hash_resource(series, lane)},{lane.hash})"
-        for incident in await self._cluster.list(INCIDENT, lane.namespace, labels=selector):
-            if is_same_resource(incident, series) and is_current(incident, now):
-                return f"{lane.namespace}/{fields.name(incident)}"
         predictions = await self._cluster.list(INCIDENT, lane.namespace, labels=LABEL_PREDICTED_TARGET)
+        for incident in predictions:
+            if is_same_resource(incident, series, lane.hash) and is_current(incident, now):
+                return f"{lane.namespace}/{fields.name(incident)}"
         others = [other for other in predictions if not fields.items(other, "spec", "alerts")]
         if lane.storm or sum(is_current(other, now) for other in others) >= MAX_OPEN_PER_NAMESPACE:
             raise HttpRefusal(429, f"namespace {lane.namespace} has too many predictions; resolve the open ones")

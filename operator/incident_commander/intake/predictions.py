@@ -48,15 +48,22 @@ def classify_prediction(incident: Object) -> str:
         return "Outage"
     if status.get("outcome") == Outcome.PREVENTED:
         return "Prevented"
-    return "Open" if find_risk_end(incident) is None else "Passed"
+    if find_risk_end(incident) is None:
+        return "Open"
+    return "Passed" if spec.get("targetRef") else ""  # Outages are linked by target.
 
 
-def is_same_resource(incident: Object, series: PredictedSeries) -> bool:
-    """Return True if an Incident about the series' target forecasts that series, for any of the target's pods."""
+def is_same_resource(incident: Object, series: PredictedSeries, target_hash: str) -> bool:
+    """Return True if the Incident forecasts the series, or the same resource of another pod of its target.
+
+    Without a target, as for a certificate, the hash includes the alert's name, so only the series' labels can match.
+    """
+    if fields.text(incident, "spec", "prediction", "resource") != series.resource:
+        return False
     labels = fields.strings(incident, "spec", "prediction", "labels")
-    return fields.text(incident, "spec", "prediction", "resource") == series.resource and all(
-        labels.get(key, value) == value for key, value in series.labels.items() if key != "pod"
-    )
+    same_target = fields.text(incident, "metadata", "labels", names.LABEL_PREDICTED_TARGET) == target_hash
+    shared = (labels.keys() & series.labels.keys()) - ({"pod"} if same_target else set())
+    return (same_target or bool(shared - {"namespace"})) and all(labels[key] == series.labels[key] for key in shared)
 
 
 def hash_resource(series: PredictedSeries, lane: Lane) -> str:

@@ -55,6 +55,7 @@ async def _scan_forever(scanner: Scanner, process: Process) -> None:
     while True:
         report = await scanner.scan()
         metrics.record(report.statuses, report.queries, len(report.errors))
+        metrics.record_runways(report.soonest, process.clock.now().timestamp())
         if report.errors:
             _log.warning("Scan incomplete", problems=report.errors)
         await process.clock.sleep(SCAN_SECONDS)

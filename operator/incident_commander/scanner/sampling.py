@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from incident_commander.forecasting.catalogue import Resource
-from incident_commander.forecasting.result import Status
+from incident_commander.forecasting.result import Exhaustion, Status
 from incident_commander.ports import Query
 
 SCAN_SECONDS = 60
@@ -30,14 +30,15 @@ class TrackedSeries:
     baseline: float
     checked_at: float
     status: Status | None = None
-    exhausted_at: float = math.inf
+    exhaustion: Exhaustion | None = None
     is_reported: bool = False
 
     def compute_urgency(self, now: float) -> float:
         """Return the age of the forecast in sampling intervals. At 1 the series is due."""
         elapsed, headroom = now - self.checked_at, self.limit - self.current
         growth = self.current - self.baseline
-        runway = min(self.exhausted_at - now, headroom * elapsed / growth if growth > 0 else math.inf)
+        earliest = self.exhaustion.earliest if self.exhaustion else math.inf
+        runway = min(earliest - now, headroom * elapsed / growth if growth > 0 else math.inf)
         interval = max(SCAN_SECONDS, min(runway / _FORECASTS_PER_RUNWAY, _MAX_INTERVAL_SECONDS * headroom / self.limit))
         if self.is_reported or headroom <= 0:
             interval = _REPORTED_INTERVAL_SECONDS

@@ -17,7 +17,7 @@ from incident_commander.errors import MetricsUnavailable, NotDelivered
 from incident_commander.forecasting.catalogue import Resource, load_catalogue
 from incident_commander.forecasting.forecaster import forecast_deadline
 from incident_commander.forecasting.history import clean_points
-from incident_commander.forecasting.result import Status
+from incident_commander.forecasting.result import Exhaustion, Status
 from incident_commander.forecasting.usage import Usage, forecast_resource
 from incident_commander.ports import Clock, Metrics
 from incident_commander.scanner.config import ScannerConfig
@@ -36,6 +36,8 @@ class ScanReport:
     queries: int = 0
     statuses: Counter[Status] = field(default_factory=Counter)
     errors: dict[str, str] = field(default_factory=dict)
+    soonest: dict[str, Exhaustion] = field(default_factory=dict)
+    """The most urgent warning of each resource."""
 
 
 class Scanner:
@@ -79,6 +81,9 @@ class Scanner:
                 self._check_deadline(series)
             if series.status is Status.WARNING and not series.is_reported:
                 await self._report_warning(series, report)
+            if series.status is Status.WARNING and series.exhaustion:
+                soonest = report.soonest.get(series.resource.name, series.exhaustion)
+                report.soonest[series.resource.name] = min(soonest, series.exhaustion, key=lambda time: time.expected)
         report.statuses.update(series.status or Status.NO_FORECAST for series in sampled)
         return report
 
@@ -109,7 +114,8 @@ class Scanner:
     def _check_deadline(self, series: TrackedSeries) -> None:
         now = self._clock.now().timestamp()
         horizon = max(self._config.horizon_seconds, series.resource.min_horizon_seconds)
-        series.status = forecast_deadline(series.current, now=now, horizon_seconds=horizon).status
+        prediction = forecast_deadline(series.current, now=now, horizon_seconds=horizon)
+        series.status, series.exhaustion = prediction.status, prediction.exhaustion
         if now - series.checked_at >= _RESUBMIT_SECONDS:
             series.checked_at, series.is_reported = now, False
 
@@ -127,7 +133,7 @@ class Scanner:
             if recent is not None:
                 prediction = forecast_resource(history or recent, now=now, horizon_seconds=horizon, recent=recent)
                 series.status = prediction.status
-                series.exhausted_at = prediction.exhaustion.earliest if prediction.exhaustion else math.inf
+                series.exhaustion = prediction.exhaustion
 
     async def _query_range(
         self, batch: Sequence[TrackedSeries], now: float, step: int, samples: int

@@ -9,8 +9,10 @@ from unittest.mock import AsyncMock
 from urllib.parse import urlencode
 
 import pytest
+from prometheus_client import CollectorRegistry
 
 from bench.scanner import SyntheticMemory
+from incident_commander.adapters.telemetry.predictions import ScannerMetrics
 from incident_commander.api.incident import Phase, TimelineEntry
 from incident_commander.api.meta import format_time
 from incident_commander.api.notification_policy import NotificationPolicy
@@ -32,9 +34,9 @@ PAGER = build_default_policy(["pager"])
 TREND = "predict_linear(db_bytes[1h], 4 * 3600) > 5e+09"
 
 
-async def submit(bench: Bench, token: str = SCANNER, **labels: str) -> int:
+async def submit(bench: Bench, token: str = SCANNER, resource: str = "memory", **labels: str) -> int:
     reviews: Any = Reviews(**{SCANNER: [], "tenant": ["shop"]})
-    body = {"resource": "memory", "labels": {"namespace": "shop"} | (labels or {"deployment": "api"})}
+    body = {"resource": resource, "labels": {"namespace": "shop"} | (labels or {"deployment": "api"})}
     async with client(bench.app(GatewaySettings(), reviews)) as http:
         return (
             await http.post("/api/v1/predictions", json=body, headers={"Authorization": f"Bearer {token}"})
@@ -55,6 +57,11 @@ async def test_a_leak_overtakes_stable_series_within_the_query_budget() -> None:
     assert [call.args[0].labels["pod"] for call in sink.call_args_list] == ["pod499", "pod499"]
     assert errors == {"Gateway": "down"}
     assert metrics.queries <= 3 * 28
+    registry = CollectorRegistry()
+    sink.side_effect = None
+    ScannerMetrics(registry).record_runways((await scanner.scan()).soonest, clock.now().timestamp())
+    runways = {s.labels["estimate"]: s.value for m in registry.collect() for s in m.samples if "estimate" in s.labels}
+    assert 0 < runways["earliest"] < runways["expected"] < runways["latest"]
 
 
 async def test_missing_data_is_reported_and_never_stable(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -180,3 +187,12 @@ async def test_an_early_warning_is_linked_to_its_outage() -> None:
     await post(bench.app(), alert())
     cluster = Yielding(bench.api, NoLogs(), bench.audit, bench.faults, random.Random(1), service_account("coordinator"))
     assert await review_predictions(cluster, bench.clock) == {"Outage": 1}
+
+
+async def test_a_certificate_has_one_incident_although_it_has_no_target() -> None:
+    bench = Bench()
+    warning = build_warning("certmanager_certificate_expiration_timestamp_seconds - time() < 86400")
+    await post(bench.app(), warning | {"labels": {"alertname": "Expiring", "namespace": "shop", "name": "tls"}})
+    for name, count in (("tls", 1), ("other", 2)):
+        assert await submit(bench, resource="certificate", name=name) == 200
+        assert len(bench.incidents()) == count

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Mapping
+from dataclasses import asdict
 
 from prometheus_client import CollectorRegistry
 
 from incident_commander.adapters.telemetry.instruments import predictions
-from incident_commander.forecasting.result import Status
+from incident_commander.forecasting.result import Exhaustion, Status
 
 
 class ScannerMetrics:
@@ -17,6 +19,14 @@ class ScannerMetrics:
         self._series = predictions.SCANNER_SERIES.make(registry)
         self._queries = predictions.SCANNER_QUERIES.make(registry)
         self._errors = predictions.SCANNER_ERRORS.make(registry)
+        self._runway = predictions.SCANNER_RUNWAY.make(registry)
+
+    def record_runways(self, soonest: Mapping[str, Exhaustion], now: float) -> None:
+        """Replace the time left for each resource."""
+        self._runway.clear()
+        for resource, exhaustion in soonest.items():
+            for estimate, time in asdict(exhaustion).items():
+                self._runway.labels(resource, estimate).set(max(0, time - now))
 
     def record(self, statuses: Counter[Status], queries: int, errors: int) -> None:
         """Record one scan."""
