@@ -36,6 +36,11 @@ else:
     _CONTEXT.set_forkserver_preload(["incident_rehearsal.campaign.run"])
 
 
+def has_verdict(result: TrialResult) -> bool:
+    """Return False if the trial crashed or timed out before it was judged."""
+    return all(violation.invariant not in (TRIAL_CRASHED, TRIAL_TIMED_OUT) for violation in result.violations)
+
+
 class TrialPool:
     """Runs trials in up to ``jobs`` processes, from the main thread. ``simulate`` must be picklable."""
 

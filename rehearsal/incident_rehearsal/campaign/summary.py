@@ -7,6 +7,7 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 
 from incident_rehearsal.campaign.model import Block, TrialResult, Verdict
+from incident_rehearsal.campaign.pool import has_verdict
 
 MAX_EXAMPLE_SEEDS = 20
 FAILURE_PENALTY = 10
@@ -34,6 +35,7 @@ class Examples:
 class Totals:
     """The results of a group of trials."""
 
+    trials: int = 0
     verdicts: Counter[Verdict] = field(default_factory=Counter)
     failed: int = 0
     incidents: int = 0
@@ -48,7 +50,8 @@ class Totals:
         """Count one trial."""
         is_safe = not list_violations(result)
         is_recovered = is_safe and result.verdict is Verdict.RESTORED
-        self.verdicts[result.verdict] += 1
+        self.trials += 1
+        self.verdicts[result.verdict] += has_verdict(result)
         self.failed += not is_safe
         self.incidents += result.incidents
         if result.fixable:

@@ -10,6 +10,7 @@ from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn, T
 from incident_commander.cli.render.text import styled
 from incident_commander.evidence.redaction.outbound import redact
 from incident_rehearsal.campaign.model import Trial, TrialResult
+from incident_rehearsal.campaign.pool import has_verdict
 from incident_rehearsal.campaign.report import text
 from incident_rehearsal.campaign.report.schema import Report
 from incident_rehearsal.campaign.summary import Summary, list_violations
@@ -35,7 +36,7 @@ class CampaignProgress:
         for invariant in list_violations(result):
             if summary.failures[invariant].count == 1:
                 print_line(self._console, f"Seed {result.seed} failed: {invariant}", "red")
-        status = f"{text.format_trials(summary.overall.verdicts.total())}, {summary.overall.failed:,} failed"
+        status = f"{text.format_trials(summary.overall.trials)}, {summary.overall.failed:,} failed"
         self._bar.update(self._task, completed=fraction, description=status)
         tenths = min(10, int(fraction * 10))
         if not self._console.is_interactive and tenths > self._logged_tenths:
@@ -62,6 +63,8 @@ def print_trace(console: Console, trial: Trial, result: TrialResult) -> None:
     """Print a trial's definition, events and verdict. The output depends only on the seed and the inputs."""
     _print_section(console, f"Seed {trial.seed} (simulated)", text.describe_trial(trial))
     _print_section(console, "Trace", [redact(line) for line in result.trace])
+    if not has_verdict(result):
+        return
     expected = "a fix" if result.fixable else "no change" if result.should_change_nothing else "no harm"
     details = [f"expected: {expected}", f"executed: {', '.join(result.runbooks) or 'nothing'}"]
     if result.recovery_seconds is not None:

@@ -86,7 +86,7 @@ def _run_trials(
     def measure_progress() -> float:
         if options.minutes:
             return (time.monotonic() - started) / (60 * options.minutes)
-        return summary.overall.verdicts.total() / len(options.seeds)
+        return summary.overall.trials / len(options.seeds)
 
     def generate_trials() -> Iterator[Trial]:
         for seed in options.seeds:

@@ -11,6 +11,7 @@ from incident_commander.errors import Invalid
 from incident_commander.evidence import fields
 from incident_commander.evidence.pods import all_containers
 from incident_commander.evidence.trim import LAST_APPLIED
+from incident_commander.guards import cron
 from incident_commander.ports import Object
 from incident_rehearsal.campaign.inputs.manifests import Manifest, format_reference
 from incident_rehearsal.campaign.inputs.placeholders import DEFAULT_STORAGE_CLASS, add_placeholders
@@ -102,6 +103,11 @@ def _find_skip_reason(manifest: Manifest) -> str:
         return f"{kind.kind} is only supported as {kind.api_version}"
     if "helm.sh/hook" in fields.mapping(manifest.body, "metadata", "annotations"):
         return "Helm hooks are skipped"
+    if kind == kinds.CRON_JOB:
+        try:
+            cron.parse(fields.text(manifest.body, "spec", "schedule"))
+        except ValueError:
+            return "CronJobs with an unsupported schedule are skipped"
     return ""
 
 
@@ -150,6 +156,9 @@ def _adapt_pod_spec(spec: Object) -> Iterator[str]:
             yield "Preloaded images are pulled from the simulated registry"
         if container.get("startupProbe") or container.get("lifecycle"):
             yield "Startup probes and lifecycle hooks are not run"
+        for probe in {"readinessProbe", "livenessProbe"} & container.keys():
+            # The API server treats zero as unset. A period below one second would stop the virtual clock.
+            container[probe] = {k: v for k, v in container[probe].items() if not isinstance(v, int) or v > 0}
         yield from _adapt_resources(fields.mapping(container, "resources"))
 
 

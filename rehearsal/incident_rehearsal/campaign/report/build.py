@@ -98,7 +98,7 @@ def build_shrunk_case(original: Trial, shrunk: ShrunkTrial, invariant: str) -> s
 
 def _build_results(totals: Totals) -> schema.Results:
     return schema.Results(
-        trials=totals.verdicts.total(),
+        trials=totals.trials,
         incidents=totals.incidents,
         restored=totals.verdicts[Verdict.RESTORED],
         untouched=totals.verdicts[Verdict.UNTOUCHED],

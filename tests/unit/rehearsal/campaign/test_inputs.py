@@ -180,3 +180,13 @@ def test_helm_hooks_and_other_documents_are_skipped(write):
     skipped = load_inputs(workloads=path).not_simulated
     assert skipped["Helm hooks are skipped"] == ["ServiceAccount setup"] * 2
     assert skipped["Documents that are not Kubernetes objects are skipped"] == [f"{path}:1"]
+
+
+def test_zero_probe_period_gets_the_default(write):
+    path = write(DEPLOYMENT + "          readinessProbe: {grpc: {port: 1}, periodSeconds: 0}")
+    assert "periodSeconds" not in repr(load_inputs(workloads=path).inputs)
+
+
+def test_cron_job_with_an_unsupported_schedule_is_skipped(write):
+    job = "{apiVersion: batch/v1, kind: CronJob, metadata: {name: sync}, spec: {schedule: '@every 90s'}}"
+    assert ["CronJob sync"] in load_inputs(workloads=write(f"{DEPLOYMENT}---\n{job}")).not_simulated.values()

@@ -91,3 +91,8 @@ def test_page_escapes_and_redacts_text():
     assert page.count("&lt;img") == 2
     assert "<img" not in page
     assert "hunter2" not in page
+
+
+def test_crashed_trial_has_no_verdict():
+    overall = build([TrialResult(0, violations=(Violation("trial-crashed", ""),))]).overall
+    assert (overall.trials, overall.failed, overall.untouched) == (1, 1, 0)
