@@ -108,6 +108,9 @@ dashboards: $(STAMP) ## regenerate the chart's Grafana dashboards
 bench: $(STAMP) ## run the performance benchmarks; prints a table and writes out/bench.json
 	@$(BIN)/python -m bench
 
+bench-scale: $(STAMP) ## compare a large cluster with an empty one (ARGS="--nodes 500 --pods 5000")
+	@$(BIN)/python -m bench.scale $(ARGS)
+
 bench-diagnosis: $(STAMP) ## diagnose the bundles in BUNDLES=DIR and write OUT=FILE (WITHOUT=extra,events omits evidence)
 	@$(BIN)/python -m bench.diagnosis $(BUNDLES) -o $(or $(OUT),out/predictions.jsonl) $(if $(WITHOUT),--without $(WITHOUT))
 
@@ -178,6 +181,6 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
 .PHONY: console console-pages console-lint test-browser test-login node browser
-.PHONY: docs test-api generate dashboards picture
+.PHONY: bench-scale docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-console e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes

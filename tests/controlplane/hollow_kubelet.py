@@ -24,9 +24,12 @@ _HEARTBEAT_SECONDS = 10.0
 
 
 class HollowKubelet:
-    """Polls Pods in a thread of its own; use it as a context manager."""
+    """Polls Pods in a thread of its own; use it as a context manager. ``label`` limits it to Pods with that key."""
 
-    def __init__(self, control_plane: ControlPlane, *, period_seconds: float = 0.2, binds: bool = True) -> None:
+    def __init__(
+        self, control_plane: ControlPlane, *, period_seconds: float = 0.2, binds: bool = True, label: str = ""
+    ) -> None:
+        self._pods_path = f"/api/v1/pods?labelSelector={label}" if label else "/api/v1/pods"
         self._api = control_plane
         self._binds = binds
         self._period = period_seconds
@@ -71,7 +74,7 @@ class HollowKubelet:
             try:
                 if self._binds and time.monotonic() - self._beaten > _HEARTBEAT_SECONDS:
                     self._beat({})
-                pods = self._api.request("GET", "/api/v1/pods")["items"]
+                pods = self._api.request("GET", self._pods_path)["items"]
             except _RESTARTED:
                 continue  # the next poll finds it again
             for pod in pods:
