@@ -11,6 +11,7 @@ from incident_agents.communication.agent import CommunicationAgent
 from incident_agents.detection.agent import DetectionAgent
 from incident_agents.diagnosis.agent import DiagnosisAgent
 from incident_agents.evidence_source import EvidenceSource
+from incident_agents.history import SerialHistory
 from incident_agents.judge import Judge, JudgingAgent
 from incident_agents.prediction.agent import PredictionAgent
 from incident_agents.preflight import RulebookReader
@@ -24,6 +25,15 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.evidence.scope import FULL, VOTER_SCOPE
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.rules.live import read_advice
+
+STATEMENT_PHASES = {
+    Role.DETECTION: DetectionAgent.speaks_in,
+    Role.DIAGNOSIS: DiagnosisAgent.speaks_in,
+    Role.PREDICTION: PredictionAgent.speaks_in,
+    Role.RESOLUTION: ResolutionAgent.speaks_in,
+    Role.COMMUNICATION: CommunicationAgent.speaks_in,
+    Role.VERIFICATION: VerificationAgent.speaks_in,
+}
 
 
 def build_agent(
@@ -43,6 +53,7 @@ def build_agent(
     ``runbooks`` are the packaged Runbooks. Agents in one process may share ``source``. ``metrics`` is None without
     Prometheus, and ``history`` is None without a change journal.
     """
+    history = SerialHistory(history) if history is not None else None
     is_diagnosis = role is Role.DIAGNOSIS
     full_scope = FULL if is_diagnosis else VOTER_SCOPE
     if ActionName.REVERT_CHANGE not in disabled_actions:

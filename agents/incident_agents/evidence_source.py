@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
 
@@ -22,9 +22,10 @@ from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.scope import FULL, Scope
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.ports.cache import TTLCache
+from incident_commander.ports.freshness import may_reuse, stamp_read
 
 _SNAPSHOT_TTL = timedelta(seconds=2)
-"""Long enough for agents triggered together to share one read, and short enough to avoid voting on stale data."""
+"""Long enough for agents triggered together to share one read. A vote never uses a snapshot that predates it."""
 _MAX_SNAPSHOTS = 8
 _OUTAGE_GRACE_PERIOD = timedelta(seconds=20)
 """How long to retry a restarting or throttling API server, because partial evidence would mislead.
@@ -41,6 +42,9 @@ class _Snapshot:
     evidence: Evidence
     changes: bool
     """Whether the evidence includes change history."""
+    stamp: int
+    confirmed: dict[tuple[Cause, int | None], list[Hypothesis]] = field(default_factory=dict)
+    """The results of ``confirm_cause``, by cause and Incident generation."""
     diagnosed: tuple[IncidentSpec, Diagnosis] | None = None
     """The cached diagnosis and the Incident spec it was computed for."""
 
@@ -97,9 +101,11 @@ class EvidenceSource:
         ):
             return None
         kinds = tuple(kind for kind in self._full_scope.kinds if kind in needed_kinds)
-        evidence = await self.evidence(incident, Scope(kinds, logs=False, metrics=False))
-        hypotheses = confirm_cause(evidence, incident, self._clock.now(), cause)
-        return (evidence, hypotheses) if hypotheses else None
+        snapshot = await self._get_snapshot(incident, Scope(kinds, logs=False, metrics=False))
+        key = (cause, incident.metadata.generation)
+        if key not in snapshot.confirmed:
+            snapshot.confirmed[key] = confirm_cause(snapshot.evidence, incident, self._clock.now(), cause)
+        return (snapshot.evidence, snapshot.confirmed[key]) if snapshot.confirmed[key] else None
 
     async def diagnosis(self, incident: Incident, *, changes: bool = False) -> tuple[Evidence, Diagnosis]:
         """Return the full evidence and its diagnosis, computed once per snapshot.
@@ -123,13 +129,17 @@ class EvidenceSource:
             snapshot = self._snapshots.get(uid)
             if (
                 snapshot is None
+                or not may_reuse(snapshot.stamp)
                 or not (snapshot.scope is self._full_scope or snapshot.scope.covers(scope))
                 or (changes and not snapshot.changes)
             ):
+                stamp = stamp_read()
                 evidence = await self._gather(incident, scope, self._history if changes else None)
                 self._raise_if_retryable(evidence)
-                snapshot = _Snapshot(scope, evidence, changes)
-                self._snapshots.put(uid, snapshot, evidence.captured_at + _SNAPSHOT_TTL)
+                snapshot = _Snapshot(scope, evidence, changes, stamp)
+                # A vote that was slow to collect its evidence must not collect it again.
+                since = self._clock.now() if stamp else evidence.captured_at
+                self._snapshots.put(uid, snapshot, since + _SNAPSHOT_TTL)
         return snapshot
 
     async def _gather(self, incident: Incident, scope: Scope, history: ChangeHistory | None) -> Evidence:

@@ -45,6 +45,7 @@ from incident_commander.planning.planner import (
 )
 from incident_commander.planning.policy import mode_of, select_policy
 from incident_commander.ports import ChangeHistory, Cluster, Object
+from incident_commander.ports.freshness import may_reuse, stamp_read
 
 MAX_GUARD_WAIT = timedelta(minutes=5)
 """How long the executor can wait for a guard before votes expire. Shorter delays do not cause a rejection."""
@@ -163,8 +164,7 @@ class Rulebook:
 class RulebookReader:
     """A reader of guard inputs that uses the agent's own identity.
 
-    Other Incidents' attempts are cached for a few seconds so that each vote need not list all Incidents. The executor
-    reads them again before writing. The given Incident's attempts are never cached.
+    Concurrent votes share one read of other Incidents' attempts. The given Incident's attempts are never cached.
     """
 
     def __init__(
@@ -180,6 +180,7 @@ class RulebookReader:
         self._changes = changes
         self._history: list[PastAttempt] = []
         self._history_expires_at: datetime | None = None
+        self._history_stamp = 0
         self._lock = asyncio.Lock()
         self._reads: OrderedDict[int, dict[str, asyncio.Future[Any]]] = OrderedDict()
 
@@ -204,7 +205,8 @@ class RulebookReader:
         if not with_config:
             refs = {name: ref for name, ref in refs.items() if ref.kind != CONFIG_MAP.kind}
         namespace_names = {ref.namespace or "" for ref in refs.values()} - {""}
-        situations, namespaces = await asyncio.gather(
+        policies, situations, namespaces = await asyncio.gather(
+            self._read_once(incident, "policies", partial(read_policies, cluster)),
             _gather_existing(
                 {
                     n: self._read_once(
@@ -224,12 +226,11 @@ class RulebookReader:
             now,
             incident,
             situations,
+            policies=policies,
             namespaces=namespaces,
             operator_namespace=self._operator_namespace,
             disabled_actions=self._disabled,
         )
-        policies = await self._read_once(incident, "policies", partial(read_policies, cluster))
-        rulebook = replace(rulebook, policies=policies)
         if rulebook.mode is Mode.OBSERVE:
             return rulebook  # nothing is written, so neither history nor the breaker matters
         try:
@@ -277,9 +278,11 @@ class RulebookReader:
 
     async def _read_attempts(self, incident: Incident, now: datetime) -> list[PastAttempt]:
         async with self._lock:
-            if self._history_expires_at is None or now >= self._history_expires_at:
+            expired = self._history_expires_at is None or now >= self._history_expires_at
+            if not may_reuse(self._history_stamp, expired=expired):
+                stamp = stamp_read()
                 self._history = await read_history(self._cluster, self._operator_namespace)
-                self._history_expires_at = now + HISTORY_TTL
+                self._history_stamp, self._history_expires_at = stamp, now + HISTORY_TTL
         others = [past for past in self._history if past.incident_uid != incident.metadata.uid]
         return [*others, *attempts_of(incident)]
 

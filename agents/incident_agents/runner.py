@@ -31,6 +31,8 @@ from incident_commander.errors import InvalidStatement, NotFound
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.planning.policy import needs_approval
 from incident_commander.ports import Clock, Cluster, NullTelemetry, PatchType, Telemetry
+from incident_commander.ports.freshness import require_fresh_reads
+from incident_commander.verification.cause import is_cause_check_requested
 
 STATEMENT_VALIDITY = timedelta(hours=6)
 VOTE_VALIDITY = timedelta(minutes=10)
@@ -101,11 +103,14 @@ class AgentRunner:
         phase = incident.status.phase
         if phase is not Phase.VOTING and phase not in self._agent.speaks_in:
             return None
+        if phase is Phase.VERIFYING and not is_cause_check_requested(incident.status.verification):
+            return None
         agents = await self._roster.agents()
         if not self._has_valid_identity(agents):
             return NO_KEY_SECONDS
         if phase is Phase.VOTING:
-            return await self._vote(incident, agents)
+            with require_fresh_reads():
+                return await self._vote(incident, agents)
         return await self._publish_statement(incident, agents)
 
     async def _publish_statement(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:

@@ -15,6 +15,8 @@ from typing import Any, Protocol
 
 from incident_commander import errors
 from incident_commander.api.kinds import INCIDENT, Kind
+from incident_commander.runtime.predicates import Interest
+from incident_rehearsal.caching import Subscription
 from incident_rehearsal.faults import Crash
 from incident_rehearsal.objects import name_of, namespace_of
 from incident_rehearsal.store import Key, WatchEvent
@@ -69,6 +71,8 @@ class Component:
     planned: dict[Key, datetime] = field(default_factory=dict)
     failures: dict[Key, int] = field(default_factory=dict)
     recent: deque[tuple[datetime, Key]] = field(default_factory=deque)
+    interest: Interest | None = None
+    subscription: Subscription = field(default_factory=Subscription)
 
 
 class Engine:
@@ -87,9 +91,16 @@ class Engine:
         self._next_delivery_at = world.clock.now()
         world.api.store.watch(self._handle_event)
 
-    def add(self, name: str, factory: Callable[[], Reconciler], *, kinds: Sequence[Kind] = (INCIDENT,)) -> None:
+    def add(
+        self,
+        name: str,
+        factory: Callable[[], Reconciler],
+        *,
+        kinds: Sequence[Kind] = (INCIDENT,),
+        interest: Interest | None = None,
+    ) -> None:
         """Register and start a process. ``factory`` is called again after each crash, so in-memory state is lost."""
-        self.components[name] = Component(name, factory, tuple(kinds))
+        self.components[name] = Component(name, factory, tuple(kinds), interest=interest)
         self.start(name)
         self.world.clock.after(RESYNC_SECONDS, lambda: self._resync(name))
 
@@ -97,6 +108,7 @@ class Engine:
         """Start or restart a process and queue all objects that it watches."""
         component = self.components[name]
         component.process = component.factory()
+        component.subscription = Subscription(component.interest)
         component.starts += 1
         self._enqueue_all(component)
 
@@ -137,16 +149,17 @@ class Engine:
                 continue
             deliveries = self.world.faults.deliveries
             times = 1 if deliveries is None else deliveries(component.name, event)
-            if times and (delay := self.world.faults.watch_delay_seconds.get(component.name)):
+            is_queued = times and component.subscription.accept(event)
+            if is_queued and (delay := self.world.faults.watch_delay_seconds.get(component.name)):
                 self.world.clock.after(delay, partial(component.ready.add, event.key))
-            elif times:
+            elif is_queued:
                 component.ready.add(event.key)
             for repeat in range(1, times):
                 self._schedule_requeue(component, event.key, repeat * _REDELIVERY_SECONDS)
 
     def _enqueue_all(self, component: Component) -> None:
         for kind in component.kinds:
-            for obj in self.world.api.store.scan(kind):
+            for obj in filter(component.subscription.needs_resync, self.world.api.store.scan(kind)):
                 component.ready.add((namespace_of(obj) or "", name_of(obj)))
 
     def _resync(self, name: str) -> None:
@@ -188,7 +201,7 @@ class Engine:
         component.reconciles += 1
         self.reconciling = key
         try:
-            requeue_seconds = await process.reconcile(*key)
+            requeue_seconds = await component.subscription.run(process.reconcile, key)
         except Crash:
             self._handle_crash(component)
             return

@@ -14,8 +14,9 @@ from types import MappingProxyType
 from typing import Any
 
 from incident_agents.agent import Agent as Voter
-from incident_agents.assembly import build_agent
+from incident_agents.assembly import STATEMENT_PHASES, build_agent
 from incident_agents.runner import AgentIdentity, AgentRunner
+from incident_commander.adapters.kubernetes.recent import COORDINATOR_CACHED_KINDS
 from incident_commander.api.agent import Agent, AgentSpec
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import AGENT, INCIDENT, REMEDIATION_POLICY
@@ -39,6 +40,8 @@ from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.schedule import Rules, find_idle_cursors
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_commander.ports import Destination, NullTelemetry
+from incident_commander.runtime.predicates import agent_interest, coordinator_interest, executor_interest
+from incident_rehearsal.caching import cache_lists
 from incident_rehearsal.clock import SkewedClock
 from incident_rehearsal.engine import Engine
 from incident_rehearsal.faults import Crash
@@ -91,14 +94,15 @@ class RehearsedSystem:
             world.apply(REMEDIATION_POLICY, None, entry.to_json())
         for role in roles:
             self._register_agent(role)
-        self.engine.add(COORDINATOR, self._build_coordinator)
-        self.engine.add(EXECUTOR, self._build_executor)
+        self.engine.add(COORDINATOR, self._build_coordinator, interest=coordinator_interest)
+        self.engine.add(EXECUTOR, self._build_executor, interest=executor_interest)
         if destinations:
             self.engine.add("problem-monitor", self._build_problem_monitor)
         for name in destinations:
             self.engine.add(f"{NOTIFIER}-{name}", partial(self._build_delivery, name))
         for role in roles:
-            self.engine.add(role.value, self.agent(role))
+            interest = agent_interest(role.value, role.value, STATEMENT_PHASES[role])
+            self.engine.add(role.value, self.agent(role), interest=interest)
         self.journals = remember(world.api.store, world.clock)
         self._gateway = self._build_receiver()
         self.engine.receiver = self.receive
@@ -122,6 +126,7 @@ class RehearsedSystem:
 
         def build() -> AgentRunner:
             cluster, metrics, clock = self.world.cluster(user), self.world.metrics(user), self.clocks[name]
+            cluster = cache_lists(cluster, self.world.clock)
             agent = build_agent(
                 role,
                 cluster=cluster,
@@ -148,7 +153,7 @@ class RehearsedSystem:
     def _build_coordinator(self) -> Coordinator:
         user = service_account(COORDINATOR)
         return Coordinator(
-            cluster=self.world.cluster(user),
+            cluster=cache_lists(self.world.cluster(user), self.world.clock, COORDINATOR_CACHED_KINDS),
             metrics=self.world.metrics(user),
             clock=self.clocks[COORDINATOR],
             destinations=self.destinations.keys(),

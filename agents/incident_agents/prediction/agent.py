@@ -61,7 +61,9 @@ class PredictionAgent:
         target = incident.spec.target_ref
         health_kinds = build_polling_scope(target).kinds if target is not None else ()
         needed_kinds = dict.fromkeys((*health_kinds, kinds.PERSISTENT_VOLUME_CLAIM))
-        return await self._source.evidence(incident, Scope(tuple(needed_kinds), logs=False, metrics=True))
+        return await self._source.evidence(
+            incident, Scope(tuple(needed_kinds), logs=False, metrics=True, target_only=True)
+        )
 
     async def _check_capacity(self, plan: Plan) -> CapacityCheck:
         nodes_after: int | None = None
@@ -83,7 +85,7 @@ class PredictionAgent:
 
     async def _read_demand(self, step: Step) -> tuple[Demand, Object]:
         """Return the extra capacity that the step needs, and a representative pod or template."""
-        situation = await read_situation(self._cluster, step.target)
+        situation = await read_situation(self._cluster, step.target, with_callers=False)
         target, pods = situation.target, list(situation.related.get(kinds.POD.resource, ()))
         if step.target.kind == "HorizontalPodAutoscaler":
             pods = await self._list_scaled_pods(target)

@@ -18,7 +18,7 @@ from incident_commander.api.kinds import RUNBOOK
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
-from incident_commander.api.statement import MIN_CONFIDENCE, Proposal
+from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis, Proposal
 from incident_commander.errors import Unavailable
 from incident_commander.planning.fact_names import unknown_facts
 from incident_commander.planning.intent import add_reported_config_error
@@ -29,6 +29,7 @@ from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.planning.step_parameters import wrong_parameters
 from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster
+from incident_commander.ports.freshness import require_fresh_reads
 
 _NEEDS_JOURNAL = ("NothingRemembered", "ChangedByOthers")
 
@@ -58,6 +59,10 @@ class ResolutionAgent:
         hypotheses = select_hypotheses(case, MIN_ACTION_CONFIDENCE)
         if not hypotheses:
             return None
+        with require_fresh_reads():
+            return await self._propose(case, hypotheses)
+
+    async def _propose(self, case: Case, hypotheses: Sequence[Hypothesis]) -> Proposal | None:
         if case.incident.status.phase is Phase.PLANNING:
             # The published diagnosis predates the last plan, and voters use current evidence.
             _, current = await self._source.diagnosis(case.incident)

@@ -64,8 +64,8 @@ class Evidence:
     ``unanswered`` lists resources for which the API server was unavailable or throttling, and ``metrics`` if Prometheus
     timed out. Unlike permission errors, these are worth retrying.
     ``versions`` come from the change journal, newest first.
-    ``partial`` lists resources that may be incomplete because of malformed objects, limits or failed requests. It
-    excludes kinds that a recording never contained.
+    ``partial`` lists resources that may be incomplete because of malformed objects, limits, selectors or failed
+    requests. It excludes kinds that a recording never contained.
     """
 
     target: TargetRef | None

@@ -18,7 +18,16 @@ from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.evidence import Evidence, Log, Note, QueryResult
 from incident_commander.evidence.gaps import NOT_IN_BUNDLE, Gaps
 from incident_commander.evidence.lines import clean_line, clean_lines
-from incident_commander.evidence.listing import SYSTEM, Listing, build_node_requests, fewest_first, listings
+from incident_commander.evidence.listing import (
+    SELECTED_KINDS,
+    SELECTING_KINDS,
+    SYSTEM,
+    Listing,
+    build_node_requests,
+    fewest_first,
+    format_selector,
+    listings,
+)
 from incident_commander.evidence.log_reader import live_logs, recorded_logs
 from incident_commander.evidence.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.log_summaries import summarised_logs
@@ -162,8 +171,10 @@ class _Gathering:
         target_kind = kinds.kind_of(self._target.api_version, self._target.kind) if self._target is not None else None
         if target_kind is not None and target_kind != kinds.SECRET:
             wanted.setdefault(target_kind)
-        responses = await asyncio.gather(*(self._list(kind, scope) for kind in wanted))
-        by_kind = dict(zip(wanted, responses, strict=True))
+        by_kind = await self._list_own_objects(target_kind, scope) if scope.target_only else {}
+        remaining = [kind for kind in wanted if kind not in by_kind]
+        responses = await asyncio.gather(*(self._list(kind, scope) for kind in remaining))
+        by_kind |= zip(remaining, responses, strict=True)
         if scope.surroundings and (listed := by_kind.get(kinds.POD)):
             node_pods = await asyncio.gather(
                 *(self._list_within_budget(listing) for listing in build_node_requests(listed, self._namespace))
@@ -176,6 +187,20 @@ class _Gathering:
         for kind, objects in by_kind.items():
             if objects is not None:
                 self._store_objects(kind, objects, services)
+
+    async def _list_own_objects(self, target_kind: Kind | None, scope: Scope) -> dict[Kind, list[Object] | None]:
+        """List a workload target and the objects that its selector matches, and mark those kinds as partial."""
+        if self._target is None or self._namespace is None or target_kind is None or target_kind not in SELECTING_KINDS:
+            return {}
+        by_name = Listing(target_kind, self._namespace, fields=f"metadata.name={self._target.name}")
+        workloads = await self._list_within_budget(by_name)
+        selector = format_selector(workloads[0]) if workloads else None
+        owned = [kind for kind in scope.kinds if kind in SELECTED_KINDS and kind != target_kind and selector]
+        responses = await asyncio.gather(
+            *(self._list_within_budget(Listing(kind, self._namespace, selector)) for kind in owned)
+        )
+        self._partial += [target_kind, *owned]
+        return {target_kind: workloads, **dict(zip(owned, responses, strict=True))}
 
     def _plan_extra_listings(self, by_kind: Mapping[Kind, list[Object] | None], scope: Scope) -> list[Listing]:
         """Return lists for other namespaces: failing webhooks' backends, platform and ingress controllers."""

@@ -14,6 +14,10 @@ from incident_commander.ports import Object
 
 SYSTEM = "kube-system"
 
+SELECTING_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.REPLICA_SET, kinds.JOB)
+SELECTED_KINDS = (kinds.POD, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION)
+"""A controller releases any of these that its selector stops matching, so the selector finds all that it owns."""
+
 _NODE_EVENT_NAMESPACE = "default"
 """The kubelet and the node controller write events about nodes there."""
 
@@ -63,6 +67,12 @@ def listings(kind: Kind, namespace: str | None, target: TargetRef | None, *, sys
         if kind == kinds.POD:
             requests.append(Listing(kind, SYSTEM, labels=_CONTROL_PLANE))
     return requests
+
+
+def format_selector(workload: Object) -> str | None:
+    """Return a label selector that matches at least the workload's pods and revisions, or None to match all."""
+    labels = fields.strings(workload, "spec", "selector", "matchLabels")
+    return ",".join(f"{key}={value}" for key, value in sorted(labels.items())) or None
 
 
 def build_node_requests(found: Sequence[Object], namespace: str | None) -> list[Listing]:

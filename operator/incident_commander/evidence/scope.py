@@ -65,7 +65,8 @@ class Scope:
     """The kinds, logs and metrics to collect. Agents' scopes never include Secrets.
 
     ``surroundings`` adds shared kube-system components (``listing``), and request and node metrics
-    (``namespace_queries``). ``custom`` adds all discoverable custom resources.
+    (``namespace_queries``). ``custom`` adds all discoverable custom resources. ``target_only`` limits a workload
+    target's kind to the target, and pods and revisions to those that its selector matches.
     """
 
     kinds: tuple[Kind, ...]
@@ -73,9 +74,12 @@ class Scope:
     metrics: bool = True
     surroundings: bool = False
     custom: bool = False
+    target_only: bool = False
 
     def covers(self, other: Scope) -> bool:
         """Return True if this scope includes everything in ``other``."""
+        if self.target_only and not other.target_only:
+            return False
         flags = ("logs", "metrics", "surroundings", "custom")
         return set(other.kinds) <= set(self.kinds) and all(getattr(self, f) or not getattr(other, f) for f in flags)
 
@@ -115,7 +119,7 @@ def build_polling_scope(target: TargetRef) -> Scope:
     """Return the minimal scope for polling the target's health, without logs or metrics."""
     target_kind = kinds.kind_of(target.api_version, target.kind)
     needed = dict.fromkeys(((target_kind,) if target_kind is not None else ()) + _POLLED_WITH.get(target.kind, ()))
-    return Scope(tuple(needed), logs=False, metrics=False)
+    return Scope(tuple(needed), logs=False, metrics=False, target_only=True)
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,6 +20,7 @@ from incident_commander.api.names import GROUP
 from incident_commander.errors import Forbidden, NotFound
 from incident_commander.evidence import fields
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
+from incident_commander.evidence.listing import format_selector
 from incident_commander.evidence.mounts import Source, pod_spec, read_by
 from incident_commander.evidence.owners import MAX_OWNER_DEPTH, Objects, Owner, controller, selects
 from incident_commander.evidence.rescalings import may_be_manually_scaled
@@ -54,13 +55,21 @@ _ListRequest = Coroutine[Any, Any, list[Object]]
 
 
 async def read_situation(
-    cluster: Cluster, target: TargetRef, changes: ChangeHistory | None = None, *, with_config: bool = False
+    cluster: Cluster,
+    target: TargetRef,
+    changes: ChangeHistory | None = None,
+    *,
+    with_config: bool = False,
+    with_callers: bool = True,
 ) -> Situation:
     """Read the target and its related objects. ``changes`` is the change journal, if there is one.
 
     ``with_config`` also reads the pods' ConfigMaps; that permission comes with the RevertChange action. Raises
     ``NotFound`` if the target or its kind does not exist, and propagates any other ``ClusterError``, because an action
     must never be computed from partial data.
+
+    Finding a workload's callers takes all pods of its namespace. Without ``with_callers``, the result is enough to
+    compute a step, but not its blast radius.
     """
     kind = kinds.kind_of(target.api_version, target.kind)
     if kind is None or (kind not in _READABLE_KINDS and kind.group != GROUP):
@@ -69,11 +78,13 @@ async def read_situation(
     obj = kind.body(**obj)
     namespace = target.namespace
     history = _HISTORY.get(target.kind)
+    selector = None if with_callers and history is not None else format_selector(obj)
     requests: dict[Kind, _ListRequest] = {
-        related_kind: cluster.list(related_kind, namespace) for related_kind in _RELATED_KINDS.get(target.kind, ())
+        related_kind: cluster.list(related_kind, namespace, labels=selector if related_kind == history else None)
+        for related_kind in _RELATED_KINDS.get(target.kind, ())
     }
     if target.kind in _RUNS_PODS:
-        requests[kinds.POD] = cluster.list(kinds.POD, namespace)
+        requests[kinds.POD] = cluster.list(kinds.POD, namespace, labels=selector)
     if target.kind == "Pod":
         requests |= {kinds.POD: _read_siblings(cluster, obj), kinds.SERVICE: cluster.list(kinds.SERVICE, namespace)}
     if target.kind == "Node":
@@ -90,7 +101,7 @@ async def read_situation(
     related = {requested.resource: items for requested, items in zip(requests, responses, strict=True)}
     callers: list[Dependant] = []
     if history is not None:
-        callers = await _read_callers(cluster, obj, related, with_config)
+        callers = await _read_callers(cluster, obj, related, with_config) if with_callers else []
         related[history.resource] = [o for o in related[history.resource] if _is_owned_by(o, obj)]
     if target.kind in _RUNS_PODS:
         owners = [obj, *related.get(kinds.REPLICA_SET.resource, [])]

@@ -17,6 +17,7 @@ from incident_commander.executor.cluster import cache_reads
 from incident_commander.executor.ledger import Ledger
 from incident_commander.guards.gather import read_runbook
 from incident_commander.ports import ChangeHistory, Clock, Cluster
+from incident_commander.ports.freshness import require_fresh_reads
 
 MAX_READ_AGE = timedelta(seconds=2)
 """Maximum age of a read before a write. Older data is read again."""
@@ -117,7 +118,8 @@ class Clearance:
     async def _decide_under_lock(self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
         """Call ``read``, then ``decide`` while holding the lock. Read again if the inputs went stale meanwhile."""
         while True:
-            inputs, read_at = await read(), self._clock.now()
+            with require_fresh_reads():
+                inputs, read_at = await read(), self._clock.now()
             async with self._gate:
                 if self._clock.now() - read_at <= MAX_READ_AGE:
                     return decide(inputs)

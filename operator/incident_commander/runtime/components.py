@@ -9,9 +9,9 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from incident_commander.adapters.kubernetes.recent import COORDINATOR_CACHED_KINDS, LIST_CACHE_SECONDS
 from incident_commander.adapters.telemetry.gauges import AgentGauges, BreakerGauge
 from incident_commander.adapters.telemetry.predictions import PredictionGauge
-from incident_commander.api.kinds import AGENT, REMEDIATION_POLICY
 from incident_commander.api.names import ANNOTATION_KEY_ID
 from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
@@ -37,8 +37,6 @@ if TYPE_CHECKING:
 
 _PREDICTION_REVIEW_SECONDS = 120.0
 _BACKLOG = 2048
-_LIST_CACHE_SECONDS = 1.0
-"""The list cache TTL for the coordinator and agents. The executor always reads live data before writing."""
 
 
 def add_coordinator(process: Process) -> None:
@@ -53,7 +51,7 @@ def add_coordinator(process: Process) -> None:
     from incident_commander.runtime.deciding import add_decisions
     from incident_commander.runtime.notifying import Notifying
 
-    cluster = process.cluster("coordinator").remembering(_LIST_CACHE_SECONDS, {AGENT, REMEDIATION_POLICY})
+    cluster = process.cluster("coordinator").remembering(LIST_CACHE_SECONDS, COORDINATOR_CACHED_KINDS)
     notifying = Notifying(process, cluster)
     experience = Experience(cluster, process.clock, process.settings.namespace)
     coordinator = Coordinator(
@@ -154,7 +152,7 @@ def add_agent(
     from incident_commander.runtime.journaling import Journaling
 
     component = f"agent-{name}"
-    cluster = process.cluster(component).remembering(_LIST_CACHE_SECONDS)
+    cluster = process.cluster(component).remembering(LIST_CACHE_SECONDS)
     agent = build_agent(
         role,
         cluster=cluster,

@@ -4,21 +4,43 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections import OrderedDict
+from collections import Counter, OrderedDict
 from collections.abc import Callable, Collection, Coroutine
 from contextlib import suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from typing import Any
+from datetime import UTC, datetime, timedelta
+from typing import Any, NamedTuple
 
-from incident_commander.api.kinds import INCIDENT, Kind
+from incident_commander.api.kinds import AGENT, INCIDENT, REMEDIATION_POLICY, Kind
 from incident_commander.api.names import GROUP
+from incident_commander.evidence.selectors import matches_fields, matches_labels, parse_fields, parse_labels
 from incident_commander.ports import Object
+from incident_commander.ports.cache import TTLCache
+from incident_commander.ports.freshness import may_reuse, needs_fresh_reads, stamp_read
+
+LIST_CACHE_SECONDS = 1.0
+"""The list cache TTL for the coordinator and agents. The executor has no such cache."""
+COORDINATOR_CACHED_KINDS = frozenset({AGENT, REMEDIATION_POLICY})
 
 _Objects = list[Object]
 _Key = tuple[Kind, str | None, str | None, str | None]
 _MAX_TRACKED_WRITES = 1024
-_ListTasks = dict[_Key, asyncio.Task[_Objects]]
+_MAX_LISTS = 512
+_MAX_REQUEST_AGE = timedelta(seconds=10)
+"""An unfinished request that is older is not joined."""
+_MAX_BATCH_WAIT_SECONDS = 2.0
+
+
+class _Request(NamedTuple):
+    task: asyncio.Task[_Objects]
+    stamp: int
+    started_at: datetime
+    writes: int
+    """The number of this client's writes to the kind before the request."""
+
+
+_ListTasks = dict[_Key, _Request]
 
 
 @dataclass(slots=True)
@@ -49,14 +71,19 @@ def start_read_snapshot(told: Object | None = None) -> None:
 class RecentLists:
     """A cache that retains lists for ``seconds``, or for the duration of a ``start_read_snapshot`` snapshot.
 
-    ``kinds`` restricts caching to those kinds. Entries are evicted on expiry, because lists can be large.
+    ``kinds`` restricts caching to those kinds. Entries are evicted on expiry, because lists can be large. Inside
+    ``require_fresh_reads``, earlier lists are not used.
     """
 
-    def __init__(self, seconds: float, kinds: Collection[Kind] | None = None) -> None:
-        self._seconds = seconds
+    def __init__(
+        self, seconds: float, kinds: Collection[Kind] | None = None, now: Callable[[], datetime] | None = None
+    ) -> None:
+        self._ttl = timedelta(seconds=seconds)
         self._kinds = kinds
-        self._tasks: _ListTasks = {}
-        self._last_write_at: dict[Kind, float] = {}
+        self._now = now or _read_loop_clock
+        self._requests: TTLCache[_Key, _Request] = TTLCache(self._now, _MAX_LISTS)
+        self._write_counts: Counter[Kind] = Counter()
+        self._last_write_at: dict[Kind, datetime] = {}
         self._written: OrderedDict[tuple[str | None, str], float] = OrderedDict()
         """The resourceVersion of this client's last write to each Incident."""
 
@@ -65,15 +92,36 @@ class RecentLists:
         if self._kinds is not None and key[0] not in self._kinds:
             return await ask()
         snapshot = self._get_snapshot_lists()
-        task = snapshot.get(key)
-        if task is None or _has_failed(task):
-            task = self._tasks.get(key)
-        if task is None:
-            task = self._tasks[key] = asyncio.ensure_future(ask())
-            task.add_done_callback(lambda done: self._evict_if_failed(key, done))
-            asyncio.get_running_loop().call_later(self._seconds, self._evict, key, task)
-        snapshot[key] = task
-        return list(await asyncio.shield(task))
+        kind, namespace, labels, fields = key
+        if (labels or fields) and (unfiltered := self._if_usable(kind, snapshot.get((kind, namespace, None, None)))):
+            requirements, terms = parse_labels(labels or ""), parse_fields(kind, fields) if fields else []
+            objects = await asyncio.shield(unfiltered.task)
+            return [obj for obj in objects if matches_labels(obj, requirements) and matches_fields(obj, terms)]
+        request = snapshot[key] = self._if_usable(kind, snapshot.get(key)) or await self._join_or_start(key, ask)
+        return list(await asyncio.shield(request.task))
+
+    async def _join_or_start(self, key: _Key, ask: Callable[[], Coroutine[Any, Any, _Objects]]) -> _Request:
+        """Return a usable request for the list. Decisions that arrive during one request share the next."""
+        running = self._requests.get(key)
+        if running is not None and not running.task.done() and not may_reuse(running.stamp):
+            await asyncio.wait([running.task], timeout=_MAX_BATCH_WAIT_SECONDS)
+        shared = self._if_usable(key[0], self._requests.get(key))
+        if shared is not None and may_reuse(shared.stamp, expired=self._now() >= shared.started_at + self._ttl):
+            return shared
+        request = _Request(asyncio.ensure_future(ask()), stamp_read(), self._now(), self._write_counts[key[0]])
+        self._requests.put(key, request, self._now() + _MAX_REQUEST_AGE)
+        request.task.add_done_callback(lambda task: self._schedule_eviction(key, task))
+        return request
+
+    def _if_usable(self, kind: Kind, request: _Request | None) -> _Request | None:
+        if request is None or _has_failed(request.task) or request.writes != self._write_counts[kind]:
+            return None
+        return request if may_reuse(request.stamp) else None
+
+    def _schedule_eviction(self, key: _Key, task: asyncio.Task[_Objects]) -> None:
+        ttl = timedelta() if _has_failed(task) else self._ttl
+        if (request := self._requests.get(key)) is not None and request.task is task:
+            self._requests.put(key, request, self._now() + ttl)
 
     def told(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
         """Return the snapshot's Incident once, unless it predates this client's last write."""
@@ -102,30 +150,24 @@ class RecentLists:
 
     def changed(self, kind: Kind) -> None:
         """Invalidate the lists of a kind so that this client reads its own writes."""
-        self._last_write_at[kind] = asyncio.get_running_loop().time()
-        for cache in (self._tasks, self._get_snapshot_lists()):
-            for key in [key for key in cache if key[0] == kind]:
-                del cache[key]
+        self._last_write_at[kind] = self._now()
+        self._write_counts[kind] += 1
 
     def may_lag(self, kind: Kind, namespace: str | None) -> bool:
         """Return True if a list may come from the server's watch cache. That is unpaginated, so it must be small."""
         few = namespace is not None or (kind.group == GROUP and not kind.namespaced)
         covered = few and (self._kinds is None or kind in self._kinds)
         wrote = self._last_write_at.get(kind)
-        return covered and (wrote is None or asyncio.get_running_loop().time() - wrote > self._seconds)
+        return covered and not needs_fresh_reads() and (wrote is None or self._now() - wrote > self._ttl)
 
     def _get_snapshot_lists(self) -> _ListTasks:
         """Return the lists in the current task's snapshot."""
         snapshot = _snapshot.get()
         return {} if snapshot is None else snapshot.lists.setdefault(self, {})
 
-    def _evict(self, key: _Key, task: asyncio.Task[_Objects]) -> None:
-        if self._tasks.get(key) is task:
-            del self._tasks[key]
 
-    def _evict_if_failed(self, key: _Key, task: asyncio.Task[_Objects]) -> None:
-        if _has_failed(task):
-            self._evict(key, task)
+def _read_loop_clock() -> datetime:
+    return datetime.fromtimestamp(asyncio.get_running_loop().time(), UTC)
 
 
 def _version(obj: Object) -> float:

@@ -16,6 +16,7 @@ from incident_commander.history.changes.packing import Named
 from incident_commander.history.changes.store import Part, key_of, read_parts
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Cluster, Version
+from incident_commander.ports.freshness import may_reuse, stamp_read
 
 STALE_AFTER = timedelta(minutes=12)
 """Age after which a journal is considered stale. Journals write a heartbeat every five minutes."""
@@ -34,7 +35,7 @@ class Memory:
         self._cluster = cluster
         self._now = now
         self._namespace = namespace
-        self._parts: dict[Role, tuple[datetime, list[Part]]] = {}
+        self._parts: dict[Role, tuple[datetime, int, list[Part]]] = {}
 
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
         """Return the versions of one object on which both change journals agree, newest first."""
@@ -86,9 +87,9 @@ class Memory:
     async def _read(self, writer: Role) -> list[Part]:
         """Return the parsed ConfigMaps of one writer's change journal, cached briefly."""
         now, cached = self._now(), self._parts.get(writer)
-        if cached is None or now - cached[0] > _CACHE_TTL:
-            cached = self._parts[writer] = (now, await read_parts(self._cluster, self._namespace, writer))
-        return cached[1]
+        if cached is None or not may_reuse(cached[1], expired=now - cached[0] > _CACHE_TTL):
+            cached = self._parts[writer] = (now, stamp_read(), await read_parts(self._cluster, self._namespace, writer))
+        return cached[2]
 
     async def _read_merged(self, wanted: Callable[[Named], bool]) -> list[Version]:
         """Return the matching object versions from both change journals, newest first."""

@@ -1,0 +1,33 @@
+"""A change history wrapper that keeps an agent's concurrent readers from each downloading the journals."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from datetime import datetime
+
+from incident_commander.api.kinds import Kind
+from incident_commander.ports import ChangeHistory, Version
+
+
+class SerialHistory:
+    """A ``ChangeHistory`` that runs one call at a time, so that later calls find the first one's download cached."""
+
+    def __init__(self, history: ChangeHistory) -> None:
+        self._history = history
+        self._lock = asyncio.Lock()
+
+    async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
+        """See ``ports.ChangeHistory``."""
+        async with self._lock:
+            return await self._history.versions(kind, namespace, name)
+
+    async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
+        """See ``ports.ChangeHistory``."""
+        async with self._lock:
+            return await self._history.since(namespace, moment)
+
+    async def findings(self, moment: datetime) -> Sequence[str]:
+        """See ``ports.ChangeHistory``."""
+        async with self._lock:
+            return await self._history.findings(moment)

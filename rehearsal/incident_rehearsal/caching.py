@@ -1,0 +1,89 @@
+"""The production list cache and watch predicates, connected to the simulated API server."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Sequence
+from functools import partial
+from typing import Any, cast
+
+from incident_commander.adapters.kubernetes.recent import LIST_CACHE_SECONDS, RecentLists, start_read_snapshot
+from incident_commander.api.kinds import Kind
+from incident_commander.ports import Clock, Cluster, Object
+from incident_commander.runtime.predicates import ChangeFilter, Interest
+from incident_rehearsal.objects import copy_json
+from incident_rehearsal.store import Key, WatchEvent, WatchType
+
+
+def cache_lists(cluster: Cluster, clock: Clock, kinds: Collection[Kind] | None = None) -> Cluster:
+    """Return the simulated equivalent of ``KubernetesCluster.remembering``."""
+    return cast(Cluster, _CachingCluster(cluster, RecentLists(LIST_CACHE_SECONDS, kinds, clock.now)))
+
+
+class _CachingCluster:
+    immediate = True
+
+    def __init__(self, cluster: Cluster, recent: RecentLists) -> None:
+        self._cluster = cluster
+        self._recent = recent
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._cluster, name)
+
+    async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
+        return self._recent.told(kind, namespace, name) or await self._cluster.get(kind, namespace, name)
+
+    async def list(
+        self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
+    ) -> list[Object]:
+        request = partial(self._cluster.list, kind, namespace, labels=labels, fields=fields)
+        return await self._recent.get((kind, namespace, labels, fields), request)
+
+    async def pages(
+        self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, size: int
+    ) -> AsyncIterator[Sequence[Object]]:
+        yield await self._cluster.list(kind, namespace, labels=labels)
+
+    async def patch(self, kind: Kind, namespace: str | None, name: str, body: Any, **options: Any) -> Object:
+        self._recent.writes(kind, namespace, name)
+        try:
+            stored = await self._cluster.patch(kind, namespace, name, body, **options)
+        finally:
+            if not options.get("dry_run"):
+                self._recent.changed(kind)
+        self._recent.wrote(kind, stored)
+        return stored
+
+
+class Subscription:
+    """One process's watch: it filters events and passes the latest object to the next reconcile."""
+
+    def __init__(self, interest: Interest | None = None) -> None:
+        self._filter = ChangeFilter(interest) if interest is not None else None
+        self._latest: dict[Key, Object] = {}
+
+    def accept(self, event: WatchEvent) -> bool:
+        """Record a delivered event, and return True if it triggers a reconcile."""
+        if self._filter is None:
+            return True
+        was_queued = self._latest.pop(event.key, None) is not None
+        if event.type is WatchType.DELETED:
+            self._filter.forget(event.object)
+            return False
+        changed = self._filter.news(event.object)
+        if changed or (was_queued and self._filter.concerned(event.object)):
+            self._latest[event.key] = event.object
+        return changed
+
+    def needs_resync(self, obj: Object) -> bool:
+        """Return True if the process may have work to do for the object."""
+        return self._filter is None or self._filter.concerned(obj)
+
+    async def run(self, reconcile: Callable[[str, str], Awaitable[float | None]], key: Key) -> float | None:
+        """Run one reconcile with a read snapshot of its own."""
+
+        async def run_in_snapshot() -> float | None:
+            start_read_snapshot(copy_json(self._latest.pop(key, None)))
+            return await reconcile(*key)
+
+        return await (reconcile(*key) if self._filter is None else asyncio.create_task(run_in_snapshot()))
