@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import time
 from dataclasses import replace
 
+import structlog
+
+from incident_commander.adapters.telemetry.tracing import IncidentRef, trace_incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.names import FIELD_MANAGER_GATEWAY, LABEL_PREDICTED_TARGET
 from incident_commander.api.prediction import PredictedSeries
@@ -25,6 +29,8 @@ from incident_commander.intake.target import candidates
 from incident_commander.ports import Clock, Cluster
 
 PREDICTIONS_PATH = "/api/v1/predictions"
+
+_log = structlog.get_logger("incident_commander.gateway.predictions")
 
 
 class PredictionReceiver:
@@ -53,5 +59,9 @@ class PredictionReceiver:
             raise HttpRefusal(429, f"namespace {lane.namespace} has too many predictions; resolve the open ones")
         body = build_predicted_incident(series, await self._targets.present(lane), others, now)
         with contextlib.suppress(AlreadyExists):
-            await self._cluster.create(INCIDENT, lane.namespace, body, field_manager=FIELD_MANAGER_GATEWAY)
+            start_ns = time.time_ns()
+            stored = await self._cluster.create(INCIDENT, lane.namespace, body, field_manager=FIELD_MANAGER_GATEWAY)
+            incident_ref = IncidentRef.from_object(stored)
+            with trace_incident("create incident", incident_ref, start_ns):
+                _log.info("Predicted Incident created", incident=f"{incident_ref.namespace}/{incident_ref.name}")
         return f"{lane.namespace}/{fields.name(body)}"

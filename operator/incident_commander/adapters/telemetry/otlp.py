@@ -19,6 +19,7 @@ from opentelemetry.sdk.resources import OTELResourceDetector, Resource
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import BatchSpanProcessor
 from opentelemetry.sdk.trace.id_generator import RandomIdGenerator
+from opentelemetry.sdk.trace.sampling import Decision
 from structlog.contextvars import bound_contextvars
 
 from incident_commander.adapters.telemetry.tracing import Attributes, IncidentRef
@@ -61,7 +62,9 @@ class IncidentTracer:
         """Open a span under the Incident's root span, and add its IDs to log records."""
         trace_id, root_id = _derive_ids(incident)
         # Repeat the root's sampling decision, so that all processes keep or drop a trace together.
-        sampled = self._provider.sampler.should_sample(Context(), trace_id, _ROOT_SPAN).decision.is_sampled()
+        sampled = (
+            self._provider.sampler.should_sample(Context(), trace_id, _ROOT_SPAN).decision is Decision.RECORD_AND_SAMPLE
+        )
         root = trace.SpanContext(trace_id, root_id, is_remote=True, trace_flags=trace.TraceFlags(int(sampled)))
         parent = trace.set_span_in_context(trace.NonRecordingSpan(root))
         span = self._tracer.start_span(name, parent, attributes=_describe(incident), start_time=start_ns)
