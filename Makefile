@@ -66,6 +66,19 @@ test-login: console-pages browser ## test the console's OIDC login with Chromium
 	@$(WITH_NODE) npm --prefix tests/functional/console/oidc ci --ignore-scripts
 	@$(WITH_NODE) $(PYTEST) tests/functional/console/check_login.py $(ARGS)
 
+test-tracing: $(STAMP) ## test traces against a real OpenTelemetry Collector and API server (needs Go)
+	@CGO_ENABLED=0 go build -C tests/functional/tracing/collector -trimpath -o "$(CURDIR)/out/otelcol" .
+	@OTELCOL="$(CURDIR)/out/otelcol" $(PYTEST) tests/functional/tracing/check_collector.py $(ARGS)
+
+test-terraform: $(STAMP) ## apply deploy/terraform to moto and run the adapters against it (needs micromamba or conda)
+	@e2e/cluster/binaries helm > /dev/null
+	@$(PYTEST) tests/functional/terraform/check_module.py $(ARGS)
+
+test-minimum: $(STAMP) ## test the adapters with the oldest supported boto3 and OpenTelemetry SDK
+	@$(BIN)/python -m tests.minimum_versions aws otel | $(BIN)/uv pip install --python $(BIN)/python --target out/minimum-versions -r -
+	@PYTHONPATH=out/minimum-versions AWS_EC2_METADATA_DISABLED=true $(PYTEST) $(ARGS) \
+	tests/unit/adapters/{llm,memory,destinations/test_destinations.py,test_aws.py,test_sigv4.py,test_tracing.py}
+
 test: $(STAMP) ## run the unit and simulation tests; needs only Python (ARGS goes to pytest)
 	@$(PYTEST) --suite=quick --numprocesses=$(TEST_WORKERS) $(ARGS)
 
@@ -184,3 +197,4 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: bench-scale docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-console e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes
+.PHONY: test-tracing test-terraform test-minimum

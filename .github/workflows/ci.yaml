@@ -39,6 +39,28 @@ jobs:
       - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
         with: {python-version: "3.11"}
       - run: make console-lint test-browser
+  integrations:
+    strategy:
+      fail-fast: false
+      matrix: {target: [test-tracing, test-terraform, test-minimum]}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env: {CI: "true"}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/setup-python@6d4fd22b20465ccc0f7354476588e8df7c9ca0e0 # v7.1.0
+        with: {python-version: "3.11"}
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with: {go-version: "1.26", cache: false}
+      - name: Restore the cluster binaries
+        uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
+        with:
+          path: ~/.cache/incident-commander
+          key: go-programs-${{ hashFiles('e2e/cluster/modules/*/go.sum') }}
+      - run: echo "$CONDA/condabin" >> "$GITHUB_PATH"
+      - run: e2e/cluster/binaries etcd kubernetes
+        if: matrix.target == 'test-tracing'
+      - run: make ${{ matrix.target }}
   kind:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
