@@ -47,8 +47,10 @@ nav:
       - bundles.md
       - audit.md
       - observability.md
+      - tracing.md
       - language-models.md
       - aws.md
+      - terraform.md
       - grafana.md
       - several-clusters.md
       - helm-and-server-side-apply.md
