@@ -41,6 +41,7 @@ _PATCHABLE = frozenset(
         "nodes",
         "persistentvolumeclaims",
         "configmaps",
+        "services",
     }
 )
 _CREATABLE = frozenset({"jobs.batch", "networkpolicies.networking.k8s.io"})

@@ -36,6 +36,7 @@ _BYSTANDER_TRAITS = (
     ("opted-out",),
 )
 _ROUTINE = ("release", "release", "annotate", "edit-config", "scale")
+_SHORT_WINDOW_RATIO = 0.85
 _DOUBLE_FAULT_RATIO, _CALL_RATIO, _ROUTINE_RATIO = 0.12, 0.3, 0.4
 
 
@@ -149,7 +150,10 @@ def _generate_routine(rng: random.Random, bystanders: Sequence[ServiceSpec], at:
 
 def _generate_policy(rng: random.Random, families: Sequence[Family]) -> Object:
     limits = {"maxVolume": "100Gi", "maxAttempts": rng.randint(2, 3), "cooldownSeconds": rng.choice((60, 120, 300))}
+    # A short window saves simulated time, but alerts on five-minute rates need longer to resolve.
+    is_short = rng.random() < _SHORT_WINDOW_RATIO and not any(ActionName.SET_RESOURCES in f.fixes for f in families)
     return {
+        "verification": {"windowSeconds": 240, "pollSeconds": 30} if is_short else {},
         "actions": [action for action in ActionName if action not in families[0].without],
         "prevention": "Auto",
         "networkPolicies": "Enforced",

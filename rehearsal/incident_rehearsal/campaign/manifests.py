@@ -150,7 +150,9 @@ def describe_workload(workload: Object, objects: Sequence[Object]) -> ServiceSpe
     env_sources = {dig(source, "configMapRef", "name") for source in container.get("envFrom") or []}
     markers = [*(meta.get("labels") or ()), *(meta.get("annotations") or ())]
     traits = {
-        "probe": container.get("readinessProbe"),
+        # A liveness probe restarts a hung process before any alert fires.
+        "probe": container.get("readinessProbe") and not container.get("livenessProbe"),
+        "operator-part": dig(meta, "labels", "app.kubernetes.io/part-of") == "incident-commander",
         "memory-limit": dig(container, "resources", "limits", "memory"),
         "cpu-limit": dig(container, "resources", "limits", "cpu") and "HorizontalPodAutoscaler" not in parts,
         "env-config": parts.get("ConfigMap", "") in env_sources,

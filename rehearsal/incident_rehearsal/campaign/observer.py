@@ -9,7 +9,7 @@ from incident_commander.api import kinds
 from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import dig
+from incident_rehearsal.objects import dig, uid_of
 from incident_rehearsal.store import WatchEvent
 
 
@@ -62,11 +62,14 @@ class Observer:
     def _find_services(self, event: WatchEvent) -> frozenset[str]:
         site, obj, (namespace, name) = self._site, event.old or event.object, event.key
         node = name if event.kind is kinds.NODE else dig(obj, "spec", "nodeName")
+        # An isolated pod has lost its owner by the time the isolation is undone.
+        earlier = {key for write in self.writes if uid_of(write.event.object) == uid_of(obj) for key in write.services}
         owner, selector = site.find_owner(obj), dig(obj, "spec", "podSelector", "matchLabels")
         return frozenset(
             key
             for key, workload in site.workloads.items()
             if workload is owner
+            or key in earlier
             or (node and site.faulty_nodes.get(key) == node)
             or (workload.spec.namespace, workload.parts.get(event.kind.kind)) == (namespace, name)
             or (

@@ -15,7 +15,7 @@ from incident_rehearsal.campaign.steps import (
 )
 
 _EDGE = Companion("edge", ("",), ("worker", "tolerant"))
-_USUAL_LOAD = Send(40, on="edge", at=FROM_START)
+_USUAL_LOAD = Send(25, on="edge", at=FROM_START)
 _STEADY = {"has_steady_cpu": True}
 _MORE_CPU = (ActionName.SET_RESOURCES, ActionName.SCALE_WORKLOAD)
 
@@ -85,7 +85,7 @@ FAMILIES = (
     ),
     Family(
         "flooding-client",
-        (_USUAL_LOAD, Send(1, on="crawler", at=FROM_START), Send(600, on="crawler")),
+        (_USUAL_LOAD, Send(1, on="crawler", at=FROM_START), Send(230, on="crawler")),
         "limit-flooding-client",
         (ActionName.LIMIT_TRAFFIC,),
         _MORE_CPU,
@@ -93,7 +93,7 @@ FAMILIES = (
         companions=(_EDGE, replace(_EDGE, role="crawler")),
         without=_MORE_CPU,
         history_seconds=600,
-        alert_seconds=260,
+        alert_seconds=400,
     ),
     Family(
         "full-volume",

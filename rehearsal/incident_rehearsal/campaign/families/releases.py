@@ -50,6 +50,15 @@ FAMILIES = (
         _ROLLBACK,
         needs=("probe", "recreate"),
     ),
+    Family(
+        "release-that-crashes-later",
+        (Behave({**_BUG, "exit_after": 75.0}, tag=NEXT_TAG), Release()),
+        fixes=_ROLLBACK,
+        needs=("generated",),
+        replicas=2,
+        alert_seconds=420,
+        weight=0.5,
+    ),
     Family("refused-release", _REFUSED, "rollback-unfit-release", _ROLLBACK),
     Family(
         "unschedulable-release", (Release(pod={"nodeSelector": {"pool": "gpu"}}),), "rollback-unfit-release", _ROLLBACK
