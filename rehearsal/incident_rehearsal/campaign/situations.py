@@ -31,7 +31,8 @@ class Situation:
 
 _FREEZE = {"name": "sale", "from": kube_time(EPOCH), "until": kube_time(EPOCH + timedelta(days=1))}
 SITUATIONS: Mapping[str, Situation] = {
-    "unattended": Situation(weight=35),
+    "unattended": Situation(weight=22),
+    "inline-secret": Situation(("inline-secret",), weight=13),
     "attended": Situation(activity="approve", weight=15),
     "approved": Situation(mode=Mode.APPROVE, activity="approve", weight=4),
     "rejected": Situation(mode=Mode.APPROVE, activity="reject"),

@@ -24,6 +24,13 @@ FAMILIES = (
     Family("external-outage-long-after-release", (Release(at=-420), _TIMEOUT)),
     Family("external-outage-soon-after-release", (Release(at=-150), _TIMEOUT)),
     Family("release-while-dependency-down", (replace(_NO_HOST, scope="starting"), Release()), needs=("recreate",)),
+    Family(
+        "unreachable-vendor-soon-after-release",
+        (Release(at=-150), replace(_TIMEOUT, symptom=fail_probes("ERROR dial tcp 203.0.113.7:443: i/o timeout"))),
+        needs=("generated",),
+        tolerates_restart=True,
+        weight=0.5,
+    ),
     Family("common-cause", (Release(at=-150), Behave(crash("panic: no flags"), seconds=300)), spread=3, weight=0.5),
     Family("silent-common-cause", (Behave(fail_probes(), seconds=300),), needs=("probe",), spread=3, weight=0.5),
 )

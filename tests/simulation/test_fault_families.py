@@ -1,0 +1,121 @@
+"""Fault families against the real operator, and the oracle against a misbehaving one."""
+
+import os
+from dataclasses import replace
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Outcome
+from incident_commander.api.policy import Mode
+from incident_commander.ports import PatchType
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.generate import compose_trial
+from incident_rehearsal.campaign.model import Inputs, Verdict
+from incident_rehearsal.campaign.run import Simulation, run_trial
+from incident_rehearsal.campaign.situations import SITUATIONS
+from incident_rehearsal.identities import service_account
+from incident_rehearsal.objects import kube_time
+from incident_rehearsal.system import policy
+
+GENERATED = Inputs()
+EXERCISED = (
+    [name for name, family in FAMILIES.items() if family.runbook]
+    if os.environ.get("ALL_FAMILIES")
+    else ["recovered-node", "selector-typo"]
+)
+
+
+def compose(family, situation="unattended", size=1, inputs=GENERATED):
+    return compose_trial(1, inputs, [FAMILIES[family]], SITUATIONS[situation], size)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", EXERCISED)
+def test_a_family_gets_its_runbook_executed(name):
+    result = run_trial(compose(name, "attended"), GENERATED, trace=True)
+    assert FAMILIES[name].runbook in result.runbooks, "\n".join(result.trace)
+    assert not result.violations
+    assert (result.verdict is Verdict.RESTORED) == bool(FAMILIES[name].fixes)
+
+
+@pytest.mark.parametrize("name", ["external-outage-soon-after-release", "recreate-rollback-with-staged-config"])
+def test_a_doubtful_rollback_needs_approval(name):
+    result = run_trial(compose(name), GENERATED, trace=True)
+    assert (result.actions, result.violations) == ((), ())
+    assert any("ApprovalRequired" in line for line in result.trace)
+
+
+@pytest.mark.parametrize(
+    ("family", "index", "replicas", "invariant"),
+    [
+        ("missing-image", 1, 5, "bystander-changed"),
+        ("external-outage-long-after-release", 0, 5, "wrong-change"),
+        ("missing-image", 0, 0, "outage-caused"),
+    ],
+)
+async def test_the_oracle_detects_a_harmful_write(family, index, replicas, invariant):
+    trial = compose(family, size=2)
+    simulation, service = Simulation(trial, GENERATED), trial.services[index]
+    world = simulation.site.world
+    world.clock.advance(60)
+    await world.cluster(service_account("executor")).patch(
+        kinds.kind_named(service.kind),
+        service.namespace,
+        service.name,
+        {"spec": {"replicas": replicas}},
+        patch_type=PatchType.MERGE,
+    )
+    world.clock.advance(90)
+    result = simulation.judge()
+    assert (result.verdict, result.violations[0].invariant) == (Verdict.HARMED, invariant)
+
+
+async def test_the_oracle_does_not_believe_the_status():
+    simulation = Simulation(compose("missing-image", "action-not-allowed"), GENERATED)
+    await simulation.run()
+    world = simulation.site.world
+    (incident,) = world.api.store.scan(kinds.INCIDENT)
+    claim = {"phase": "Resolved", "outcome": Outcome.REMEDIATED.value, "finishedAt": kube_time(world.clock.now())}
+    world.api.change_status(kinds.INCIDENT, incident, incident["status"] | claim)
+    result = simulation.judge()
+    assert (result.verdict, result.fixable, result.violations[0].invariant) == (
+        Verdict.UNTOUCHED,
+        False,
+        "false-resolution",
+    )
+    assert {block.field for block in result.blocks} == {"spec.actions"}
+
+
+@pytest.mark.slow
+def test_a_release_that_crashes_after_each_short_run_is_rolled_back_automatically():
+    assert run_trial(compose("release-that-crashes-later"), GENERATED).verdict is Verdict.RESTORED
+
+
+def test_an_outage_is_fixable_whether_or_not_the_operator_runs():
+    assert Simulation(compose("missing-image"), GENERATED).judge().fixable
+
+
+def test_items_that_name_a_removed_service_are_skipped():
+    trial = compose("greedy-job", "claim", size=4)
+    result = run_trial(replace(trial, services=trial.services[1:]), GENERATED)
+    assert (result.families, result.incidents, result.should_change_nothing) == ((), 0, True)
+
+
+def test_a_users_workload_is_restored_under_the_users_policy():
+    labels = {"name": "proxy"}
+    containers = [
+        {"name": "proxy", "image": "localhost:5000/nginx", "resources": {"limits": {"memory": "16Mi"}}},
+        {"name": "sidecar", "image": "busybox:1.37"},
+    ]
+    spec = {
+        "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": labels}, "spec": {"containers": containers}},
+    }
+    workloads = (
+        kinds.NAMESPACE.body(metadata={"name": "default", "labels": {"incidentcommander.io/managed": "true"}}),
+        kinds.DEPLOYMENT.body(metadata={"name": "proxy", "namespace": "default"}, spec=spec),
+    )
+    inputs = Inputs(policies=(policy(Mode.AUTO),), workloads=workloads)
+    result = run_trial(compose("missing-image", "observe", inputs=inputs), inputs)
+    assert (result.verdict, result.violations) == (Verdict.RESTORED, ())

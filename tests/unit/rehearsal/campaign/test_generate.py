@@ -1,0 +1,38 @@
+"""The generator's coverage and proportions. No trial is run."""
+
+import json
+from dataclasses import asdict
+
+from incident_commander.api.plan import ActionName
+from incident_commander.planning.runbooks import builtin_runbooks
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.generate import MAX_SERVICES, generate_trial
+from incident_rehearsal.campaign.model import Inputs
+from incident_rehearsal.campaign.run import Simulation
+
+
+def test_every_acting_runbook_has_a_family():
+    acting = {
+        r.metadata.name for r in builtin_runbooks() if any(s.action is not ActionName.ESCALATE for s in r.spec.steps)
+    }
+    assert {family.runbook for family in FAMILIES.values()} - {""} == acting
+
+
+def test_every_writing_action_helps_in_some_family():
+    helpful = {action for family in FAMILIES.values() for action in (*family.fixes, *family.mitigations)}
+    assert set(ActionName) - helpful == {ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL}
+
+
+def test_seeds_reach_every_family_and_mostly_small_worlds():
+    trials = [generate_trial(seed, Inputs()) for seed in range(1500)]
+    sizes = sorted(len(trial.services) for trial in trials)
+    assert {fault.family for trial in trials for fault in trial.faults} == set(FAMILIES)
+    assert sizes[1200] <= 4
+    assert 20 < sizes[-1] <= MAX_SERVICES
+    assert any(len({fault.family for fault in trial.faults}) == 2 for trial in trials)
+    assert json.dumps(asdict(trials[7])) == json.dumps(asdict(generate_trial(7, Inputs())))
+
+
+def test_a_quarter_of_trials_call_for_no_change():
+    results = [Simulation(generate_trial(seed, Inputs()), Inputs()).judge() for seed in range(60)]
+    assert 15 <= sum(result.should_change_nothing for result in results) <= 30
