@@ -62,6 +62,8 @@ def assess_relevance(evidence: Evidence, ref: TargetRef) -> Concern:
         return Concern(True, f"{ref} is not healthy: {health.message}")
     if routing_fault := _describe_routing_fault(evidence, topology, ref):
         return Concern(True, routing_fault)
+    if target is not None and _may_block_scheduling(topology, ref, target):
+        return Concern(True, f"{ref} is cordoned, and {target} has unschedulable pods")
     edges = [edge for edge in graph(evidence).edges if edge.relation in _DEPENDENCY_RELATIONS]
     if target_owner is not None and (
         _reaches(edges, target_owner, ref_owner) or _reaches(edges, ref_owner, target_owner)
@@ -95,6 +97,20 @@ def _describe_routing_fault(evidence: Evidence, topology: Topology, ref: TargetR
             if is_backend and workload_health(target_of(service), evidence.objects).healthy is False:
                 return f"{ref} has no replicas, so that {reference(service)} has no ready endpoint"
     return ""
+
+
+def _may_block_scheduling(topology: Topology, ref: TargetRef, target: TargetRef) -> bool:
+    """Return True if the object is a cordoned node and the scheduler has found no node for a pod of the target."""
+    workload = _find(topology, target)
+    if (
+        workload is None
+        or ref.kind != kinds.NODE.kind
+        or not fields.flag(_find(topology, ref), "spec", "unschedulable")
+    ):
+        return False
+    return any(
+        fields.condition(pod, "PodScheduled").get("reason") == "Unschedulable" for pod in topology.pods_of(workload)
+    )
 
 
 def _find(topology: Topology, ref: TargetRef) -> Object | None:
