@@ -28,7 +28,7 @@ from incident_commander.evidence.dependants import Dependant, find_dependants, g
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.mounts import Source, pod_spec, read_by
 from incident_commander.evidence.owners import chain, selects
-from incident_commander.evidence.revisions import pods_of_revision, revisions
+from incident_commander.evidence.revisions import Revision, pods_of_revision, revisions
 from incident_commander.evidence.storage import has_claims, local_data, only_copy
 from incident_commander.ports import Object
 
@@ -84,7 +84,13 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
     }
     edits |= {(kinds.SECRET, name): at for name, at in situation.secret_edits.items()}
     pending = [
-        source for source, at in edits.items() if at and _is_config_edit_pending(source, at, replaced, situation)
+        source
+        for source, at in edits.items()
+        if at
+        and (
+            _is_config_edit_pending(source, at, replaced, situation)
+            or _is_first_loaded_by_rollback(source, at, step, situation)
+        )
     ]
     return StepImpact(
         dependants=dependants,
@@ -202,14 +208,18 @@ def _count_scaled_down(step: Step, target: Object) -> int:
 def _find_replaced_pods(step: Step, situation: Situation) -> list[Object]:
     if step.target.kind == "Pod":
         return [] if step.subresource == "resize" else [situation.target]
-    running, retained = _running_pods(situation), set()
+    running, restored = _running_pods(situation), _find_restored_revision(step, situation)
+    retained = {fields.name(pod) for pod in pods_of_revision(restored, running)} if restored is not None else set()
+    return [pod for pod in running if fields.name(pod) not in retained]
+
+
+def _find_restored_revision(step: Step, situation: Situation) -> Revision | None:
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         number = step.parameters.get("toRevision", "")
-        # A rollback that is no longer possible is refused elsewhere; until then, assume that no pod is retained.
+        # A rollback that is no longer possible is refused elsewhere.
         with suppress(Refusal):
-            _, restored = select_revisions(situation, int(number) if number.isdigit() else None)
-            retained = {fields.name(pod) for pod in pods_of_revision(restored, running)}
-    return [pod for pod in running if fields.name(pod) not in retained]
+            return select_revisions(situation, int(number) if number.isdigit() else None)[1]
+    return None
 
 
 def _running_pods(situation: Situation) -> list[Object]:
@@ -257,6 +267,15 @@ def _is_config_edit_pending(source: Source, at: datetime, replaced: Sequence[Obj
     unready_since = (readiness_changed_at(pod) for pod in stale if not pods.ready(pod))
     reloaded = any(since is not None and at <= since <= at + _MAX_VOLUME_SYNC_DELAY for since in unready_since)
     return not reloaded and not any(has_started_since(pod, at) for pod in _running_pods(situation))
+
+
+def _is_first_loaded_by_rollback(source: Source, at: datetime, step: Step, situation: Situation) -> bool:
+    """Return True if a rollback recreates all pods with an edit that no container is known to have started with."""
+    restored, running = _find_restored_revision(step, situation), _running_pods(situation)
+    if restored is None or restored.since is None or restored.since >= at or pods_of_revision(restored, running):
+        return False
+    is_read_at_start = bool(read_by(pod_spec(restored.template)).get(source))
+    return is_read_at_start and not any(has_started_since(pod, at) for pod in running)
 
 
 def _is_untested(config_map: Object, situation: Situation) -> bool:
