@@ -76,6 +76,8 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
         return hypothesis
     onset, began = dated
     facts, mode = {"failureOnset": onset.value}, _get_mode(failing, began)
+    if onset is Onset.AFTER_SHORT_RUN and failing and all(map(_exits_at_startup, failing)):
+        facts["noLongerStarts"] = "true"
     local = (
         any(f"/{workload.namespace}/" in ref for ref in depends_on)
         or hypothesis.facts.get("damagedFiles", "none") != "none"
@@ -116,6 +118,18 @@ def _classify(healthy_for: timedelta, began: datetime) -> tuple[Onset, datetime]
     if healthy_for < MIN_HEALTHY_RUN:
         return None
     return Onset.AFTER_LONG_RUN if healthy_for >= LONG_HEALTHY_RUN else Onset.AFTER_SHORT_RUN, began
+
+
+def _exits_at_startup(pod: Object) -> bool:
+    """Return True if a container's last run was far shorter than a healthy run."""
+    states = (
+        state
+        for container in pods.containers(pod)
+        if not container.init
+        for _, state in filter(None, [container.termination()])
+    )
+    runs = ((fields.moment(state, "startedAt"), fields.moment(state, "finishedAt")) for state in states)
+    return any(start and end and end - start <= MIN_HEALTHY_RUN / 2 for start, end in runs)
 
 
 def _get_mode(failing: Sequence[Object], began: datetime) -> FailureMode:

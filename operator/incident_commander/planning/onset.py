@@ -33,6 +33,8 @@ def find_onset_conflict(plan: Plan, hypothesis: Hypothesis, situations: Mapping[
     A demonstrably invalid edit is exempt: it can lie dormant until a pod restarts.
     """
     reason = _REASONS.get(hypothesis.facts.get("failureOnset", ""))
+    if "noLongerStarts" in hypothesis.facts:
+        reason = "started and ran healthily after its last change, and no longer starts"
     if reason is None or not is_revert(plan):
         return None
     if is_edit_revert(plan) and find_intent_conflict(plan, hypothesis, situations, None) is None:

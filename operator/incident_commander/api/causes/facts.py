@@ -43,6 +43,7 @@ COMMON: Mapping[str, str] = {
     ),
     "failureOnset": "`BeforeChange`, `AfterShortRun` (healthy for a minute) or `AfterLongRun` (five minutes), relative "
     "to the workload's last release or config edit; absent if that change never ran healthily",
+    "noLongerStarts": "`true` if a change with the onset `AfterShortRun` now exits within 30 seconds of each start",
     "failingSince": "when a healthy workload began to fail; only if the cause may lie outside its namespace",
     "failureMode": "`Exiting`, `Unready` or `AlertOnly`; set together with `failingSince`",
     "rolloutAgeSeconds": "age of the newest revision",
