@@ -44,7 +44,7 @@ class DumpLimits:
     document_bytes: int = 64 * _MIB
     values: int = 20_000_000
     """JSON and YAML values in all documents, which bounds memory."""
-    healthy_log_bytes: int = 16 * _MIB
+    healthy_log_bytes: int = 4 * _MIB
     """Shared by the logs of pods that are ready and never restarted."""
 
 
