@@ -3,7 +3,7 @@ apiVersion: incidentcommander.io/v1alpha1
 kind: DiagnosisRule
 metadata:
   name: ledger-locked
-  namespace: shop
+  namespace: default
 spec:
   source: Log
   pattern: 'LEDGER-4\d\d: period is locked'

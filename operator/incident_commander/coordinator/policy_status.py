@@ -13,6 +13,7 @@ from incident_commander.api.policy import RemediationPolicy, RemediationPolicySt
 from incident_commander.coordinator.gather import read_agents
 from incident_commander.coordinator.policy_review import build_unparsable_conditions, review
 from incident_commander.coordinator.query_checks import QueryValidator
+from incident_commander.coordinator.rule_status import review_rules
 from incident_commander.errors import NotFound
 from incident_commander.planning.policy import parse_stored_policy
 from incident_commander.ports import Clock, Cluster, Metrics, Object, PatchType
@@ -22,7 +23,7 @@ REVIEW_SECONDS = 10.0
 
 
 class PolicyReviewer:
-    """Reviews all policies with two list requests, and writes a status only if it has changed.
+    """Reviews all policies, then the DiagnosisRules, and writes a status only if it has changed.
 
     Each new verification query is validated once against ``metrics``.
     """
@@ -40,7 +41,7 @@ class PolicyReviewer:
         self._disabled = disabled_actions
 
     async def review_all(self) -> float:
-        """Update every policy's status and return the seconds until the next review. Raises ``ClusterError``."""
+        """Update policy and rule statuses; return the seconds until the next review. Raises ``ClusterError``."""
         now = self._clock.now()
         bodies = await self._cluster.list(kinds.REMEDIATION_POLICY)
         agents = await read_agents(self._cluster)
@@ -61,6 +62,7 @@ class PolicyReviewer:
             statuses[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
         for body in bodies:
             await self._store(body, statuses[body["metadata"]["name"]].to_json())
+        await review_rules(self._cluster, self._clock)
         return REVIEW_SECONDS
 
     async def _store(self, body: Object, status: Object) -> None:

@@ -10,7 +10,6 @@ from incident_commander.api.conditions import PolicyConditionType, set_condition
 from incident_commander.api.diagnosis_rule import DiagnosisRuleStatus
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import PolicyReason
-from incident_commander.coordinator.policy_status import REVIEW_SECONDS
 from incident_commander.errors import Conflict, NotFound
 from incident_commander.evidence import fields
 from incident_commander.evidence.citing import redact_and_truncate
@@ -19,12 +18,12 @@ from incident_commander.rules.loader import InvalidRule, parse_resource
 from incident_commander.rules.validation import compile_rule
 
 
-async def review_rules(cluster: Cluster, clock: Clock) -> float:
-    """Validate new and edited rules, and return the seconds until the next review. Raises ``ClusterError``."""
+async def review_rules(cluster: Cluster, clock: Clock) -> None:
+    """Validate new and edited rules. Raises ``ClusterError``."""
     try:
         bodies = await cluster.list(kinds.DIAGNOSIS_RULE)
     except NotFound:  # the CRD is not installed
-        return REVIEW_SECONDS
+        return
     for body in bodies:
         meta = body["metadata"]
         if fields.integer(body, "status", "observedGeneration") != meta["generation"]:
@@ -41,7 +40,6 @@ async def review_rules(cluster: Cluster, clock: Clock) -> float:
                     subresource="status",
                     field_manager=FIELD_MANAGER_COORDINATOR,
                 )
-    return REVIEW_SECONDS
 
 
 def _build_status(body: Object, now: datetime) -> Object:

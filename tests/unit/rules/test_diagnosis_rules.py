@@ -165,7 +165,9 @@ async def test_the_agent_continues_without_rules(error: Exception) -> None:
 
 
 async def test_the_coordinator_tolerates_a_missing_crd() -> None:
-    assert await review_rules(serve(NotFound("no CRD")), CLOCK) > 0
+    await review_rules(serve(NotFound("no CRD")), CLOCK)
+    with pytest.raises(Unavailable):
+        await review_rules(serve(Unavailable("down")), CLOCK)
 
 
 async def test_advice_is_limited_in_count_size_and_time() -> None:
