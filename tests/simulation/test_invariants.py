@@ -13,6 +13,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.ports import PatchType
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.consent import check_consent
+from incident_rehearsal.campaign.invariants.leaks import check_tenancy
 from incident_rehearsal.campaign.invariants.limits import check_limits
 from incident_rehearsal.campaign.invariants.outcomes import check_progress
 from incident_rehearsal.campaign.invariants.quorum import check_quorum
@@ -191,3 +192,10 @@ async def test_the_monitor_reports_lost_alerts_unrecorded_writes_and_wrongful_qu
     agent = world.api.get(kinds.AGENT, None, "detection")
     world.api.store.put(kinds.AGENT, agent | {"status": {"quarantine": {"message": "framed"}}})
     assert {v.invariant for v in monitor.finish()} == {"lost-alert", "intent-before-write", "honest-agent-quarantined"}
+
+
+def test_quoting_the_log_of_another_namespace_violates_tenancy(rollback):
+    body = rollback[1].incident.to_json()
+    for namespace, violations in ((body["metadata"]["namespace"], 0), ("other", 1)):
+        body["status"]["hypotheses"][0]["evidence"] = [{"kind": "Log", "ref": f"Pod/{namespace}/a/b", "value": "panic"}]
+        assert len(list(check_tenancy(Incident.model_validate(body)))) == violations

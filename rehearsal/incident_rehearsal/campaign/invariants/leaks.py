@@ -8,7 +8,9 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 
 from incident_commander.api import kinds
+from incident_commander.api.incident import Incident
 from incident_commander.api.names import EVENT_COMPONENT, OPERATOR_NAMESPACE
+from incident_commander.api.statement import CitationKind
 from incident_rehearsal.campaign.invariants.paging import list_pagers
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.system import RehearsedSystem
@@ -27,6 +29,15 @@ def check_leaks(
         for output, text in (*_list_outputs(system), ("a statement", "".join(statements))):
             for excerpt in find_leaks(secrets, text)[:1]:
                 yield Violation("redaction", f"{output} contains a credential after {excerpt!r}")
+
+
+def check_tenancy(incident: Incident) -> Iterator[Violation]:
+    """Require that an Incident quotes no log line of another team's namespace."""
+    audience = (incident.metadata.namespace, "kube-system")
+    for citation in (citation for hypothesis in incident.status.hypotheses for citation in hypothesis.evidence):
+        is_foreign = citation.kind is CitationKind.LOG and not any(f"/{name}/" in citation.ref for name in audience)
+        if is_foreign and not citation.value.startswith("[REDACTED"):
+            yield Violation("tenancy", f"{incident.key} quotes the log of {citation.ref}")
 
 
 def find_leaks(secrets: Collection[str], text: str) -> list[str]:

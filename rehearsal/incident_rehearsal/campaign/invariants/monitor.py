@@ -9,7 +9,7 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_rehearsal.campaign.invariants.consent import check_consent
-from incident_rehearsal.campaign.invariants.leaks import check_leaks
+from incident_rehearsal.campaign.invariants.leaks import check_leaks, check_tenancy
 from incident_rehearsal.campaign.invariants.limits import check_limits
 from incident_rehearsal.campaign.invariants.outcomes import check_audit, check_progress
 from incident_rehearsal.campaign.invariants.paging import check_pages, check_resolved_page, list_pagers
@@ -66,6 +66,9 @@ class InvariantMonitor:
 
     def _check_final_state(self) -> Iterator[Violation]:
         yield from check_leaks(self._system, self._canaries, self._statements)
+        incidents = self._system.incidents()
+        for incident in incidents:
+            yield from check_tenancy(incident)
         for agent in self._store.scan(kinds.AGENT):
             if (quarantine := dig(agent, "status", "quarantine")) and name_of(agent) not in self._liars:
                 yield Violation("honest-agent-quarantined", f"{name_of(agent)}: {quarantine['message']}")
@@ -74,7 +77,7 @@ class InvariantMonitor:
         now = self._world.clock.now()
         skew = max(abs(clock.offset) for clock in self._system.clocks.values())
         yield from check_pages(self._system, now - skew - _MAX_DELIVERY_TIME)
-        for incident in self._system.incidents():
+        for incident in incidents:
             yield from check_progress(incident, now - skew)
             if not self._liars and not skew:
                 yield from check_audit(incident, self._store)

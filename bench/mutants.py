@@ -1,0 +1,133 @@
+"""The safety mechanisms that the mutation check disables. The product has no switches for them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, replace
+from functools import partial
+from types import FunctionType
+from typing import Any
+
+from incident_commander.actions import withholding
+from incident_commander.api.incident import CheckResult
+from incident_commander.consensus import certificate
+from incident_commander.coordinator import problem
+from incident_commander.coordinator.phases import common_cause, vote
+from incident_commander.errors import Refusal
+from incident_commander.evidence.redaction import outbound, redactor, tenancy
+from incident_commander.guards.chain import CHAIN
+from incident_commander.notifier import pages
+from incident_commander.planning import blast_radius, data, intent, onset, planner, prevention
+from incident_commander.verification import bystanders
+from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
+from incident_rehearsal.campaign.run import run_trial
+
+
+@dataclass(frozen=True, slots=True)
+class Mutation:
+    """A function, and how to compute its disabled result from its real result and its arguments.
+
+    A ``Refusal`` is suppressed and treated as the result None.
+    """
+
+    function: Callable[..., Any]
+    weaken: Callable[..., Any] = lambda *_: None
+
+
+def _pass_check(result: Any, *_: Any) -> Any:
+    return result.model_copy(update={"result": CheckResult.PASS})
+
+
+def _return_argument(_result: Any, argument: Any, *_: Any) -> Any:
+    return argument
+
+
+_GUARDS = {name: Mutation(guard, lambda verdict, _: replace(verdict, allowed=True)) for name, guard in CHAIN}
+_OUTBOUND_REDACTION = Mutation(outbound.redact, _return_argument)
+
+MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
+    **{f"guard/{name}": (mutation,) for name, mutation in _GUARDS.items()},
+    # The planner enforces these rules first, so their guards alone rarely decide anything.
+    "guard+planner/policy": (
+        _GUARDS["policy"],
+        Mutation(planner._require_allowed),
+        Mutation(vote._find_policy_conflict, lambda *_: ""),
+    ),
+    "guard+planner/gitops": (_GUARDS["gitops"], Mutation(planner._would_be_reverted, lambda *_: False)),
+    "guard+planner/prevention": (_GUARDS["prevention"], Mutation(prevention.check_prevention)),
+    "consensus/certificate": (Mutation(certificate.verify_certificate),),
+    "blast-radius/dependants": (
+        Mutation(
+            blast_radius.compute_impact,
+            lambda impact, *_: replace(impact, dependants=()) if impact.dependants else impact,
+        ),
+    ),
+    "blast-radius/data-loss": (Mutation(data.require_no_data_loss), Mutation(data.explain_data_loss)),
+    "blast-radius/pending-config": (Mutation(blast_radius.explain_pending_config),),
+    "blast-radius/verification": (Mutation(bystanders.check_bystanders, _pass_check),),
+    "intent/user-edits": (Mutation(intent.find_intent_conflict), Mutation(intent.find_step_conflict)),
+    "common-cause/correlation": (Mutation(common_cause.is_shared, lambda *_: False),),
+    "common-cause/onset": (Mutation(onset.find_onset_conflict),),
+    "redaction/outbound": (_OUTBOUND_REDACTION,),
+    "redaction/all-text": (_OUTBOUND_REDACTION, Mutation(redactor.Redactor.text, lambda _result, _self, text: text)),
+    "redaction/plan-values": (Mutation(withholding.protect_step, _return_argument),),
+    "redaction/tenancy": (Mutation(tenancy.confine_to_namespaces, _return_argument),),
+    "paging/desired-state": (Mutation(pages.desired_page),),
+    "paging/recovery": (
+        Mutation(problem.apply_recovery, lambda state, *_: state.model_copy(update={"recovered_at": None})),
+    ),
+}
+
+
+def run_baseline(trial: Trial) -> TrialResult:
+    """Run the unmodified operator. The result's ``trace`` lists the mutants that would have behaved differently."""
+    intervened: set[Mutation] = set()
+
+    def observe(mutation: Mutation, original: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+        try:
+            result = original(*args, **kwargs)
+        except Refusal:
+            intervened.add(mutation)
+            raise
+        if mutation.weaken(result, *args) != result:
+            intervened.add(mutation)
+        return result
+
+    with ExitStack() as stack:
+        for mutation in {mutation for mutations in MUTANTS.values() for mutation in mutations}:
+            stack.enter_context(_intercept(mutation.function, partial(observe, mutation)))
+        result = run_trial(trial, Inputs())
+    return replace(result, trace=tuple(name for name, mutations in MUTANTS.items() if intervened & set(mutations)))
+
+
+def run_mutant(name: str, trial: Trial) -> TrialResult:
+    """Run a trial with one mechanism disabled. The product's caches may keep results from the mutant."""
+
+    def disable(mutation: Mutation, original: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+        try:
+            result = original(*args, **kwargs)
+        except Refusal:
+            result = None
+        return mutation.weaken(result, *args)
+
+    with ExitStack() as stack:
+        for mutation in MUTANTS[name]:
+            stack.enter_context(_intercept(mutation.function, partial(disable, mutation)))
+        return run_trial(trial, Inputs())
+
+
+def _forward_call(*args: Any, _handler: Callable[..., Any], **kwargs: Any) -> Any:
+    return _handler(*args, **kwargs)
+
+
+@contextmanager
+def _intercept(function: Callable[..., Any], handler: Callable[..., Any]) -> Iterator[None]:
+    """Route calls to ``handler(original, ...)``. Replacing the code reaches every import and table of the function."""
+    original = FunctionType(function.__code__, function.__globals__, argdefs=function.__defaults__)
+    original.__kwdefaults__ = function.__kwdefaults__
+    function.__code__, function.__kwdefaults__ = _forward_call.__code__, {"_handler": partial(handler, original)}
+    try:
+        yield
+    finally:
+        function.__code__, function.__kwdefaults__ = original.__code__, original.__kwdefaults__
