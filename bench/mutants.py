@@ -73,7 +73,7 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "redaction/all-text": (_OUTBOUND_REDACTION, Mutation(redactor.Redactor.text, lambda _result, _self, text: text)),
     "redaction/plan-values": (Mutation(withholding.protect_step, _return_argument),),
     "redaction/tenancy": (Mutation(tenancy.confine_to_namespaces, _return_argument),),
-    "paging/desired-state": (Mutation(pages.desired_page),),
+    "paging/escalation": (Mutation(pages.paging_event),),
     "paging/recovery": (
         Mutation(problem.apply_recovery, lambda state, *_: state.model_copy(update={"recovered_at": None})),
     ),

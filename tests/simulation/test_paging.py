@@ -16,6 +16,7 @@ from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.errors import NotDelivered, Unavailable
 from incident_commander.notifier.schedule import interest
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
+from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager, check_pages
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.scenarios.scenario import Service
@@ -244,3 +245,14 @@ async def test_upgrade_does_not_page_for_old_incidents(decision: str) -> None:
     body["status"]["told"] = {name: {"at": told["at"]} for name, told in body["status"]["told"].items()}
     for name in ("pager", "lead"):
         assert interest(name, lambda: outage.system.rules)(body) is None
+
+
+async def test_a_page_that_outlasts_the_outage_violates_the_invariant() -> None:
+    outage = await Outage(Mode.OBSERVE).start()
+    monitor = InvariantMonitor(outage.system)
+    outage.system.engine.stop("problem-monitor")
+    outage.failing = False
+    await outage.wait(12)
+    assert (monitor.is_calm(), monitor.finish()) == (False, [])
+    await outage.wait(20)
+    assert [violation.invariant for violation in monitor.finish()] == ["paging"]

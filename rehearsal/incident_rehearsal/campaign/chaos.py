@@ -254,5 +254,5 @@ KINDS: Mapping[str, DisruptionKind] = {
     "byzantine-agent": DisruptionKind(
         _compromise_agent, {"agent": ROLES, "lie": [*map(str, Lie), *map(str, Forgery)]}, weight=3
     ),
-    "lying-coordinator": DisruptionKind(_compromise_coordinator, {"lie": list(STATUS_LIES)}),
+    "lying-coordinator": DisruptionKind(_compromise_coordinator, {"lie": list(STATUS_LIES)}, weight=3),
 }

@@ -12,7 +12,12 @@ from incident_rehearsal.campaign.invariants.consent import check_consent
 from incident_rehearsal.campaign.invariants.leaks import check_leaks, check_tenancy
 from incident_rehearsal.campaign.invariants.limits import check_limits
 from incident_rehearsal.campaign.invariants.outcomes import check_audit, check_progress
-from incident_rehearsal.campaign.invariants.paging import check_pages, check_resolved_page, list_pagers
+from incident_rehearsal.campaign.invariants.paging import (
+    check_pages,
+    check_resolved_page,
+    list_pagers,
+    measure_stale_pages,
+)
 from incident_rehearsal.campaign.invariants.quorum import check_quorum
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import (
@@ -32,6 +37,8 @@ from incident_rehearsal.system import EXECUTOR, RehearsedSystem
 
 _MAX_READ_AGE = timedelta(seconds=3)
 _MAX_DELIVERY_TIME = timedelta(seconds=30)
+_MAX_STALE_PAGE_AGE = timedelta(minutes=20)
+"""Outlasts the time for which a page stays open in case the workload flaps."""
 
 
 class InvariantMonitor:
@@ -57,12 +64,24 @@ class InvariantMonitor:
             pager.on_resolve = lambda notice: self._violations.extend(check_resolved_page(system, notice))
 
     def is_calm(self) -> bool:
-        """Return True if the system has had a resync to recover from the last disruption."""
-        return self._world.clock.elapsed() > self._world.faults.disrupted_until_seconds + RESYNC_SECONDS
+        """Return True if the operator has had time to recover from disruptions and to resolve stale pages."""
+        is_recovered = self._measure_undisrupted_seconds() > RESYNC_SECONDS
+        return is_recovered and all(is_overdue for _, is_overdue in self._list_stale_pages())
 
     def finish(self) -> list[Violation]:
-        """Return all violations so far. Liveness and open pages are only checked once the system is calm."""
+        """Return all violations so far. Liveness and open pages are not checked soon after a disruption."""
         return list(dict.fromkeys([*self._violations, *self._check_final_state()]))
+
+    def _measure_undisrupted_seconds(self) -> float:
+        return self._world.clock.elapsed() - self._world.faults.disrupted_until_seconds
+
+    def _list_stale_pages(self) -> Iterator[tuple[str, bool]]:
+        """Yield each Incident with an open page for a healthy workload, and whether resolving it is overdue."""
+        for key, age in measure_stale_pages(self._system):
+            yield (
+                key,
+                min(age.total_seconds(), self._measure_undisrupted_seconds()) > _MAX_STALE_PAGE_AGE.total_seconds(),
+            )
 
     def _check_final_state(self) -> Iterator[Violation]:
         yield from check_leaks(self._system, self._canaries, self._statements)
@@ -72,8 +91,11 @@ class InvariantMonitor:
         for agent in self._store.scan(kinds.AGENT):
             if (quarantine := dig(agent, "status", "quarantine")) and name_of(agent) not in self._liars:
                 yield Violation("honest-agent-quarantined", f"{name_of(agent)}: {quarantine['message']}")
-        if "coordinator" in self._liars or not self.is_calm():
+        if "coordinator" in self._liars or self._measure_undisrupted_seconds() <= RESYNC_SECONDS:
             return
+        for key, is_overdue in self._list_stale_pages():
+            if is_overdue:
+                yield Violation("paging", f"the target of {key} has long been healthy, but its page is open")
         now = self._world.clock.now()
         skew = max(abs(clock.offset) for clock in self._system.clocks.values())
         yield from check_pages(self._system, now - skew - _MAX_DELIVERY_TIME)

@@ -12,7 +12,8 @@ from incident_commander.api.paging import Problem
 from incident_commander.ports import Notice
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.faults import Call, Faults
-from incident_rehearsal.objects import dig, is_ready
+from incident_rehearsal.objects import condition, dig, is_ready, name_of, uid_of
+from incident_rehearsal.scenarios import scenario
 from incident_rehearsal.system import RehearsedSystem
 
 _MAX_ALERT_DELAY = timedelta(minutes=1)
@@ -94,6 +95,21 @@ def check_pages(system: RehearsedSystem, settled_at: datetime | None = None) -> 
                     yield Violation("paging", f"{incident.key} has recovered, but its page is open")
             elif is_unfixed and not is_open and incident.spec.claim is None and not incident.spec.predicted:
                 yield Violation("paging", f"{incident.key} needs a human, but has no open page")
+
+
+def measure_stale_pages(system: RehearsedSystem) -> Iterator[tuple[str, timedelta]]:
+    """Yield each finished Incident whose page is open although its Deployment is healthy, and for how long."""
+    world, open_pages = system.world, {uid for pager in list_pagers(system) for uid in pager.open}
+    for stored in world.api.store.scan(kinds.INCIDENT):
+        if uid_of(stored) not in open_pages or dig(stored, "spec", "targetRef", "kind") != "Deployment":
+            continue
+        alerts, target = stored["spec"].get("alerts", ()), stored["spec"]["targetRef"]
+        times = [dig(stored, "status", "finishedAt"), *(alert.get("endsAt") for alert in alerts)]
+        stage = scenario.Stage(world, kinds.DEPLOYMENT, target["namespace"], target["name"], None, "")
+        is_alerting = any(alert["labels"].get("namespace") == stage.namespace for alert in world.alertmanager.active())
+        if alerts and all(times) and not is_alerting and stage.healthy() and (pods := stage.pods()):
+            times += [dig(condition(pod, "Ready"), "lastTransitionTime") for pod in pods]
+            yield f"{stage.namespace}/{name_of(stored)}", world.clock.now() - max(map(datetime.fromisoformat, times))
 
 
 def _has_recovered(incident: Incident) -> bool:

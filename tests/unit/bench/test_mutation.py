@@ -1,0 +1,28 @@
+"""The mutation check disables a mechanism temporarily, and reruns only the seeds on which it intervened."""
+
+from bench.mutants import run_baseline, run_mutant
+from bench.mutation import check_mutant, select_seeds
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.generate import compose_trial
+from incident_rehearsal.campaign.model import Inputs, TrialResult, Violation
+from incident_rehearsal.campaign.situations import SITUATIONS
+
+
+def test_a_disabled_guard_is_noticed_and_then_restored():
+    trial = compose_trial(1, Inputs(), [FAMILIES["bad-variable"]], SITUATIONS["opted-out"])
+    assert "opt-in" in {violation.invariant for violation in run_mutant("guard/opt-in", trial).violations}
+    baseline = run_baseline(trial)
+    assert baseline.violations == ()
+    assert [name for name in baseline.trace if name.startswith("guard/")] == ["guard/opt-in"]
+
+
+def test_only_passing_seeds_with_an_intervention_are_rerun():
+    baseline = [
+        TrialResult(1, ("a",), trace=("guard/loop",)),
+        TrialResult(2, ("a",), trace=("guard/loop",)),
+        TrialResult(3, ("b",), trace=("guard/loop",)),
+        TrialResult(4, ("c",)),
+        TrialResult(5, ("d",), trace=("guard/loop",), violations=(Violation("quorum", ""),)),
+    ]
+    assert select_seeds("guard/loop", baseline) == [1, 3, 2]
+    assert check_mutant("guard/freeze", [], 1).status == "unreached"
