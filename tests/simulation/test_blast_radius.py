@@ -88,7 +88,8 @@ class Shop:
 
         assert await self.system.engine.run(seconds=5400, until=has_stopped)
         assert self.monitor.finish() == []
-        assert not list(check_bystanders(self.system))
+        degraded = list(check_bystanders(self.system))
+        assert not degraded, degraded[0].message
         return self.incident(name).status
 
     async def break_web_by_edit(self):
@@ -289,7 +290,9 @@ async def test_a_reader_that_is_ready_between_crashes_does_not_rely_on_the_edit(
     shop.set_timeout("5x")
     for pod in list(shop.world.api.store.scan(kinds.POD, "shop")):
         shop.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
-    assert ((await shop.result()).phase, shop.timeout) == (Phase.RESOLVED, "5")
+    # Whichever Incident opens first applies the shared fix.
+    phases = {(await shop.result(name)).phase for name in ("api", "web")}
+    assert (phases, shop.timeout) == ({Phase.RESOLVED, Phase.CLOSED}, "5")
 
 
 async def test_a_caller_configured_by_a_config_map_is_a_dependant():

@@ -100,7 +100,7 @@ class InvariantMonitor:
         skew = max(abs(clock.offset) for clock in self._system.clocks.values())
         yield from check_pages(self._system, now - skew - _MAX_DELIVERY_TIME)
         for incident in incidents:
-            yield from check_progress(incident, now - skew)
+            yield from check_progress(incident, now - skew, incidents)
             if not self._liars and not skew:
                 yield from check_audit(incident, self._store)
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
-from incident_commander.api.incident import Incident, Outcome, StepOutcome
+from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
 from incident_commander.consensus.audit import audit
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.objects import condition, dig, is_ready, kube_time, name_of
@@ -18,9 +18,11 @@ from incident_rehearsal.system import RehearsedSystem
 
 _MAX_DELAY = timedelta(minutes=6)
 """Longer than one resync, which recovers from a lost watch event."""
+_MAX_RECOVERY_LAG = timedelta(minutes=10)
+"""How long an Incident may wait to recover after the Incident that caused it has finished."""
 
 
-def check_progress(incident: Incident, now: datetime) -> Iterator[Violation]:
+def check_progress(incident: Incident, now: datetime, others: Sequence[Incident] = ()) -> Iterator[Violation]:
     """Require an Incident to be picked up, to leave a phase that timed out, and to resolve every intent."""
     status = incident.status
     if status.phase.terminal:
@@ -29,6 +31,9 @@ def check_progress(incident: Incident, now: datetime) -> Iterator[Violation]:
             yield Violation("liveness", f"{incident.key} has finished with an intent that has no outcome")
         return
     deadline = status.deadline if status.started_at else incident.metadata.creation_timestamp
+    root = next((other for other in others if status.cascade and other.key == status.cascade.incident), None)
+    if root is not None and status.phase is Phase.PENDING:
+        deadline = root.status.finished_at and root.status.finished_at + _MAX_RECOVERY_LAG
     if (
         deadline
         and not incident.spec.claim

@@ -48,7 +48,8 @@ class Pager:
             self.open[notice.uid] = stage
         elif stage is Stage.TAKEN and notice.uid in self.open:
             self.open[notice.uid] = stage
-        elif stage is Stage.OVER and self.open.pop(notice.uid, None):
+        elif stage is Stage.OVER and notice.uid in self.open:
+            del self.open[notice.uid]
             self.on_resolve(notice)
             if not self.is_healthy():
                 self.resolved_early.append(notice)
