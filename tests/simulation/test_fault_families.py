@@ -22,7 +22,7 @@ GENERATED = Inputs()
 EXERCISED = (
     [name for name, family in FAMILIES.items() if family.runbook]
     if os.environ.get("ALL_FAMILIES")
-    else ["recovered-node", "selector-typo"]
+    else ["recovered-node", "shadowed-port"]
 )
 
 

@@ -81,6 +81,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
     local = (
         any(f"/{workload.namespace}/" in ref for ref in depends_on)
         or hypothesis.facts.get("damagedFiles", "none") != "none"
+        or "linkedPort" in hypothesis.facts
         or (mode is FailureMode.UNREADY and len(failing) <= len(workload.ready))
     )
     if shareable and not local:
