@@ -37,7 +37,7 @@ _RULES = (
     Rule(
         "KubeStatefulSetReplicasMismatch", "kube_statefulset_replicas > kube_statefulset_status_replicas_ready", 120.0
     ),
-    Rule("HighErrorRate", _ERROR_RATIO, 300.0, "critical"),
+    Rule("HighErrorRate", _ERROR_RATIO, 420.0, "critical"),
     Rule(
         "KubePersistentVolumeFillingUp",
         "kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes < 0.01",

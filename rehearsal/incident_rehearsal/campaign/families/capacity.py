@@ -92,8 +92,8 @@ FAMILIES = (
         replicas=2,
         companions=(_EDGE, replace(_EDGE, role="crawler")),
         without=_MORE_CPU,
-        history_seconds=600,
-        alert_seconds=400,
+        history_seconds=300,
+        alert_seconds=520,
     ),
     Family(
         "full-volume",

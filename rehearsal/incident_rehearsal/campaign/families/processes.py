@@ -137,6 +137,6 @@ FAMILIES = (
         replicas=2,
         companions=(Companion("postgres"), Companion("api", ("postgres",)), Companion("edge", ("api",), ("worker",))),
         calls=("postgres",),
-        alert_seconds=440,
+        alert_seconds=560,
     ),
 )
