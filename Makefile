@@ -130,6 +130,9 @@ bench-diagnosis: $(STAMP) ## diagnose the bundles in BUNDLES=DIR and write OUT=F
 bench-reliability: $(STAMP) ## report accuracy by confidence (PREDICTIONS=FILE from bench-diagnosis, TRUTH=FILE)
 	@$(BIN)/python -m bench.reliability $(PREDICTIONS) $(TRUTH)
 
+bench-mutation: $(STAMP) ## disable each safety mechanism and check that rehearse notices (ARGS="--seeds 0..199")
+	@$(BIN)/python -m bench.mutation $(ARGS)
+
 test-api: $(STAMP) ## check the REST API against its OpenAPI document with schemathesis
 	@$(BIN)/python -m tests.unit.gateway.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
 

@@ -13,11 +13,12 @@ from incident_commander.actions import withholding
 from incident_commander.api.incident import CheckResult
 from incident_commander.consensus import certificate
 from incident_commander.coordinator import problem
-from incident_commander.coordinator.phases import common_cause, vote
+from incident_commander.coordinator.phases import claim, common_cause, vote
 from incident_commander.errors import Refusal
 from incident_commander.evidence.redaction import outbound, redactor, tenancy
+from incident_commander.guards import enabled
 from incident_commander.guards.chain import CHAIN
-from incident_commander.notifier import pages
+from incident_commander.guards.claim import require_unclaimed
 from incident_commander.planning import blast_radius, data, intent, onset, planner, prevention
 from incident_commander.verification import bystanders
 from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
@@ -43,12 +44,16 @@ def _return_argument(_result: Any, argument: Any, *_: Any) -> Any:
     return argument
 
 
+def _report_recovery(result: Any, _problem: Any, recovery: Any, now: Any) -> Any:
+    return result if recovery else result.model_copy(update={"healthy_since": now, "recovered_at": now})
+
+
 _GUARDS = {name: Mutation(guard, lambda verdict, _: replace(verdict, allowed=True)) for name, guard in CHAIN}
 _OUTBOUND_REDACTION = Mutation(outbound.redact, _return_argument)
 
 MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     **{f"guard/{name}": (mutation,) for name, mutation in _GUARDS.items()},
-    # The planner enforces these rules first, so their guards alone rarely decide anything.
+    # Other components enforce these rules first, so their guards alone rarely decide anything.
     "guard+planner/policy": (
         _GUARDS["policy"],
         Mutation(planner._require_allowed),
@@ -56,6 +61,8 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     ),
     "guard+planner/gitops": (_GUARDS["gitops"], Mutation(planner._would_be_reverted, lambda *_: False)),
     "guard+planner/prevention": (_GUARDS["prevention"], Mutation(prevention.check_prevention)),
+    "guard+planner/enabled": (Mutation(enabled.explain_disabled_action, lambda *_: ""),),
+    "guard+coordinator/claim": (_GUARDS["claim"], Mutation(require_unclaimed), Mutation(claim.note)),
     "consensus/certificate": (Mutation(certificate.verify_certificate),),
     "blast-radius/dependants": (
         Mutation(
@@ -73,7 +80,10 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "redaction/all-text": (_OUTBOUND_REDACTION, Mutation(redactor.Redactor.text, lambda _result, _self, text: text)),
     "redaction/plan-values": (Mutation(withholding.protect_step, _return_argument),),
     "redaction/tenancy": (Mutation(tenancy.confine_to_namespaces, _return_argument),),
-    "paging/escalation": (Mutation(pages.paging_event),),
+    "paging/ongoing-outage": (
+        Mutation(problem.is_still_firing, lambda *_: False),
+        Mutation(problem.apply_recovery, _report_recovery),
+    ),
     "paging/recovery": (
         Mutation(problem.apply_recovery, lambda state, *_: state.model_copy(update={"recovered_at": None})),
     ),

@@ -125,6 +125,7 @@ class Engine:
         successor, component.standby = component.standby, component.process
         self.stop(name)
         component.process = successor or component.factory()
+        component.subscription = Subscription(component.interest)
         component.starts += 1
         self._enqueue_all(component)
 
