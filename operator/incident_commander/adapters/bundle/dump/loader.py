@@ -5,7 +5,6 @@ from __future__ import annotations
 import codecs
 import re
 from collections.abc import Iterable
-from functools import partial
 from pathlib import Path
 
 from incident_commander.adapters.bundle.bundle import Bundle
@@ -54,7 +53,7 @@ def open_bundle(path: Path, namespace: str | None = None, limits: DumpLimits = _
         if path.is_dir():
             source.add_folder(path)
         elif path.is_file():
-            source.add_file(Extent(partial(path.open, "rb"), 0, path.stat().st_size))
+            source.add_file(Extent(lambda: path.open("rb"), 0, path.stat().st_size))
         else:
             with path.open("rb") as pipe:
                 source.add_stream(read_chunks(pipe))
