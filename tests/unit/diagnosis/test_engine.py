@@ -138,7 +138,7 @@ def test_a_target_in_a_namespace_that_does_not_exist_names_the_namespace() -> No
     ref = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shpo", name="web")
     top = diagnose(evidence(ref, shop), incident(), NOW).hypotheses[0]
     assert top.facts["found"] == "does not exist: there is no namespace shpo"
-    cut = diagnose(evidence(ref, shop, gaps=("namespaces: only the first 100 were read",)), incident(), NOW)
+    cut = diagnose(replace(evidence(ref, shop), partial=("namespaces",)), incident(), NOW)
     assert cut.hypotheses[0].facts["found"] == "does not exist"
 
 

@@ -1,5 +1,7 @@
 """Pods that a quota refuses."""
 
+from dataclasses import replace
+
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
@@ -152,6 +154,10 @@ def test_a_quota_that_counts_many_more_pods_than_there_are_is_out_of_date() -> N
     top = made.diagnose().hypotheses[0]
     assert "there are only 3 pods" in top.summary
     assert "recreate ResourceQuota team" in top.facts["remedy"]
+    unrelated_gap = replace(made.evidence(), gaps=("logs of 2 pods: timed out",))
+    assert "there are only 3 pods" in diagnose(unrelated_gap, incident(), NOW).hypotheses[0].summary
+    truncated = replace(made.evidence(), partial=("pods",))
+    assert "there are only" not in diagnose(truncated, incident(), NOW).hypotheses[0].summary
 
 
 def test_a_rollout_needs_no_room_of_its_own_also_where_only_the_deployment_says_that_all_serve() -> None:

@@ -51,6 +51,8 @@ class Record:
     notes: Mapping[str, str] = field(default_factory=dict)
     versions: Sequence[Version] = ()
     gaps: Sequence[str] = ()
+    partial: Sequence[str] = ()
+    """The resources whose lists may be incomplete."""
 
 
 def build_record(cluster: RecordingCluster, metrics: RecordingMetrics | None, **about: Any) -> Record:
@@ -120,6 +122,8 @@ def _build_manifest(record: Record, redactor: Redactor) -> dict[str, Any]:
         "source": record.source,
         "gaps": [redactor.text(gap) for gap in record.gaps],
     }
+    if record.partial:
+        manifest["partial"] = list(record.partial)
     if record.target is not None:
         target = record.target
         manifest["target"] = {"apiVersion": target.api_version, "kind": target.kind, "name": target.name}

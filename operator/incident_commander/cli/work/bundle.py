@@ -114,6 +114,7 @@ async def _capture(
         alerts=active.answered,
         versions=[version for evidence in captures for version in evidence.versions],
         gaps=list(dict.fromkeys([*(gap for evidence in captures for gap in evidence.gaps), *active.gaps])),
+        partial=sorted({resource for evidence in captures for resource in evidence.partial}),
     )
     return record if incident is None else replace(record, objects={**record.objects, kinds.INCIDENT: [incident]})
 

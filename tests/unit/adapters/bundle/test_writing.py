@@ -206,3 +206,8 @@ async def test_healthy_stays_healthy(tmp_path: Path) -> None:
     about = {"captured_at": NOW, "namespaces": [NS], "source": "test", "target": target_of(well)}
     write_bundle(tmp_path / "b", build_record(cluster, None, **about), Redactor())
     assert work_up(await asyncio.to_thread(read_evidence, tmp_path / "b"), None, NOW).verdict is Verdict.HEALTHY
+
+
+def test_a_list_that_was_incomplete_at_capture_is_partial_in_the_replay(tmp_path: Path) -> None:
+    write_bundle(tmp_path / "bundle", record(objects={kinds.POD: [SICK]}, partial=["pods"]), Redactor(b"k"))
+    assert "pods" in read_evidence(tmp_path / "bundle").partial

@@ -105,9 +105,7 @@ def _count_pods_if_usage_stale(case: Case, namespace: str, used: str) -> int | N
     """Return the actual pod count if the quota records far more, or None if not or if the pod list is incomplete."""
     recorded = next((int(m[1]) * (1000 if m[2] else 1) for m in [_POD_USAGE.search(used)] if m is not None), 0)
     actual = sum(fields.namespace(pod) == namespace for pod in case.evidence.of(kinds.POD))
-    partial = not is_fully_listed(case.evidence, kinds.POD, namespace) or any(
-        "pods" in gap for gap in case.evidence.gaps
-    )
+    partial = not is_fully_listed(case.evidence, kinds.POD, namespace)
     return actual if recorded > _STALE_USAGE_FACTOR * max(actual, _STALE_USAGE_FACTOR) and not partial else None
 
 

@@ -36,7 +36,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     if case.called and case.target is None and all_explained(case):
         return  # routine deletion of a pod, node or namespace
     uid = fields.text(case.target, "metadata", "uid")
-    if case.target is None and _is_fully_listed(case, kind):  # a truncated list may omit the target
+    if case.target is None and is_fully_listed(case.evidence, kind):  # a truncated list may omit the target
         state = _describe_absence(case, ref)
         citations, uids = traces(case.evidence, ref, case.alerts) or _cite_incident(case, ref), ""
     elif case.target is not None and ref.uid and uid and uid != ref.uid:
@@ -94,12 +94,11 @@ def _describe_absence(case: Case, ref: TargetRef) -> str:
     """Describe the missing target. Only a target with a UID is known to have existed."""
     # Every cluster has namespaces, so an empty list means that the request failed.
     namespaces = {fields.name(n) for n in case.evidence.of(kinds.NAMESPACE)}
-    if ref.namespace and namespaces and ref.namespace not in namespaces and _is_fully_listed(case, kinds.NAMESPACE):
+    if (
+        ref.namespace
+        and namespaces
+        and ref.namespace not in namespaces
+        and is_fully_listed(case.evidence, kinds.NAMESPACE)
+    ):
         return f"does not exist: there is no namespace {ref.namespace}"
     return "does not exist any more" if ref.uid else "does not exist"
-
-
-def _is_fully_listed(case: Case, kind: kinds.Kind) -> bool:
-    return is_fully_listed(case.evidence, kind) and not any(
-        kind.resource in gap.partition(":")[0].split(", ") for gap in case.evidence.gaps
-    )
