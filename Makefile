@@ -139,6 +139,9 @@ test-api: $(STAMP) ## check the REST API against its OpenAPI document with schem
 bench-cases: $(STAMP) ## score the diagnosis on the labelled cases in DIR (ARGS="-o json")
 	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/public-reports-1.tar.xz) $(ARGS)
 
+bench-ablation: $(STAMP) ## count the cases that each diagnosis step decides (DIR=cases; default: all of bench/data)
+	@$(BIN)/python -m bench.ablation $(or $(DIR),$(wildcard bench/data/*.tar.xz))
+
 image: ## build the container image with Docker or buildah (IMAGE=name:tag)
 	@if docker info >/dev/null 2>&1; then docker build --tag "$(IMAGE)" $(addprefix --build-arg=,$(IMAGE_ARGS)) .; \
 	else e2e/cluster/load-image "$(IMAGE)" --build . --only-build $(addprefix --build-arg=,$(IMAGE_ARGS)); fi
@@ -195,7 +198,7 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
 
-.PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
+.PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
 .PHONY: console console-pages console-lint test-browser test-login node browser
 .PHONY: bench-scale docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-console e2e-lifecycle

@@ -105,15 +105,16 @@ def answer(given: Path) -> Answer:
     """Diagnose a bundle or pasted text. Raises ``BundleError``."""
     now = datetime.now(UTC)
     bundle = Bundle(given) if given.is_dir() else build_bundle([(given.name, given.read_bytes())], now)
-    return _said(report_of(given.name, diagnose_bundle(bundle, alerts=alerts_beside(given.parent))))
+    return summarise_report(report_of(given.name, diagnose_bundle(bundle, alerts=alerts_beside(given.parent))))
 
 
 def _alerted_answer(given: Path) -> Answer | None:
     workup = as_alerted(Bundle(given), alerts_beside(given.parent)) if given.is_dir() else None
-    return _said(report_of(given.name, workup)) if workup is not None else None
+    return summarise_report(report_of(given.name, workup)) if workup is not None else None
 
 
-def _said(report: Report) -> Answer:
+def summarise_report(report: Report) -> Answer:
+    """Return the parts of a report that are scored."""
     if not report.roots:
         named = report.lead
         if named is None:
