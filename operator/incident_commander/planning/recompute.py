@@ -6,7 +6,7 @@ from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.fields import has_recorded_value
 from incident_commander.actions.withholding import has_withheld_values, withhold_values
-from incident_commander.api.plan import Plan, Risk, Step
+from incident_commander.api.plan import Plan, Risk, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
@@ -56,6 +56,8 @@ def normalize_step(step: Step) -> Step:
 
 def changed_since(step: Step, current: Object) -> str:
     """Describe the first field in the step's pre-image that has changed, or return an empty string."""
+    if step.verb is Verb.CREATE:
+        return ""  # the pre-image is about the new object, not the target
     for field in step.pre_image:
         if not has_recorded_value(current, field):
             return f"{step.target} changed since it was planned: {field.path} has a different value"
