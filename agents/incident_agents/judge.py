@@ -16,6 +16,12 @@ from incident_agents.diagnosis.engine import case_of
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_agents.diagnosis.symptoms.health import is_starting
 from incident_agents.evidence_source import EvidenceSource
+from incident_agents.log_evidence import (
+    MISSING_EVIDENCE_REASONS,
+    find_logged_hypothesis,
+    has_failing_pods,
+    has_log_approval,
+)
 from incident_agents.preflight import Rulebook, RulebookReader
 from incident_agents.resolution.propose import merge_runbooks
 from incident_commander.api.blast_radius import BlastRadius
@@ -57,25 +63,41 @@ class Judge:
 
     async def objection(self, case: Case, plan: Plan) -> Ballot | None:
         """Return a rejection or abstention, or None if the plan can be re-derived. May raise ``ClusterError``."""
-        if plan.only_asks:
-            return None
-        if await self._is_confirmed_by_partial_evidence(case, plan):
-            return None
+        objection, partial = await self._check_own_evidence(case, plan)
+        logged = find_logged_hypothesis(plan, case.diagnosis()) if has_log_approval(plan) else None
+        if partial is None or logged is None:
+            return objection
+        combined = logged.model_copy(update={"facts": logged.facts | partial.facts})
+        return await self._rederive_plan(case, plan, combined, await self._cluster.list(RUNBOOK))
+
+    async def needs_logs(self, case: Case, plan: Plan) -> bool:
+        """Return True if this agent sees the failure, but cannot derive the plan without the logs that were cited."""
+        if find_logged_hypothesis(plan, case.diagnosis()) is None:
+            return False
+        return (await self._check_own_evidence(case, plan))[1] is not None
+
+    async def _check_own_evidence(self, case: Case, plan: Plan) -> tuple[Ballot | None, Hypothesis | None]:
+        """Return any objection and, if more evidence could resolve it, this agent's own hypothesis."""
+        if plan.only_asks or await self._is_confirmed_by_partial_evidence(case, plan):
+            return None, None
         # Request the full evidence first, so that other users of the source wait for it and reuse it.
-        reverts = any(step.action is ActionName.REVERT_CHANGE for step in plan.steps)
         (evidence, diagnosis), runbook_objects = await asyncio.gather(
-            self._source.diagnosis(case.incident, changes=reverts), self._cluster.list(RUNBOOK)
+            self._source.diagnosis(case.incident, changes=True), self._cluster.list(RUNBOOK)
         )
         support = find_supporting_hypothesis(plan, diagnosis, case)
         if isinstance(support, Ballot):
             unknown = support.reason == VoteReason.CAUSE_UNKNOWN
-            return replace(support, early=unknown and is_starting(case_of(evidence, case.incident, case.now)))
+            early = unknown and is_starting(case_of(evidence, case.incident, case.now))
+            is_unexplained = unknown and not early and has_failing_pods(evidence, plan.object)
+            own = filter_by_plan_object(plan, diagnosis.hypotheses, case) if is_unexplained else []
+            return replace(support, early=early), next(iter(own), None)
         involvement = assess_relevance(evidence, plan.object)
         if not involvement.concerned:
             unknown = involvement.concerned is None
             reason = VoteReason.OBJECT_UNKNOWN if unknown else VoteReason.HEALTHY_BYSTANDER
-            return Ballot(Decision.ABSTAIN if unknown else Decision.REJECT, reason, involvement.words)
-        return await self._rederive_plan(case, plan, support, runbook_objects)
+            return Ballot(Decision.ABSTAIN if unknown else Decision.REJECT, reason, involvement.words), None
+        objection = await self._rederive_plan(case, plan, support, runbook_objects)
+        return objection, support if objection is not None and objection.reason in MISSING_EVIDENCE_REASONS else None
 
     async def _is_confirmed_by_partial_evidence(self, case: Case, plan: Plan) -> bool:
         """Return True if partial evidence is enough to re-derive the plan. False is inconclusive."""

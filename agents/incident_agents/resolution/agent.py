@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 import structlog
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
+from incident_agents.judge import Judge
+from incident_agents.log_evidence import require_log_approval
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import has_same_hold, is_confident, merge_runbooks, proposal, select_hypotheses
 from incident_agents.resolution.vote import vote
@@ -50,6 +53,7 @@ class ResolutionAgent:
         self._logged_errors: set[str] = set()
         self._rules = rules
         self._source = source
+        self._judge = Judge(source, cluster, rules, packaged)
 
     async def speak(self, case: Case) -> Proposal | None:
         """Publish one proposal per planning request, and another when a guard's hold clears.
@@ -65,7 +69,7 @@ class ResolutionAgent:
     async def _propose(self, case: Case, hypotheses: Sequence[Hypothesis]) -> Proposal | None:
         if case.incident.status.phase is Phase.PLANNING:
             # The published diagnosis predates the last plan, and voters use current evidence.
-            _, current = await self._source.diagnosis(case.incident)
+            _, current = await self._source.diagnosis(case.incident, changes=True)
             hypotheses = current.hypotheses if is_confident(current, MIN_ACTION_CONFIDENCE) else hypotheses
             hypotheses = [add_reported_config_error(hypothesis, case.diagnosis()) for hypothesis in hypotheses]
         incident, status = case.incident, case.incident.status
@@ -77,6 +81,8 @@ class ResolutionAgent:
             raise Unavailable("the change journals have not stored the latest edit yet; planning is retried")
         if hypotheses[0].confidence < MIN_CONFIDENCE and all(plan.only_asks for plan in candidates.plans[:1]):
             return None  # too uncertain to escalate; a more confident diagnosis may follow
+        if candidates.plans and await self._judge.needs_logs(case, candidates.plans[0]):
+            candidates = replace(candidates, plans=(require_log_approval(candidates.plans[0]), *candidates.plans[1:]))
         new_proposal = proposal(
             incident, candidates, rulebook.passing(candidates.plans[0]) if candidates.plans else None
         )

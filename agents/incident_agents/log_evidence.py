@@ -1,0 +1,48 @@
+"""Plans that rest on logs, which only the diagnosis agent reads. Pure.
+
+One agent's statement must never cause a write. The other voters therefore use it only if they see the failure
+themselves, and only for a plan that a user must approve.
+"""
+
+from __future__ import annotations
+
+from incident_commander.api import kinds
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import Plan
+from incident_commander.api.reasons import VoteReason
+from incident_commander.api.statement import CitationKind, Diagnosis, Hypothesis
+from incident_commander.consensus.digest import with_digest
+from incident_commander.evidence import pods
+from incident_commander.evidence.evidence import Evidence
+from incident_commander.evidence.owners import pods_of
+from incident_commander.planning.provenance import same_object
+
+LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
+MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough"})
+"""Objections that logs can resolve. A failed precondition or guard is not one of them."""
+
+
+def find_logged_hypothesis(plan: Plan, reported: Diagnosis | None) -> Hypothesis | None:
+    """Return the diagnosis agent's hypothesis behind a plan that writes, if the hypothesis cites a log."""
+    for hypothesis in reported.hypotheses if reported is not None and not plan.only_asks else ():
+        if hypothesis.cause is plan.cause and hypothesis.object and same_object(hypothesis.object, plan.object):
+            return hypothesis if any(cited.kind is CitationKind.LOG for cited in hypothesis.evidence) else None
+    return None
+
+
+def has_failing_pods(evidence: Evidence, ref: TargetRef) -> bool:
+    """Return True if the status of one of the object's pods shows a container problem."""
+    kind = kinds.kind_of(ref.api_version, ref.kind)
+    obj = evidence.find(kind, ref.namespace, ref.name) if kind is not None else None
+    return obj is not None and any(map(pods.find_container_problems, pods_of(obj, evidence.objects)))
+
+
+def require_log_approval(plan: Plan) -> Plan:
+    """Return the plan with ``LOG_APPROVAL_REASON`` as its first reason for approval."""
+    reason = "; ".join(filter(None, (LOG_APPROVAL_REASON, plan.approval_reason)))
+    return with_digest(plan.model_copy(update={"approval_reason": reason[:1024]}))
+
+
+def has_log_approval(plan: Plan) -> bool:
+    """Return True if the plan needs approval and tells the approver that it rests on logs."""
+    return (plan.approval_reason or "").startswith(LOG_APPROVAL_REASON)

@@ -1,0 +1,81 @@
+"""Honest voters agree on a plan although only the diagnosis agent reads logs."""
+
+import copy
+
+import pytest
+
+from incident_agents.log_evidence import has_log_approval
+from incident_commander.api import kinds
+from incident_commander.api.incident import Phase
+from incident_rehearsal.behaviour import Behaviour, Exit, Image
+from incident_rehearsal.campaign.run import run_trial
+from tests.simulation.test_blast_radius import Shop
+from tests.simulation.test_fault_families import GENERATED, compose
+
+ERROR = "dial tcp: lookup dbb on 10.96.0.10:53: no such host"
+
+
+async def report(shop, kind, name):
+    spec = {"severity": "Warning", "targetRef": kind.body(namespace="shop", name=name), "description": "failing"}
+    shop.world.apply(kinds.INCIDENT, "shop", {"metadata": {"name": "reported"}, "spec": spec})
+
+    def read_status():
+        return next(i for i in shop.system.incidents() if i.metadata.name == "reported").status
+
+    shop.system.engine.receiver = None
+    stops = (Phase.AWAITING_APPROVAL, Phase.VERIFYING, Phase.ESCALATED)
+    assert await shop.system.engine.run(seconds=600, until=lambda: read_status().phase in stops)
+    return read_status()
+
+
+async def break_new_cron_job(shop, restart_policy="Never", backoff_limit=6):
+    def program(context):
+        return Behaviour(exit_after=1.0, exit=Exit(0) if context.env["DB_HOST"] == "db" else Exit(1, (ERROR,)))
+
+    def edit(old):
+        new = copy.deepcopy(old)
+        new["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]["env"][0]["value"] = "dbb"
+        return new
+
+    shop.system.engine.receiver = None
+    shop.world.registry.publish(Image("export", frozenset({"1"}), program))
+    container = {"name": "export", "image": "export:1", "env": [{"name": "DB_HOST", "value": "db"}]}
+    template = {"metadata": {}, "spec": {"restartPolicy": restart_policy, "containers": [container]}}
+    spec = {"schedule": "* * * * *", "jobTemplate": {"spec": {"backoffLimit": backoff_limit, "template": template}}}
+    shop.world.apply(kinds.CRON_JOB, "shop", {"metadata": {"name": "export"}, "spec": spec})
+    await shop.wait(5)
+    shop.world.api.change(kinds.CRON_JOB, "shop", "export", edit, manager="kubectl-edit")
+    await shop.wait(110)
+    return await report(shop, kinds.CRON_JOB, "export")
+
+
+def assert_certified_for_approval(status, runbook):
+    dissent = [(vote.agent, vote.reason) for vote in status.consensus.votes if vote.decision == "Reject"]
+    assert (dissent, status.consensus.round) == ([], 1), status.message
+    assert (status.phase, status.plan.runbook) == (Phase.AWAITING_APPROVAL, runbook), status.message
+
+
+@pytest.mark.parametrize("restart_policy", ["Never", "OnFailure"])
+async def test_a_cron_job_whose_first_job_is_still_retrying(restart_policy):
+    status = await break_new_cron_job(Shop(), restart_policy)
+    assert_certified_for_approval(status, "revert-cron-job")
+    assert has_log_approval(status.plan)
+
+
+@pytest.mark.slow
+def test_a_client_that_only_the_access_log_identifies_is_blocked_after_approval():
+    result = run_trial(compose("flooding-client", "attended"), GENERATED, trace=True)
+    assert (result.runbooks, result.violations) == (("limit-flooding-client",), ()), "\n".join(result.trace)
+    assert any("ApprovalRequired" in line for line in result.trace)
+
+
+async def test_a_plan_that_voters_derive_without_logs_is_not_marked():
+    status = await break_new_cron_job(Shop(), backoff_limit=0)
+    assert_certified_for_approval(status, "revert-cron-job")
+    assert not has_log_approval(status.plan)
+
+
+async def test_voters_reject_a_proposer_that_hides_its_reliance_on_logs(monkeypatch):
+    monkeypatch.setattr("incident_agents.resolution.agent.require_log_approval", lambda plan: plan)
+    status = await break_new_cron_job(Shop())
+    assert [(past.runbook, past.decision) for past in status.consensus.history] == [("revert-cron-job", "Rejected")]
