@@ -21,7 +21,7 @@ from rich.console import Console
 from bench.proc import peak_mib, resident_mib
 from bench.scale.population import REPLICAS, Size, populate, run_kwok
 from bench.scale.report import build_rows
-from bench.scale.rollbacks import Rollbacks
+from bench.scale.rollbacks import IMAGES, Rollbacks
 from bench.scale.simulated import count_calls
 from bench.table import show
 from tests.controlplane import Assets, ControlPlane, find_or_build
@@ -52,7 +52,8 @@ def main(arguments: Sequence[str]) -> int:
     with (
         tempfile.TemporaryDirectory() as folder,
         StubPrometheus() as prometheus,
-        ControlPlane(assets) as plane,
+        # Simulated nodes have no IP, so log requests fail without a DNS lookup of the node's name.
+        ControlPlane(assets, apiserver_flags=["--kubelet-preferred-address-types=InternalIP"]) as plane,
         HollowKubelet(plane, period_seconds=0.5, label="target"),
         run_kwok(plane),
     ):
@@ -61,7 +62,7 @@ def main(arguments: Sequence[str]) -> int:
         house.furnish()
         try:
             house.start()
-            _measure_clusters(house, Rollbacks(house, prometheus), options, result)
+            _measure_clusters(house, Rollbacks(house, prometheus, options.fault), options, result)
         finally:
             house.end()
     rows = build_rows(result)
@@ -73,8 +74,9 @@ def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m bench.scale", description=__doc__)
     for flag, (default, meaning) in _OPTIONS.items():
         parser.add_argument(flag, type=int, default=default, help=f"{meaning} (default: {default})")
+    parser.add_argument("--fault", choices=list(IMAGES), default="bad-image", help="how the release fails")
     options = parser.parse_args(arguments)
-    if min(vars(options).values()) < 1:
+    if min(value for value in vars(options).values() if isinstance(value, int)) < 1:
         parser.error("every option must be at least 1")
     if options.namespace_pods > options.pods or options.pods % REPLICAS or options.namespace_pods % REPLICAS:
         parser.error(f"--namespace-pods must not exceed --pods, and both must be multiples of {REPLICAS}")

@@ -18,6 +18,7 @@ from incident_commander.runtime.lease import LeaseTimes
 from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import House, alert, writes_to
 
+IMAGES = {"bad-image": "app:missing", "crash": "app:crash"}
 _ALERT = "KubeContainerWaiting"
 _REPLICAS = 2
 _TIMEOUT_SECONDS = 240.0
@@ -35,9 +36,10 @@ class Sample:
 
 
 class Rollbacks:
-    """A source of Incidents, each for a new Deployment with a Service and an image that cannot be pulled."""
+    """A source of Incidents, each for a new Deployment with a Service and a broken release."""
 
-    def __init__(self, house: House, prometheus: StubPrometheus) -> None:
+    def __init__(self, house: House, prometheus: StubPrometheus, fault: str) -> None:
+        self._image = IMAGES[fault]
         self._house, self._plane, self._prometheus = house, house.plane, prometheus
         self._serials = itertools.count()
         house.namespace(NAMESPACE)
@@ -104,7 +106,7 @@ class Rollbacks:
                 self._plane.request("POST", kind.path(NAMESPACE), body)
         self._wait_for_containers("running", _REPLICAS * len(names))
         for name in names:
-            self._house.release(NAMESPACE, name, "app:missing")
+            self._house.release(NAMESPACE, name, self._image)
         self._wait_for_containers("waiting", len(names))
         self._prometheus.firing.update((_ALERT, NAMESPACE, name) for name in names)
 
