@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import AsyncIterator, Mapping
+from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
@@ -27,6 +28,8 @@ from incident_commander.ports.freshness import may_reuse, stamp_read
 _SNAPSHOT_TTL = timedelta(seconds=2)
 """Long enough for agents triggered together to share one read. A vote never uses a snapshot that predates it."""
 _MAX_SNAPSHOTS = 8
+_PAUSE_RATIO = 0.1
+"""The pause after a diagnosis, as a fraction of its duration."""
 _OUTAGE_GRACE_PERIOD = timedelta(seconds=20)
 """How long to retry a restarting or throttling API server, because partial evidence would mislead.
 
@@ -81,6 +84,7 @@ class EvidenceSource:
         self._changes = changes
         self._snapshots: TTLCache[str, _Snapshot] = TTLCache(clock.now, _MAX_SNAPSHOTS)
         self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
+        self._diagnosing = asyncio.Lock()
         self._outages: dict[str, tuple[datetime, datetime]] = {}
 
     async def evidence(self, incident: Incident, scope: Scope | None = None) -> Evidence:
@@ -101,7 +105,7 @@ class EvidenceSource:
         ):
             return None
         kinds = tuple(kind for kind in self._full_scope.kinds if kind in needed_kinds)
-        snapshot = await self._get_snapshot(incident, Scope(kinds, logs=False, metrics=False))
+        snapshot = await self._get_snapshot(incident, Scope(kinds, logs=False, metrics=False, related_only=True))
         key = (cause, incident.metadata.generation)
         if key not in snapshot.confirmed:
             snapshot.confirmed[key] = confirm_cause(snapshot.evidence, incident, self._clock.now(), cause)
@@ -114,12 +118,26 @@ class EvidenceSource:
         """
         snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes or self._changes)
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
-            diagnosis = diagnose(snapshot.evidence, incident, self._clock.now())
+            async with self._pace_diagnosis():
+                diagnosis = diagnose(snapshot.evidence, incident, self._clock.now())
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None:
                 diagnosis = apply_forecast(diagnosis, incident, runway)
             snapshot.diagnosed = (incident.spec, diagnosis)
         return snapshot.evidence, snapshot.diagnosed[1]
+
+    @asynccontextmanager
+    async def _pace_diagnosis(self) -> AsyncIterator[None]:
+        """Keep diagnoses apart. Each blocks the event loop, and several in a row would let the Lease expire."""
+        await self._diagnosing.acquire()
+        started_at = self._clock.now()
+        try:
+            yield
+        finally:
+            if (seconds := (self._clock.now() - started_at).total_seconds()) > 0:
+                asyncio.get_running_loop().call_later(_PAUSE_RATIO * seconds, self._diagnosing.release)
+            else:
+                self._diagnosing.release()
 
     async def _get_snapshot(self, incident: Incident, scope: Scope, *, changes: bool = False) -> _Snapshot:
         uid = incident.metadata.uid

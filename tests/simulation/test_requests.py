@@ -9,8 +9,8 @@ from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.role import Role
 from tests.simulation.run import COMPONENTS, rehearse
 
-ALL, OF_A_VOTER = 360, 49
-"""Until the patch. Lists that a real process remembers for a second are counted each time."""
+ALL, OF_A_VOTER = 290, 42
+"""Until the patch."""
 BYTES = 49_000
 """Of the record as JSON when everything is over."""
 

@@ -11,6 +11,7 @@ from datetime import datetime
 from functools import cache
 
 from incident_agents.diagnosis.analysers import ALL
+from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import case_of, hypothesis_of, rank_findings, run_analysers
 from incident_agents.diagnosis.onset import add_onset
 from incident_agents.diagnosis.ranking import MAX_CONFIDENCE, TIE_MARGIN, explainers
@@ -76,6 +77,12 @@ def confirm_cause(evidence: Evidence, incident: Incident | None, now: datetime, 
     ):
         return []  # an owning custom resource or a webhook in another namespace may matter, but was not read
     case = case_of(evidence, incident, now)
+    hypotheses = _find_certain_hypotheses(case, cause)
+    vars(case).clear()  # cached lookups refer back to the case, and the cycle would retain the evidence
+    return hypotheses
+
+
+def _find_certain_hypotheses(case: Case, cause: Cause) -> list[Hypothesis]:
     findings = rank_findings(case, run_analysers(select_analysers(cause), case))
     if cause is not Cause.TARGET_GONE and any(finding.cause is Cause.TARGET_GONE for finding in findings):
         return []

@@ -277,7 +277,8 @@ async def _find_catalogue_violations(
         if step.action is ActionName.REVERT_CHANGE:
             continue  # derived from the change journals, which voters and the executor read
         try:
-            confirm_step(proposal.plans[0], step, await read_situation(cluster, step.target), bounds)
+            situation = await read_situation(cluster, step.target, with_callers=False)
+            confirm_step(proposal.plans[0], step, situation, bounds)
         except NotFound:
             continue
         except Refusal as refusal:

@@ -32,6 +32,7 @@ from incident_commander.evidence.log_reader import live_logs, recorded_logs
 from incident_commander.evidence.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.log_summaries import summarised_logs
 from incident_commander.evidence.namespace_queries import build_namespace_queries
+from incident_commander.evidence.narrowing import find_unrelated, get_subject
 from incident_commander.evidence.owners import custom_owner, pods_of
 from incident_commander.evidence.platform import waits_for_platform
 from incident_commander.evidence.query_selection import find_other_recent_rollouts, select_queries
@@ -184,9 +185,25 @@ class _Gathering:
             by_kind |= await self._list_and_merge(by_kind, self._plan_extra_listings(by_kind, scope))
             by_kind |= await self._read_custom_owners(by_kind, scope)
         services = frozenset(fields.name(s) for s in by_kind.get(kinds.SERVICE) or ())
+        if scope.related_only and self._target is not None:
+            by_kind |= self._omit_unrelated(self._target, by_kind)
         for kind, objects in by_kind.items():
             if objects is not None:
                 self._store_objects(kind, objects, services)
+
+    def _omit_unrelated(
+        self, target: TargetRef, by_kind: Mapping[Kind, list[Object] | None]
+    ) -> dict[Kind, list[Object]]:
+        """Return the lists that narrowing shortens, and mark them as partial."""
+        unrelated = find_unrelated(target, {kind.resource: objects or () for kind, objects in by_kind.items()})
+        narrowed = {}
+        for kind, objects in by_kind.items() if unrelated else ():
+            retained = [obj for obj in objects or () if get_subject(obj) not in unrelated]
+            if len(retained) < len(objects or ()):
+                narrowed[kind] = retained
+                self._partial.append(kind)
+                self._gaps.add("healthy objects unrelated to the target were not analysed", kind.resource)
+        return narrowed
 
     async def _list_own_objects(self, target_kind: Kind | None, scope: Scope) -> dict[Kind, list[Object] | None]:
         """List a workload target and the objects that its selector matches, and mark those kinds as partial."""

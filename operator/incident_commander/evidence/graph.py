@@ -178,7 +178,8 @@ def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
 def calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
     """Yield workload-to-Service call edges from configured and logged addresses and from metric labels."""
     services = {(fields.namespace(s), fields.name(s)): reference(s) for s in evidence.of(kinds.SERVICE)}
-    for pod in evidence.of(kinds.POD):
+    distinct_pods = list(_skip_identical_replicas(evidence, topology))
+    for pod in distinct_pods:
         top, namespace = reference(topology.top(pod)), fields.namespace(pod)
         for n, container in enumerate(fields.items(pod, "spec", "containers")):
             for m, variable in enumerate(fields.items(container, "env")):
@@ -201,7 +202,19 @@ def calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
         for line, key in _find_logged_services(log, remaining):
             yield Edge(top, Relation.CALLS, remaining.pop(key), citing.of_log(log, line))
     yield from _find_metric_calls(evidence, services)
-    yield from _find_config_map_calls(evidence, topology, services)
+    yield from _find_config_map_calls(evidence, distinct_pods, topology, services)
+
+
+def _skip_identical_replicas(evidence: Evidence, topology: Topology) -> Iterator[Object]:
+    """Yield the pods, except those with the same workload, settings and ConfigMaps as the pod before them."""
+    previous_top, previous = None, None
+    for pod in evidence.of(kinds.POD):
+        spec, top = fields.mapping(pod, "spec"), topology.top(pod)
+        settings = [c.get(key) for c in pods.all_containers(spec) for key in ("env", "envFrom", "command", "args")]
+        settings += [volume.get("configMap") for volume in fields.items(spec, "volumes")]
+        if top is not previous_top or settings != previous:
+            yield pod
+        previous_top, previous = top, settings
 
 
 def _find_logged_services(log: Log, services: dict[tuple[str, str], str]) -> list[tuple[str, tuple[str, str]]]:
@@ -231,11 +244,11 @@ def _find_logged_services(log: Log, services: dict[tuple[str, str], str]) -> lis
 
 
 def _find_config_map_calls(
-    evidence: Evidence, topology: Topology, services: dict[tuple[str, str], str]
+    evidence: Evidence, distinct_pods: list[Object], topology: Topology, services: dict[tuple[str, str], str]
 ) -> Iterator[Edge]:
     """Yield calls to the addresses in ConfigMaps that have one reader. A shared ConfigMap is ambiguous."""
     readers: dict[str, set[str]] = {}
-    for pod in evidence.of(kinds.POD):
+    for pod in distinct_pods if evidence.of(kinds.CONFIG_MAP) else ():
         top = reference(topology.top(pod))
         for edge in _build_pod_edges(pod, top):
             if edge.target.startswith("ConfigMap/"):

@@ -66,7 +66,8 @@ class Scope:
 
     ``surroundings`` adds shared kube-system components (``listing``), and request and node metrics
     (``namespace_queries``). ``custom`` adds all discoverable custom resources. ``target_only`` limits a workload
-    target's kind to the target, and pods and revisions to those that its selector matches.
+    target's kind to the target, and pods and revisions to those that its selector matches. ``related_only`` omits
+    healthy objects that are unrelated to the target (``narrowing``).
     """
 
     kinds: tuple[Kind, ...]
@@ -75,10 +76,11 @@ class Scope:
     surroundings: bool = False
     custom: bool = False
     target_only: bool = False
+    related_only: bool = False
 
     def covers(self, other: Scope) -> bool:
         """Return True if this scope includes everything in ``other``."""
-        if self.target_only and not other.target_only:
+        if not other.target_only and (self.target_only or (self.related_only and not other.related_only)):
             return False
         flags = ("logs", "metrics", "surroundings", "custom")
         return set(other.kinds) <= set(self.kinds) and all(getattr(self, f) or not getattr(other, f) for f in flags)

@@ -30,6 +30,9 @@ class Topology:
 
     def __init__(self, objects: Objects) -> None:
         self._objects = objects
+        self._owners: dict[tuple[str, str], tuple[object, Object | None]] = {}
+        self._chains: dict[int, tuple[Object, ...]] = {}
+        """Owner chains by the ``id`` of their first object, which each chain keeps alive."""
 
     def find(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
         """Return the object with this kind, namespace and name, or None."""
@@ -37,6 +40,18 @@ class Topology:
 
     def owner(self, obj: Object) -> Object | None:
         """Return the object's controller, or None. An unread ReplicaSet resolves to its Deployment."""
+        # Replicas have equal owner references, so one lookup serves them all.
+        meta = fields.mapping(obj, "metadata")
+        if not (refs := meta.get("ownerReferences")):
+            return None
+        key = (fields.namespace(obj), fields.text(refs, 0, "name"))
+        inputs = (refs, obj.get("kind"), meta.get("labels"))
+        cached = self._owners.get(key)
+        if cached is None or cached[0] != inputs:
+            cached = self._owners[key] = (inputs, self._find_owner(obj))
+        return cached[1]
+
+    def _find_owner(self, obj: Object) -> Object | None:
         ref = controller(obj)
         kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
         if ref is None or kind is None:
@@ -72,10 +87,12 @@ class Topology:
 
     def chain(self, obj: Object) -> list[Object]:
         """Return the object followed by its chain of known controllers."""
-        lineage = [obj]
-        while len(lineage) <= MAX_OWNER_DEPTH and (parent := self.owner(lineage[-1])) is not None:
-            lineage.append(parent)
-        return lineage
+        if id(obj) not in self._chains:
+            lineage = [obj]
+            while len(lineage) <= MAX_OWNER_DEPTH and (parent := self.owner(lineage[-1])) is not None:
+                lineage.append(parent)
+            self._chains[id(obj)] = tuple(lineage)
+        return list(self._chains[id(obj)])
 
     def top(self, obj: Object) -> Object:
         """Return the object's top-level controller, or the object itself if it has none."""

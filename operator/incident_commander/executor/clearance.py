@@ -22,6 +22,9 @@ from incident_commander.ports.freshness import require_fresh_reads
 MAX_READ_AGE = timedelta(seconds=2)
 """Maximum age of a read before a write. Older data is read again."""
 
+_MAX_CONCURRENT_READS = 4
+"""Each read holds all pods of a namespace, so this bounds memory."""
+
 R = TypeVar("R")
 T = TypeVar("T")
 
@@ -30,7 +33,7 @@ class Clearance:
     """Clears plans for execution, one at a time.
 
     ``gate`` is held only while the guards run and the ledger records the reservation. Limits are therefore exact, and
-    no Incident waits for another's API requests.
+    no Incident waits for another's dry runs or writes.
     """
 
     def __init__(
@@ -49,6 +52,7 @@ class Clearance:
         self._ledger = ledger
         self._claims = claims
         self._gate = gate
+        self._read_slots = asyncio.Semaphore(_MAX_CONCURRENT_READS)
         self._operator_namespace = operator_namespace
         self._disabled = disabled_actions
         self._history = history
@@ -118,8 +122,9 @@ class Clearance:
     async def _decide_under_lock(self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
         """Call ``read``, then ``decide`` while holding the lock. Read again if the inputs went stale meanwhile."""
         while True:
-            with require_fresh_reads():
-                inputs, read_at = await read(), self._clock.now()
+            async with self._read_slots:
+                with require_fresh_reads():
+                    inputs, read_at = await read(), self._clock.now()
             async with self._gate:
                 if self._clock.now() - read_at <= MAX_READ_AGE:
                     return decide(inputs)

@@ -9,6 +9,7 @@ import pytest
 from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
 from incident_commander.api.kinds import INCIDENT, NODE, POD
 from incident_commander.errors import Unavailable
+from incident_commander.ports.freshness import require_fresh_reads
 from tests.unit.runtime.virtual_loop import run
 
 NODES = (NODE, None, None, None)
@@ -151,3 +152,30 @@ def test_the_watch_is_not_believed_about_what_it_has_not_shown_yet(stored: str |
         recent.wrote(INCIDENT, shown(stored))
     start_read_snapshot(shown("7"))
     assert (recent.told(INCIDENT, "shop", "down") is not None) is seen
+
+
+def test_a_vote_uses_no_list_that_was_requested_before_it_and_later_votes_share_one() -> None:
+    async def main() -> None:
+        server, recent = Server(), RecentLists(1.0)
+
+        async def vote(delay: float) -> object:
+            await asyncio.sleep(delay)
+            with require_fresh_reads():
+                assert not recent.may_lag(POD, "shop")
+                return (await recent.get(PODS, server.nodes))[0]["asked"]
+
+        await recent.get(PODS, server.nodes)
+        assert await asyncio.gather(*map(vote, (0, 0.05, 0.1, 0.15))) == [2, 3, 3, 3]
+
+    run(main())
+
+
+def test_a_vote_uses_no_list_that_may_lag_however_recent() -> None:
+    async def main() -> None:
+        server, recent = Server(), RecentLists(1.0)
+        lagging = asyncio.create_task(recent.get(PODS, server.nodes))
+        with require_fresh_reads():
+            await lagging
+            assert await recent.get(PODS, server.nodes) == [{"asked": 2}]
+
+    run(main())

@@ -21,7 +21,7 @@ def list_nodes(case: Case) -> list[Object]:
 
 def on_node(case: Case, node: Object) -> list[Object]:
     """Return the pods scheduled on a node."""
-    return [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") == fields.name(node)]
+    return list(case.topology.pods_of({**node, "kind": kinds.NODE.kind}))
 
 
 def find_system_oom_events(case: Case, node: str) -> list[Object]:

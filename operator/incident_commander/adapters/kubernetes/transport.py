@@ -19,6 +19,7 @@ from urllib.parse import urlencode
 import aiohttp
 from kubernetes.aio.client.configuration import Configuration
 from kubernetes.aio.config import ConfigException, load_incluster_config, load_kube_config_from_dict
+from pydantic_core import from_json
 
 from incident_commander import errors
 from incident_commander.adapters.kubernetes.encoding import encode
@@ -350,10 +351,18 @@ def _tls(configuration: Configuration) -> ClientTls:
     return context
 
 
+def _parse_json(content: bytes) -> Any:
+    """Parse with pydantic's parser, which shares repeated strings. It refuses deep nesting and lone surrogates."""
+    try:
+        return from_json(content)
+    except ValueError:
+        return json.loads(content)
+
+
 def decode(request: str, content: bytes) -> dict[str, Any]:
     """Parse a JSON object. Raises ``Unavailable`` for other content, such as a proxy's error page."""
     try:
-        value = json.loads(content)
+        value = _parse_json(content)
     except ValueError as error:
         raise errors.Unavailable(f"{request}: the response is not JSON", status=0, reason="NotJSON") from error
     if not isinstance(value, dict):
