@@ -133,6 +133,9 @@ bench-reliability: $(STAMP) ## report accuracy by confidence (PREDICTIONS=FILE f
 bench-mutation: $(STAMP) ## disable each safety mechanism and check that rehearse notices (ARGS="--seeds 0..199")
 	@$(BIN)/python -m bench.mutation $(ARGS)
 
+test-families: $(STAMP) ## check that a simulated fault gets each acting Runbook executed
+	@ALL_FAMILIES=1 $(PYTEST) tests/simulation/test_fault_families.py $(ARGS)
+
 test-api: $(STAMP) ## check the REST API against its OpenAPI document with schemathesis
 	@$(BIN)/python -m tests.unit.gateway.rest.fuzz $(abspath $(BIN))/uv tool run schemathesis@4.32.5 run --max-examples 30
 
@@ -203,4 +206,4 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: bench-scale docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-console e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes
-.PHONY: test-tracing test-terraform test-minimum
+.PHONY: test-tracing test-terraform test-minimum test-families
