@@ -92,6 +92,20 @@ def test_a_release_that_crashes_after_each_short_run_is_rolled_back_automaticall
     assert run_trial(compose("release-that-crashes-later"), GENERATED).verdict is Verdict.RESTORED
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["flaky-cron-job", "failed-job"])
+def test_a_plan_that_creates_or_deletes_an_object_can_be_approved(name):
+    assert run_trial(compose(name, "approved"), GENERATED).runbooks == (FAMILIES[name].runbook,)
+
+
+@pytest.mark.slow
+def test_the_first_victim_of_a_shared_outage_is_not_restarted():
+    trial = compose("silent-common-cause")
+    first, *others = trial.faults
+    result = run_trial(replace(trial, faults=(replace(first, at_seconds=first.at_seconds - 30), *others)), GENERATED)
+    assert (result.incidents, result.actions) == (3, ())
+
+
 def test_an_outage_is_fixable_whether_or_not_the_operator_runs():
     assert Simulation(compose("missing-image"), GENERATED).judge().fixable
 

@@ -99,7 +99,10 @@ def _find_peers(correlation: Correlation) -> list[Failure]:
 
 def _is_worth_waiting(view: View, correlation: Correlation) -> bool:
     """Return True if planning should wait for other Incidents that may reveal a shared cause."""
-    return _top_plan_is_revert(view) or bool(correlation.undiagnosed or _find_peers(correlation))
+    plans = view.proposal.plans[:1] if view.proposal is not None else []
+    # Failing probes without a known reason look the same whether the process hangs or a dependency is down.
+    is_unexplained = any(plan.cause is Cause.APP_NOT_ANSWERING and not plan.only_asks for plan in plans)
+    return _top_plan_is_revert(view) or is_unexplained or bool(correlation.undiagnosed or _find_peers(correlation))
 
 
 def _top_plan_is_revert(view: View) -> bool:
