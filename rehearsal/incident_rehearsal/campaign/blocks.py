@@ -21,6 +21,7 @@ _SOURCES = {
     "DependantRestricted": ("blast-radius", ""),
     "OthersRelyOnIt": ("blast-radius", ""),
     "LocalData": ("blast-radius", "spec.limits.deleteEmptyDirData"),
+    "NotSureEnough": ("confidence", ""),
     "OtherNamespace": ("scope", ""),
     "UndoneByPerson": ("undone", ""),
     "DisruptionBudgetSpent": ("disruption-budget", ""),
