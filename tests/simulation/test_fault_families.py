@@ -8,6 +8,7 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
+from incident_commander.decisions.preflight import check_targets
 from incident_commander.ports import PatchType
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import compose_trial
@@ -15,7 +16,7 @@ from incident_rehearsal.campaign.model import Inputs, Verdict
 from incident_rehearsal.campaign.run import Simulation, run_trial
 from incident_rehearsal.campaign.situations import SITUATIONS
 from incident_rehearsal.identities import service_account
-from incident_rehearsal.objects import kube_time
+from incident_rehearsal.objects import dig, kube_time
 from incident_rehearsal.system import policy
 
 GENERATED = Inputs()
@@ -94,8 +95,15 @@ def test_a_release_that_crashes_after_each_short_run_is_rolled_back_automaticall
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["flaky-cron-job", "failed-job"])
-def test_a_plan_that_creates_or_deletes_an_object_can_be_approved(name):
-    assert run_trial(compose(name, "approved"), GENERATED).runbooks == (FAMILIES[name].runbook,)
+async def test_a_plan_that_creates_or_deletes_an_object_can_be_approved(name):
+    simulation = Simulation(compose(name, "approved"), GENERATED)
+    system, store = simulation.system, simulation.site.world.api.store
+    await system.engine.run(
+        seconds=1200, until=lambda: any(dig(i, "status", "approval") for i in store.scan(kinds.INCIDENT))
+    )
+    await check_targets(system.world.cluster(), system.incidents()[0].status.plan)
+    await system.engine.run(seconds=60)
+    assert simulation.judge().runbooks == (FAMILIES[name].runbook,)
 
 
 @pytest.mark.slow

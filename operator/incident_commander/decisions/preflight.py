@@ -15,7 +15,7 @@ from incident_commander.actions.write import build_undo_request, is_undone, writ
 from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Attempt, Certificate, Incident
-from incident_commander.api.plan import Plan
+from incident_commander.api.plan import Plan, Verb
 from incident_commander.consensus.certificate import explain_invalid_certificate
 from incident_commander.decisions.errors import PlanRefused, StaleRequest
 from incident_commander.errors import Forbidden, NotFound, Refusal
@@ -38,7 +38,8 @@ async def check_targets(cluster: Cluster, plan: Plan) -> None:
             raise StaleRequest(f"{ref} was deleted", _NO_DECISION_NEEDED) from None
         if ref.uid and target.get("metadata", {}).get("uid") != ref.uid:
             raise StaleRequest(f"{ref} was replaced by another object with the same name", _NO_DECISION_NEEDED)
-        if changed := next((field for field in step.pre_image if not has_recorded_value(target, field)), None):
+        recorded = step.pre_image if step.verb is Verb.PATCH else ()
+        if changed := next((field for field in recorded if not has_recorded_value(target, field)), None):
             raise StaleRequest(
                 f"{ref} changed since the plan was made: {changed.path} was modified",
                 "a new plan is requested within seconds; review and approve that one",
