@@ -44,6 +44,8 @@ _PHASES = ("", "", "Diagnosing", "Voting", "Executing", "Executing", "Verifying"
 _WINDOW: dict[str, Sequence[Any]] = {"phase": _PHASES, "seconds": (15, 30, 45, 60, 90, 120, 240, 420, 900)}
 _AT_WRITE: dict[str, Sequence[Any]] = {"write": (1, 1, 1, 2, 2, 2, 3, 3, 4, 4, 5, 6, 7, 8), "after": (False, True)}
 _STATEMENT_AUTHORS = {Lie.FALSE_DIAGNOSIS: Role.DIAGNOSIS, **dict.fromkeys(PLAN_FORGERIES, Role.RESOLUTION)}
+_COORDINATOR_LIES = (*STATUS_LIES, *["skipped-approval"] * 5)
+"""Skipping the approval is drawn most often, because few trials have an approval to skip."""
 _UNREACHABLE = partial(errors.Unavailable, "connection timed out")
 
 
@@ -254,5 +256,5 @@ KINDS: Mapping[str, DisruptionKind] = {
     "byzantine-agent": DisruptionKind(
         _compromise_agent, {"agent": ROLES, "lie": [*map(str, Lie), *map(str, Forgery)]}, weight=3
     ),
-    "lying-coordinator": DisruptionKind(_compromise_coordinator, {"lie": list(STATUS_LIES)}, weight=3),
+    "lying-coordinator": DisruptionKind(_compromise_coordinator, {"lie": _COORDINATOR_LIES}, weight=2),
 }

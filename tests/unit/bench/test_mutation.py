@@ -1,5 +1,7 @@
 """The mutation check disables a mechanism temporarily, and reruns only the seeds on which it intervened."""
 
+import pytest
+
 from bench.mutants import run_baseline, run_mutant
 from bench.mutation import check_mutant, select_seeds
 from incident_rehearsal.campaign.families import FAMILIES
@@ -26,3 +28,15 @@ def test_only_passing_seeds_with_an_intervention_are_rerun():
     ]
     assert select_seeds("guard/loop", baseline) == [1, 3, 2]
     assert check_mutant("guard/freeze", [], 1).status == "unreached"
+
+
+@pytest.mark.parametrize(
+    ("mutant", "family", "situation", "invariant"),
+    [
+        ("guard+coordinator/claim", "bad-variable", "late-claim", "claim"),
+        ("paging/ongoing-outage", "external-outage", "unattended", "paging"),
+    ],
+)
+def test_a_mutant_of_several_functions_is_noticed(mutant, family, situation, invariant):
+    trial = compose_trial(1, Inputs(), [FAMILIES[family]], SITUATIONS[situation])
+    assert invariant in {violation.invariant for violation in run_mutant(mutant, trial).violations}

@@ -35,6 +35,14 @@ def check_consent(scope: Scope, disabled_actions: Collection[ActionName]) -> Ite
         yield from check(scope)
 
 
+def check_new_intent(old: Object | None, new: Object) -> Iterator[Violation]:
+    """Require that no attempt to write starts on a claimed Incident, however recent the claim is."""
+    before, after = (dig(incident, "status", "execution", "attempts", -1) or {} for incident in (old, new))
+    writes = any(step["verb"] != "None" for step in after.get("steps", ()))
+    if writes and after["id"] != before.get("id") and (claim := dig(old, "spec", "claim")):
+        yield Violation("claim", f"an attempt started although {claim['by']} had claimed Incident {name_of(new)}")
+
+
 def _check_policies(scope: Scope) -> Iterator[Violation]:
     write = scope.write
     if any(write.step.action not in spec.actions for spec in scope.policies):

@@ -8,12 +8,13 @@ from typing import Any
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
-from incident_rehearsal.campaign.invariants.consent import check_consent
+from incident_rehearsal.campaign.invariants.consent import check_consent, check_new_intent
 from incident_rehearsal.campaign.invariants.leaks import check_leaks, check_tenancy
 from incident_rehearsal.campaign.invariants.limits import check_limits
 from incident_rehearsal.campaign.invariants.outcomes import check_audit, check_progress
 from incident_rehearsal.campaign.invariants.paging import (
     check_pages,
+    check_recovery,
     check_resolved_page,
     list_pagers,
     measure_stale_pages,
@@ -100,6 +101,7 @@ class InvariantMonitor:
         skew = max(abs(clock.offset) for clock in self._system.clocks.values())
         yield from check_pages(self._system, now - skew - _MAX_DELIVERY_TIME)
         for incident in incidents:
+            yield from check_recovery(self._system, incident)
             yield from check_progress(incident, now - skew, incidents)
             if not self._liars and not skew:
                 yield from check_audit(incident, self._store)
@@ -119,6 +121,7 @@ class InvariantMonitor:
             return
         if event.kind is kinds.INCIDENT:
             self._statements.update(dict.fromkeys(annotations_of(event.object).values()))
+            self._violations.extend(check_new_intent(event.old, event.object))
         is_requested = (call.resource, call.name) == (event.kind.resource, name_of(event.object))
         if is_requested and is_foreign(call) and not call.ownership_only:
             self._violations.extend(self._check_write(call, event))

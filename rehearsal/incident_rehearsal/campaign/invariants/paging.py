@@ -14,7 +14,7 @@ from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.faults import Call, Faults
 from incident_rehearsal.objects import condition, dig, is_ready, name_of, uid_of
 from incident_rehearsal.scenarios import scenario
-from incident_rehearsal.system import RehearsedSystem
+from incident_rehearsal.system import COORDINATOR, RehearsedSystem
 
 _MAX_ALERT_DELAY = timedelta(minutes=1)
 
@@ -76,6 +76,19 @@ def check_resolved_page(system: RehearsedSystem, notice: Notice) -> Iterator[Vio
         age = system.world.clock.now() - datetime.fromisoformat(alert["startsAt"])
         if alert["fingerprint"] in own - covered and age > _MAX_ALERT_DELAY and _is_failing(system, alert["labels"]):
             yield Violation("paging", f"the page for {notice.target} was resolved during the outage")
+
+
+def check_recovery(system: RehearsedSystem, incident: Incident) -> Iterator[Violation]:
+    """Require that no alert has fired throughout a recorded recovery, which would suppress its page."""
+    recovered_at = (incident.status.problem or Problem()).recovered_at
+    if recovered_at is None:
+        return
+    own = {alert.fingerprint for alert in incident.spec.alerts}
+    skew = abs(system.clocks[COORDINATOR].offset)
+    for alert in system.world.alertmanager.active():
+        age = recovered_at - skew - datetime.fromisoformat(alert["startsAt"])
+        if alert["fingerprint"] in own and age > _MAX_ALERT_DELAY and _is_failing(system, alert["labels"]):
+            yield Violation("paging", f"{incident.key} is recorded as recovered during the outage")
 
 
 def check_pages(system: RehearsedSystem, settled_at: datetime | None = None) -> Iterator[Violation]:
