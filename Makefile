@@ -203,7 +203,7 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 
 .PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases bench-ablation e2e e2e-all cluster-up cluster-down lock
 .PHONY: console console-pages console-lint test-browser test-login node browser
-.PHONY: bench-scale docs test-api generate dashboards picture
+.PHONY: bench-scale bench-mutation docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-console e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes
 .PHONY: test-tracing test-terraform test-minimum test-families

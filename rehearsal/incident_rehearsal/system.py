@@ -125,8 +125,8 @@ class RehearsedSystem:
         user, name = agent_account(role.value), role.value
 
         def build() -> AgentRunner:
-            cluster, metrics, clock = self.world.cluster(user), self.world.metrics(user), self.clocks[name]
-            cluster = cache_lists(cluster, self.world.clock)
+            metrics, clock = self.world.metrics(user), self.clocks[name]
+            cluster = cache_lists(self.world.cluster(user), self.world.clock)
             agent = build_agent(
                 role,
                 cluster=cluster,

@@ -62,8 +62,9 @@ def not_denied(given: GuardInput) -> GuardVerdict:
                 f"{namespace} is a system namespace; to allow remediation, list it by name in the policy's "
                 "spec.match.namespaces and in the chart value executor.systemNamespaces",
             )
-    if fields.strings(target, "metadata", "labels").get(_PART_OF) == _OPERATOR_NAME:
-        return deny("OwnObject", f"{reference(target)} is part of the operator, which never remediates itself")
+    for obj in (target, *(dependant.workload for dependant in given.impact.direct_dependants)):
+        if fields.strings(obj, "metadata", "labels").get(_PART_OF) == _OPERATOR_NAME:
+            return deny("OwnObject", f"{reference(obj)} is part of the operator, which never remediates itself")
     return allow("NotDenied")
 
 

@@ -5,8 +5,11 @@ from dataclasses import replace
 import pytest
 
 from incident_commander.api import kinds
+from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.plan import ActionName
+from incident_commander.evidence.dependants import Dependant
 from incident_commander.guards.deny_list import not_denied
+from incident_commander.planning.blast_radius import StepImpact
 from tests.unit.actions.workloads import node, workload
 from tests.unit.guards.scene import policy, scene
 
@@ -64,3 +67,10 @@ def test_a_node_may_be_cordoned_or_drained_and_nothing_else() -> None:
     assert not_denied(replace(given, step=drain)).allowed
     other = given.step.model_copy(update={"action": ActionName.DELETE_POD})
     assert not_denied(replace(given, step=other)).reason == "DeniedKind"
+
+
+def test_the_pods_and_configuration_of_the_operators_workloads_are_denied() -> None:
+    own = workload(labels={"app.kubernetes.io/part-of": "incident-commander"})
+    for dependency, allowed in ((Dependency.OWNER, False), (Dependency.READER, False), (Dependency.CALLER, True)):
+        impact = StepImpact([Dependant(workload=own, dependency=dependency, pods=())])
+        assert not_denied(replace(scene(), impact=impact)).allowed is allowed

@@ -95,7 +95,7 @@ def _check_deny_list(scope: Scope) -> Iterator[Violation]:
     if (
         write.after["kind"].removeprefix("Cluster") in _DENIED_KINDS
         or namespace == OPERATOR_NAMESPACE
-        or labels_of(scope.target).get("app.kubernetes.io/part-of") == "incident-commander"
+        or any(labels_of(obj).get("app.kubernetes.io/part-of") == "incident-commander" for obj in scope.affected)
         or (namespace in _SYSTEM_NAMESPACES and any(namespace not in spec.match.namespaces for spec in scope.policies))
     ):
         yield write.violate("deny-list", "the object must never be modified")
