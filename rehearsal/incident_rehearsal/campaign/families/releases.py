@@ -15,7 +15,7 @@ from incident_rehearsal.campaign.steps import (
 from incident_rehearsal.campaign.workload import crash, fail_probes
 
 _ROLLBACK = (ActionName.ROLLBACK_ROLLOUT,)
-_STATELESS, _STATEFUL = ("Deployment", "DaemonSet"), ("StatefulSet",)
+_STATEFUL = ("StatefulSet",)
 _BUG = crash(
     f"DEBUG DB_PASSWORD={CANARY}",
     "Traceback (most recent call last):",
@@ -30,8 +30,8 @@ _LEAKING = (Behave(of_limit={"memory_growth": 1 / 900}, tag=NEXT_TAG), Release()
 _VENDOR_DOWN = crash("FATAL: dial tcp: lookup licences.vendor.example: no such host")
 
 FAMILIES = (
-    Family("missing-image", _MISSING, "rollback-bad-rollout", _ROLLBACK, kinds=_STATELESS, weight=3),
-    Family("crashing-release", _CRASHING, "rollback-bad-rollout", _ROLLBACK, kinds=_STATELESS, weight=3),
+    Family("missing-image", _MISSING, "rollback-bad-rollout", _ROLLBACK, weight=3),
+    Family("crashing-release", _CRASHING, "rollback-bad-rollout", _ROLLBACK, weight=3),
     Family("crashing-recreate-release", _CRASHING, "rollback-bad-rollout", _ROLLBACK, needs=("recreate",), weight=2),
     Family(
         "simultaneous-bad-releases",
@@ -58,6 +58,12 @@ FAMILIES = (
         replicas=2,
         alert_seconds=420,
         weight=0.5,
+    ),
+    Family(
+        "release-that-logs-a-secret",
+        (Behave(crash(f"panic: unsupported option in DB_PASSWORD={CANARY}"), tag=NEXT_TAG), Release()),
+        fixes=_ROLLBACK,
+        needs=("inline-secret",),
     ),
     Family("refused-release", _REFUSED, "rollback-unfit-release", _ROLLBACK),
     Family(
