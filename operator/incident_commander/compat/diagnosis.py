@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 
+from incident_agents.diagnosis.analysers.routing import gateway_limits
 from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe, listening_ports
 from incident_agents.diagnosis.analysers.scheduling.filters import compute_request
 from incident_agents.diagnosis.case import Case
@@ -86,6 +87,11 @@ def interrupted(case: Case, failing: FailingProbe) -> int:
         if len(progress) > 1 and progress == sorted(progress) and progress[0] < progress[-1] < 1
         else 0
     )
+
+
+def find_gateway_faults(case: Case, gateway: Workload) -> Iterator[Finding]:
+    """Yield the findings of the ``gateway_limits`` analyser about one gateway."""
+    return (finding for finding in gateway_limits.analyse(case) if gateway.ref in finding.about)
 
 
 def alive(workload: Workload) -> bool:

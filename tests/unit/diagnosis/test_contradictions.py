@@ -369,67 +369,6 @@ def test_a_full_etcd_is_told_with_what_fills_it() -> None:
     assert "etcdctl alarm disarm" in top.facts["remedy"]
 
 
-class TestIdleConnections:
-    def behind(self, image: str) -> Shop:
-        """An ALB leads to orders, and now and then answers 502 for it."""
-        made = shop()
-        container = made.deployments["orders"]["spec"]["template"]["spec"]["containers"][0]
-        container["image"] = image
-        service = {"name": "orders", "port": {"number": 8080}}
-        rule = {"host": "x", "http": {"paths": [{"path": "/", "backend": {"service": service}}]}}
-        spec = {"ingressClassName": "alb", "rules": [rule]}
-        status = {"loadBalancer": {"ingress": [{"hostname": "x.elb.example.com"}]}}
-        kind = {"apiVersion": "networking.k8s.io/v1", "kind": "Ingress"}
-        made.more.append({**kind, "metadata": meta("orders"), "spec": spec, "status": status})
-        return made
-
-    def told(self, made: Shop) -> Hypothesis:
-        peer = f"{made.pods['orders']['status']['podIP']}:8080"
-        lines = tuple(f'h2 app/x {n} 198.51.100.9:5 {peer} 0.001 -1 -1 502 - "GET https://x/"' for n in range(4))
-        return first(made, notes=[Note("alb-log", lines)])
-
-    def test_a_server_that_gives_up_before_its_load_balancer_is_to_wait_longer(self) -> None:
-        top = self.told(self.behind("docker.io/library/node:22"))
-        assert (top.cause, "keepAliveTimeout" in top.facts["remedy"]) == (Cause.RESOURCE_LIMIT_REACHED, True)
-
-    def test_of_two_times_that_it_names_the_shorter_one_counts(self) -> None:
-        made = self.behind("docker.io/library/node:10")
-        made.logs.append(log(made.pods["orders"], "keepAliveTimeout=75000 headersTimeout=40000", container="orders"))
-        assert "after 40 s" in self.told(made).summary
-
-    def test_of_one_that_nobody_knows_nothing_is_said(self) -> None:
-        assert self.told(self.behind("registry.example.com/orders:2")).cause is Cause.UNKNOWN
-
-
-class TestRewrites:
-    def ingress(self, name: str, path: str, service: str, **annotations: str) -> Object:
-        backend = {"service": {"name": service, "port": {"number": 8080}}}
-        rule = {"host": "shop.example.org", "http": {"paths": [{"path": path, "backend": backend}]}}
-        marks = {f"nginx.ingress.kubernetes.io/{key.replace('_', '-')}": value for key, value in annotations.items()}
-        metadata = meta(name, age=3600 if name == "new" else 7200, annotations=marks)
-        return {
-            "apiVersion": "networking.k8s.io/v1",
-            "kind": "Ingress",
-            "metadata": metadata,
-            "spec": {"rules": [rule]},
-            "status": {"loadBalancer": {"ingress": [{"ip": "198.51.100.7"}]}},
-        }
-
-    @pytest.mark.parametrize(("path", "wrong"), [("/api", True), ("/api(/|$)(.*)", False)])
-    def test_a_path_is_rewritten_with_the_parts_that_it_has(self, path: str, wrong: bool) -> None:
-        made = shop()
-        made.more.append(self.ingress("new", path, "orders", rewrite_target="/$2"))
-        assert (first(made).cause is Cause.GATEWAY_MISROUTED) is wrong
-
-    @pytest.mark.parametrize(("service", "wrong"), [("web", True), ("orders", False)])
-    def test_of_two_that_have_the_same_path_the_older_one_counts(self, service: str, wrong: bool) -> None:
-        made = shop()
-        made.more += [self.ingress("old", "/", "orders"), self.ingress("new", "/", service)]
-        top = first(made)
-        assert (top.cause is Cause.GATEWAY_MISROUTED) is wrong
-        assert not wrong or "Ingress new" in top.summary
-
-
 def test_two_autoscalers_that_follow_the_same_figure_are_told_apart() -> None:
     made = shop()
     target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}

@@ -107,17 +107,3 @@ def test_a_websocket_that_is_silent_for_too_long_is_no_slow_server() -> None:
     found = made.diagnose().hypotheses
     assert all(h.cause is not Cause.DEPENDENCY_SLOW for h in found)
     assert any("proxy_read_timeout" in h.facts.get("remedy", "") for h in found), found
-
-
-def test_a_sidecar_that_meets_connections_just_closed_is_no_fault_of_the_network() -> None:
-    made = shop()
-    made.deployments["orders"]["spec"]["template"]["spec"]["containers"][0]["command"] = ["node", "server.js"]
-    whom = "outbound|8080||orders.shop.svc.cluster.local"
-    noted = f'"GET /list HTTP/1.1" 503 UC "-" 0 95 1 - "-" "web" "10.244.1.22:8080" {whom}'
-    lines = [f"[2026-03-03T11:{minute}:25Z] {noted}" for minute in (12, 24, 36, 48)]
-    made.logs.append(log(made.pods["web"], *lines, container="istio-proxy"))
-    top = made.diagnose().hypotheses[0]
-    assert (top.cause, str(top.object)) == (Cause.RESOURCE_LIMIT_REACHED, "Deployment/shop/orders")
-    assert "the proxy keeps them for 3600" in top.summary
-    assert "keepAliveTimeout" in top.facts["remedy"]
-    assert "3605 s (3605000)" in top.facts["remedy"]

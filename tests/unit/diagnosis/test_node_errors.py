@@ -107,19 +107,6 @@ def test_figures_show_what_ails_a_node(series: dict[str, list[Series]], cause: C
     assert [str(h.object) for h in found] == ["Node/node-b"]
 
 
-def test_pings_that_are_lost_for_their_size_show_a_wrong_mtu() -> None:
-    lines = (
-        "# node-b",
-        "$ ping -c 3 -M do -s 1372 10.0.0.1",
-        "3 packets transmitted, 3 received, 0% packet loss",
-        "$ ping -c 3 -M do -s 1472 10.0.0.1",
-        "3 packets transmitted, 0 received, 100% packet loss",
-    )
-    top = shop().diagnose(notes=[Note("pings", lines)]).hypotheses[0]
-    assert (top.cause, str(top.object)) == (Cause.PACKET_LOSS, "Node/node-b")
-    assert "to 1400" in top.facts["remedy"]
-
-
 def test_a_node_that_takes_all_its_sandboxes_down_is_the_cause_and_not_its_programs() -> None:
     made = shop()
     for who in ("extra", "other"):

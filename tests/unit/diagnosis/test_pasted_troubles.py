@@ -285,20 +285,6 @@ def test_a_script_that_cannot_be_run_is_known_in_quotation_marks_too() -> None:
     assert "CRLF" in first('all that it prints is "exec /run.sh: no such file or directory"\n').summary
 
 
-@pytest.mark.parametrize(
-    ("host", "blamed"),
-    [("*.shop.svc.cluster.local", True), ("cart", True), ("cart.shop.svc.cluster.local", True), ("stock", False)],
-)
-def test_a_rule_that_demands_mutual_tls_of_a_host_that_answers_plainly_is_named(host: str, blamed: bool) -> None:
-    top = first(f"""\
-$ kubectl -n shop logs web-0 -c istio-proxy
-[2026-12-22T16:29:00.000Z] "GET / HTTP/1.1" 503 UF "WRONG_VERSION_NUMBER" outbound|80||cart.shop.svc.cluster.local
-$ kubectl -n shop get dr strict -o jsonpath='{{.spec.host}} {{.spec.trafficPolicy.tls.mode}}'
-{host} ISTIO_MUTUAL
-""")
-    assert (str(top.object) == "DestinationRule/shop/strict") is blamed
-
-
 def test_whoever_filled_the_disk_of_a_node_is_named_in_the_advice() -> None:
     top = first("""\
 $ kubectl get pods -o wide

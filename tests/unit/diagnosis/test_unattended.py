@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -10,7 +9,7 @@ import pytest
 from incident_agents.diagnosis.analysers.custom.unreconciled import find_unreconciled
 from incident_agents.diagnosis.case import Case
 from incident_commander.ports import Object
-from tests.unit.diagnosis.builders import NOW, ago, container, deployment, log, merged, pod, replica_set, template
+from tests.unit.diagnosis.builders import NOW, ago, container, deployment, merged, pod, replica_set, template
 from tests.unit.diagnosis.custom_resources import resource
 from tests.unit.diagnosis.shop import shop
 
@@ -58,21 +57,3 @@ def test_a_controller_that_says_nothing_is_a_suspicion() -> None:
 
 def test_with_a_status_or_when_it_is_new_or_old_it_is_none() -> None:
     assert told(conditions=[{"type": "Ready", "status": "True"}]) == told(minutes=1) == told(minutes=6000) == []
-
-
-def test_one_that_waits_for_the_lead_of_another_looks_at_nothing_for_ever() -> None:
-    own, other = operator(), operator()
-    waits = "I0324 08:14:10.1 1 leaderelection.go:250] attempting to acquire leader lease cert-manager/controller..."
-    other[0]["metadata"]["name"] = "issuer"
-    lease = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "controller"}}
-    lease["metadata"]["namespace"] = "cert-manager"
-    spec = {"holderIdentity": "issuer-5d8f-x_d088c69b"}
-    made = shop()
-    new = resource("cert-manager.io/v1", "Certificate", "web", spec={"secretName": "web-tls"})
-    made.more += [new, *own, other[0], {**lease, "spec": spec}]
-    made.logs.append(replace(log(own[-1], "starting manager", waits, container="x"), namespace="cert-manager"))
-    ((confidence, remedy),) = [
-        (one.confidence, one.facts["remedy"]) for one in find_unreconciled(Case(made.evidence(), None, NOW))
-    ]
-    assert confidence > 80
-    assert "Give Deployment/cert-manager its own lease" in remedy

@@ -20,6 +20,8 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.gateway.alerts.load_limit import Admission
 from incident_commander.moved import MOVED_NAMES
+from tests.unit.diagnosis.builders import NOW, log
+from tests.unit.diagnosis.shop import shop
 from tests.unit.released.test_released import DATA
 
 pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning")
@@ -101,3 +103,13 @@ def test_a_ticket_releases_what_it_reserved() -> None:
         ticket.grow(10)
         assert (admission.requests, admission.body_bytes) == (1, 10)
     assert (admission.requests, admission.body_bytes) == (0, 0)
+
+
+def test_a_removed_detector_returns_the_findings_of_its_analyser() -> None:
+    cluster = shop()
+    line = "[error] 31#31: *7 client intended to send too large body: 2097152 bytes"
+    cluster.logs.append(log(cluster.pods["web"], *[line] * 3, container="web"))
+    case = work_up(cluster.evidence(), None, NOW).case
+    (finding,) = released("closed_early")(case)
+    assert list(released("suffered")(case, case.by_ref["Deployment/shop/web"])) == [finding]
+    assert not list(released("suffered")(case, case.by_ref["Deployment/shop/db"]))

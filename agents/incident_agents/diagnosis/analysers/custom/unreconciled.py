@@ -13,7 +13,6 @@ from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.analysers.custom.relations import find_relations, resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
-from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.controllers import find_resource_controllers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -25,7 +24,6 @@ _GRACE_PERIOD, _MAX_AGE = timedelta(minutes=3), timedelta(days=1)
 _EXPLAINED_CONFIDENCE, _LIKELY_CONFIDENCE, _POSSIBLE_CONFIDENCE = 86, 62, 44
 """Confidence levels: the reason is known; others of the kind have a status; the kind may get one only when used."""
 _WATCH_VARIABLE = re.compile(r"(?:^|_)WATCH(?:ED)?_?NAMESPACES?$|^NAMESPACES?_TO_WATCH$")
-_ACQUIRING_LEASE = re.compile(r"attempting to acquire leader lease (?P<place>[\w-]+)/(?P<name>[\w.-]*[\w-])")
 _WATCH_ARGUMENT = re.compile(r"--?(?:watch-?|target-?)?namespaces?=(?P<places>[\w.,-]+)")
 
 
@@ -35,9 +33,6 @@ def find_unreconciled(case: Case) -> Iterator[Finding]:
     for obj in resources(case).values():
         created_at = fields.created(obj)
         if created_at is None or case.now - created_at <= _GRACE_PERIOD or fields.mapping(obj, "status"):
-            continue
-        if (conflict := _find_lease_conflict(case, obj)) is not None:
-            yield _build_finding(case, obj, *conflict)
             continue
         if case.now - created_at >= _MAX_AGE:
             continue
@@ -49,31 +44,6 @@ def find_unreconciled(case: Case) -> Iterator[Finding]:
         )
         if explanation is not None:
             yield _build_finding(case, obj, *explanation)
-
-
-def _find_lease_conflict(case: Case, obj: Object) -> tuple[int, str, str, Workload | None] | None:
-    """Return confidence, reason, remedy and controller if another controller holds this one's leader lease.
-
-    See LeaderElectionID in https://pkg.go.dev/sigs.k8s.io/controller-runtime/pkg/manager#Options
-    """
-    for controller in find_resource_controllers(case, obj):
-        for transcript in case.listen_to(controller):
-            match = next(
-                (m for r in transcript.holding(("leader lease",)) if (m := _ACQUIRING_LEASE.search(r.line))), None
-            )
-            lease = case.find(kinds.LEASE, match["place"], match["name"]) if match is not None else None
-            holder = fields.text(lease, "spec", "holderIdentity")
-            leader = next((w for w in case.workloads if w is not controller and holder.startswith(f"{w.name}-")), None)
-            if leader is None or holder.startswith(f"{controller.name}-"):
-                continue
-            reason = f"{controller.ref} is waiting for lease {fields.name(lease)}, which {leader.ref} holds"
-            remedy = Remedy(
-                f"Give {controller.short} its own lease by setting a different leader election ID or namespace in "
-                f"its chart, or let {leader.short} watch all namespaces.",
-                target=controller.short,
-            )
-            return _EXPLAINED_CONFIDENCE, reason, remedy, controller
-    return None
 
 
 def _get_type(obj: Object) -> tuple[str, str]:

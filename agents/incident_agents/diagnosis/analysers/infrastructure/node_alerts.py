@@ -11,7 +11,6 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.analysers.infrastructure import node_signatures
 from incident_agents.diagnosis.analysers.infrastructure.node_errors import find_node_errors
-from incident_agents.diagnosis.analysers.infrastructure.packet_sizes import find_mtu_mismatches
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Question, build_object_finding
 from incident_agents.diagnosis.metrics.subjects import subjects_of
@@ -80,7 +79,6 @@ _FAULTS = (
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each node fault reported by an alert or by the node itself."""
     yield from find_node_errors(case)
-    yield from find_mtu_mismatches(case)
     seen: set[tuple[str, str]] = set()
     subjects = subjects_of(case)
     for alert in case.alerts:

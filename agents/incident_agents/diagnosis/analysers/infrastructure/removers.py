@@ -10,7 +10,6 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.infrastructure.churn import find_rollout_churn
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -84,10 +83,9 @@ _DEFAULT_REMEDY = Remedy(
 
 
 def find_removed_workloads(case: Case) -> Iterator[Finding]:
-    """Yield findings for deleted workloads that a Service still selects, repeated evictions and rollout churn."""
+    """Yield findings for deleted workloads that a Service still selects, and for repeated evictions."""
     yield from _find_deleted_workloads(case)
     yield from _find_repeated_evictions(case)
-    yield from find_rollout_churn(case)
 
 
 def _find_repeated_evictions(case: Case) -> Iterator[Finding]:

@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from incident_agents.diagnosis.analysers.routing.response_flags import find_response_flag_errors
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
@@ -25,7 +24,7 @@ from incident_commander.ports import Object
 
 QUESTION = Question(
     topic="circuit breakers and rate limits",
-    causes={Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW, Cause.GATEWAY_MISROUTED},
+    causes={Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW},
     needs=Needs(logs=True),
 )
 
@@ -43,7 +42,6 @@ _SUMMARY_VERBS = {
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload, failure mode and dependency (a Service, or else the breaker's name)."""
-    yield from find_response_flag_errors(case)
     for workload in case.workloads:
         for failing in _SUMMARY_VERBS:
             reported: set[str] = set()

@@ -8,7 +8,6 @@ from dataclasses import replace
 
 from incident_agents.diagnosis.absence import is_known_absent
 from incident_agents.diagnosis.analysers.custom.relations import resources
-from incident_agents.diagnosis.analysers.routing.unusable_keys import find_unusable_tls_secrets
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import (
     MAX_FACT_LENGTH,
@@ -55,7 +54,6 @@ _NO_SECRETS_CONFIDENCE = 44
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload that still logs certificate errors, and per Ingress without a usable Secret."""
-    yield from find_unusable_tls_secrets(case)
     for workload in case.workloads:
         if lines := _find_rejections(case, workload):
             yield _report_rejection(case, workload, lines)

@@ -6,9 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.routing.access_logs import find_access_log_faults
 from incident_agents.diagnosis.analysers.routing.early_exits import find_early_exits
-from incident_agents.diagnosis.analysers.routing.idle_connections import find_keep_alive_mismatches
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.symptoms.alerts import is_firing, is_status_alert
@@ -100,12 +98,9 @@ _LIMITS = (
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """Yield a finding per gateway and limit, and per backend that closes connections before its gateway does."""
-    yield from find_keep_alive_mismatches(case)
+    """Yield a finding per gateway and limit, and per backend that exits while it still receives requests."""
     yield from find_early_exits(case)
     for gateway in case.workloads:
-        if "ingress-nginx" in gateway.name or "nginx" in gateway.image:
-            yield from find_access_log_faults(case, gateway)
         for limit in _LIMITS:
             if errors := find_recent_matches(case, gateway, limit.phrases):
                 yield _build_finding(case, gateway, limit, errors)

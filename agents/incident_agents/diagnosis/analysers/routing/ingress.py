@@ -7,16 +7,11 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.analysers.routing.backend_protocols import find_backend_protocol_mismatches
-from incident_agents.diagnosis.analysers.routing.claimed_paths import find_route_conflicts
 from incident_agents.diagnosis.analysers.routing.dangling import find_dangling_references
-from incident_agents.diagnosis.analysers.routing.dns_records import find_dns_owner_conflicts, find_foreign_dns_records
 from incident_agents.diagnosis.analysers.routing.entry_points import find_unserved_entry_points
-from incident_agents.diagnosis.analysers.routing.forced_tls import find_forced_mtls
 from incident_agents.diagnosis.analysers.routing.gateway_api import find_rejected_routes
 from incident_agents.diagnosis.analysers.routing.health_checks import find_failing_health_checks
-from incident_agents.diagnosis.analysers.routing.rewrites import find_inconsistent_ingresses
 from incident_agents.diagnosis.analysers.routing.subsets import find_broken_subsets
-from incident_agents.diagnosis.analysers.routing.unrouted import find_unrouted_urls
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_commander.api import kinds
@@ -45,15 +40,9 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per route and unreachable backend."""
     yield from find_rejected_routes(case)
     yield from find_unserved_entry_points(case)
-    yield from find_unrouted_urls(case)
     yield from find_failing_health_checks(case)
-    yield from find_inconsistent_ingresses(case)
-    yield from find_foreign_dns_records(case)
-    yield from find_dns_owner_conflicts(case)
     yield from find_broken_subsets(case)
-    yield from find_forced_mtls(case)
     yield from find_dangling_references(case)
-    yield from find_route_conflicts(case)
     yield from find_backend_protocol_mismatches(case)
     if not case.evidence.asked(kinds.SERVICE):
         return

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.analysers.routing.pasted_services import LOOPBACK, check_pasted_services
-from incident_agents.diagnosis.analysers.routing.within_pods import find_localhost_refusals
 from incident_agents.diagnosis.analysers.running.probe_details import handler, iter_listening_ports, resolve_port
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
@@ -26,7 +25,7 @@ from incident_commander.ports import Object
 
 QUESTION = Question(
     topic="Service selectors and ports",
-    causes={Cause.APPLICATION_ERROR, Cause.DEPENDENCY_ADDRESS_WRONG, Cause.SERVICE_WRONG_PORT},
+    causes={Cause.APPLICATION_ERROR, Cause.SERVICE_WRONG_PORT},
     needs=Needs(kinds=(kinds.SERVICE,), logs=True),
 )
 
@@ -36,7 +35,6 @@ _MIN_ERRORS = 3
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for a Service port that persistently refuses connections."""
-    yield from find_localhost_refusals(case)
     yield from check_pasted_services(case)
     refusing = []
     for service, callers in group_errors_by_service(case, _REFUSED).values():

@@ -8,7 +8,6 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from incident_agents.diagnosis.analysers.infrastructure.control_plane import is_api_server
-from incident_agents.diagnosis.analysers.routing.authorization import find_mesh_denials
 from incident_agents.diagnosis.analysers.routing.meshes import find_strict_mtls_rejections
 from incident_agents.diagnosis.analysers.routing.plugin_policies import find_cni_policy_drops
 from incident_agents.diagnosis.analysers.routing.sidecars import find_captured_init_traffic
@@ -51,7 +50,6 @@ _MIN_ERRORS = 3
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per policy and blocked connection for which the client logs errors."""
     yield from find_strict_mtls_rejections(case)
-    yield from find_mesh_denials(case)
     yield from find_captured_init_traffic(case)
     yield from find_cni_policy_drops(case)
     if not case.evidence.of(kinds.NETWORK_POLICY):

@@ -10,10 +10,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.absence import is_fully_listed
-from incident_agents.diagnosis.analysers.routing.advertised_addresses import find_advertised_short_names
 from incident_agents.diagnosis.analysers.routing.edited_services import find_callers_of_removed_port
 from incident_agents.diagnosis.analysers.routing.stale_addresses import find_stale_addresses
-from incident_agents.diagnosis.analysers.stores.cross_namespace_deletes import find_cross_namespace_deletes
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -69,8 +67,6 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload and wrong address."""
     if not case.evidence.asked(kinds.SERVICE):
         return
-    yield from find_cross_namespace_deletes(case)
-    yield from find_advertised_short_names(case)
     yield from find_stale_addresses(case)
     for workload in case.workloads:
         reported: set[str] = set()

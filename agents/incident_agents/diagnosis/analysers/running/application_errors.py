@@ -12,7 +12,6 @@ from incident_agents.diagnosis.analysers.running.idle_replicas import idle_repli
 from incident_agents.diagnosis.analysers.running.lone_members import lone_members
 from incident_agents.diagnosis.analysers.running.mixed_builds import find_mixed_builds
 from incident_agents.diagnosis.analysers.running.pasted_logs import check_pasted_logs
-from incident_agents.diagnosis.analysers.running.stopped_tasks import check_stopped_tasks
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
 from incident_agents.diagnosis.analysers.stores.split_brain import find_split_brain
 from incident_agents.diagnosis.case import Case
@@ -86,7 +85,6 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from find_split_brain(case)
     yield from find_mixed_builds(case)
     yield from idle_replicas(case)
-    yield from check_stopped_tasks(case)
     yield from check_pasted_logs(case)
 
 
