@@ -54,7 +54,8 @@ def _build_bypass(function: Callable[..., Any]) -> Callable[..., Any] | None:
     """Return a stand-in that detects or adds nothing, or None if the function's signature is not that of a step."""
     *parameters, result = map(str, inspect.get_annotations(function).values() or [""])
     if result == "Iterator[Finding]":
-        return lambda *_: []
+        inputs = [index for index, annotation in enumerate(parameters) if annotation.endswith("[Finding]")]
+        return lambda *arguments: list(arguments[inputs[0]]) if inputs else []
     if result == "Finding" and result in parameters:
         return lambda *arguments: arguments[parameters.index(result)]
     if result.endswith("| None") and ("Case" in parameters or "Finding" in (*parameters, result.split()[0])):
@@ -135,15 +136,16 @@ class Ablation:
     def _call_step(
         self, step: str, function: Callable[..., Any], bypass: Callable[..., Any], /, *arguments: Any, **options: Any
     ) -> Any:
+        arguments = tuple(list(value) if isinstance(value, Iterator) else value for value in arguments)
         result = neutral = bypass(*arguments)
         if step == self._disabled:
             self._bypassed = True
         else:
             result = function(*arguments, **options)
-            result = list(result) if neutral == [] else result
+            result = list(result) if isinstance(neutral, list) else result
             if result is not neutral and result != neutral:
                 self._callers[step].add(self._caller)
-        return iter(result) if neutral == [] else result
+        return iter(result) if isinstance(neutral, list) else result
 
 
 def _diagnose(path: Path) -> Workup:
