@@ -71,6 +71,8 @@ class Component:
     planned: dict[Key, datetime] = field(default_factory=dict)
     failures: dict[Key, int] = field(default_factory=dict)
     recent: deque[tuple[datetime, Key]] = field(default_factory=deque)
+    runs_first: bool = False
+    """Whether the process is scheduled before all others."""
     interest: Interest | None = None
     subscription: Subscription = field(default_factory=Subscription)
 
@@ -189,7 +191,7 @@ class Engine:
         choices = [(c, key) for c in self.components.values() if c.process is not None for key in sorted(c.ready)]
         if not choices:
             return False
-        component, key = self._order.choice(choices)
+        component, key = self._order.choice([choice for choice in choices if choice[0].runs_first] or choices)
         component.ready.discard(key)
         await self._reconcile(component, key)
         return True

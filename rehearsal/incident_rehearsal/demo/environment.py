@@ -91,6 +91,8 @@ class Environment:
         agent = self.world.api.get(kinds.AGENT, None, LYING_ROLE.value)
         self.world.api.change_status(kinds.AGENT, agent, {})
         self._lied_about.add(namespace)
+        # Otherwise the round may be decided before the false vote is cast.
+        self.system.engine.components[LYING_ROLE.value].runs_first = True
 
     def remove_workloads(self, namespace: str) -> None:
         """Delete a namespace's applications and keep its Incidents."""
