@@ -19,7 +19,7 @@ import structlog
 from rich.console import Console
 
 from bench.proc import peak_mib, resident_mib
-from bench.scale.population import REPLICAS, Size, populate, run_kwok
+from bench.scale.population import CONTROLLER_MANAGER_FLAGS, REPLICAS, Size, populate, run_kwok
 from bench.scale.report import build_rows
 from bench.scale.rollbacks import IMAGES, Rollbacks
 from bench.scale.simulated import count_calls
@@ -53,7 +53,11 @@ def main(arguments: Sequence[str]) -> int:
         tempfile.TemporaryDirectory() as folder,
         StubPrometheus() as prometheus,
         # Simulated nodes have no IP, so log requests fail without a DNS lookup of the node's name.
-        ControlPlane(assets, apiserver_flags=["--kubelet-preferred-address-types=InternalIP"]) as plane,
+        ControlPlane(
+            assets,
+            apiserver_flags=["--kubelet-preferred-address-types=InternalIP"],
+            controller_manager_flags=CONTROLLER_MANAGER_FLAGS,
+        ) as plane,
         HollowKubelet(plane, period_seconds=0.5, label="target"),
         run_kwok(plane),
     ):

@@ -6,8 +6,10 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from incident_commander.api import kinds
@@ -17,7 +19,10 @@ from tests.functional.house import ROOT, House
 
 NAMESPACE = "shop"
 REPLICAS = 10
-_WORKLOADS_PER_NAMESPACE = 10
+CONTROLLER_MANAGER_FLAGS = ["--node-monitor-grace-period=600s"]
+"""Node heartbeats are rare, because the API server shares its cores with the processes that are measured."""
+_PODS_PER_NAMESPACE = 200
+_WRITERS = 8
 _READY_SECONDS = 900.0
 
 
@@ -41,7 +46,7 @@ def run_kwok(plane: ControlPlane) -> Iterator[None]:
         f"--config={ROOT / 'e2e/cluster/manifests/fake-node-stages.yaml'}",
         "--manage-nodes-with-annotation-selector=kwok.x-k8s.io/node=fake",
         "--cidr=10.128.0.0/12",
-        "--node-lease-duration-seconds=40",
+        "--node-lease-duration-seconds=600",
     ]
     with plane.log("kwok").open("ab") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
         pid_file = plane.folder / "kwok.pid"  # for the control plane's watchdog
@@ -56,21 +61,44 @@ def run_kwok(plane: ControlPlane) -> Iterator[None]:
 def populate(house: House, size: Size) -> None:
     """Create the nodes and workloads, and wait until every pod is ready. Raises TimeoutError."""
     plane = house.plane
-    for index in range(size.nodes):
-        metadata = {"name": f"node-{index}", "annotations": {"kwok.x-k8s.io/node": "fake"}}
-        plane.request("POST", kinds.NODE.path(), {"metadata": metadata})
-    for index in range(size.pods // REPLICAS):
-        namespace = NAMESPACE if index * REPLICAS < size.namespace_pods else f"team-{index // _WORKLOADS_PER_NAMESPACE}"
+    namespaces = [f"team-{index // _PODS_PER_NAMESPACE}" for index in range(size.pods - size.namespace_pods)]
+    for namespace in dict.fromkeys(namespaces):
         house.namespace(namespace)
-        for kind, body in build_workload(f"app-{index}", REPLICAS, f"app-{index - 1}", f"node-{index % size.nodes}"):
-            plane.request("POST", kind.path(namespace), body)
+        account = f"{kinds.SERVICE_ACCOUNT.path(namespace)}?fieldSelector=metadata.name=default"
+        house.wait("the default ServiceAccount", partial(_has_items, plane, account))
+    fake = {"annotations": {"kwok.x-k8s.io/node": "fake"}}
+    objects: list[tuple[str, Object]] = [
+        (kinds.NODE.path(), {"metadata": {"name": f"node-{index}", **fake}}) for index in range(size.nodes)
+    ]
+    for index in range(size.namespace_pods // REPLICAS):
+        workload = build_workload(f"app-{index}", REPLICAS, f"app-{index - 1}", f"node-{index % size.nodes}")
+        objects += [(kind.path(NAMESPACE), body) for kind, body in workload]
+    # Other namespaces get bare pods, which take far fewer writes to start.
+    for index, namespace in enumerate(namespaces):
+        spec = {"containers": [{"name": "app", "image": "app:1"}], "nodeName": f"node-{index % size.nodes}"}
+        objects.append((kinds.POD.path(namespace), {"metadata": {"name": f"app-{index}"}, "spec": spec}))
+    with ThreadPoolExecutor(_WRITERS) as pool:
+        list(pool.map(lambda request: plane.request("POST", *request), objects))
 
     def is_ready() -> bool:
         time.sleep(2)
-        deployments = plane.request("GET", kinds.DEPLOYMENT.path())["items"]
-        return all(obj["status"].get("readyReplicas") == obj["spec"]["replicas"] for obj in deployments)
+        deployments = plane.request("GET", kinds.DEPLOYMENT.path(NAMESPACE))["items"]
+        is_rolled_out = all(obj["status"].get("readyReplicas") == REPLICAS for obj in deployments)
+        return is_rolled_out and not _has_items(plane, f"{kinds.POD.path()}?fieldSelector=status.phase=Pending&limit=1")
 
     house.wait("all pods are ready", is_ready, seconds=_READY_SECONDS)
+    # In a running cluster, the Events of its creation have long expired.
+    events = [
+        kinds.EVENT.path(namespace, event["metadata"]["name"])
+        for namespace in (NAMESPACE, "default")
+        for event in plane.request("GET", kinds.EVENT.path(namespace))["items"]
+    ]
+    with ThreadPoolExecutor(_WRITERS) as pool:
+        list(pool.map(partial(plane.request, "DELETE"), events))
+
+
+def _has_items(plane: ControlPlane, path: str) -> bool:
+    return bool(plane.request("GET", path)["items"])
 
 
 def build_workload(name: str, replicas: int, upstream: str, node: str = "") -> list[tuple[kinds.Kind, Object]]:
