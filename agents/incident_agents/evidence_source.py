@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Mapping
-from contextlib import asynccontextmanager
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
@@ -12,6 +11,7 @@ from weakref import WeakValueDictionary
 from incident_agents.diagnosis.certainty import MIN_CERTAIN_CONFIDENCE, confirm_cause, get_required_kinds
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.predicted import apply_forecast
+from incident_agents.pacing import Pacer
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentSpec
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -28,8 +28,8 @@ from incident_commander.ports.freshness import may_reuse, stamp_read
 _SNAPSHOT_TTL = timedelta(seconds=2)
 """Long enough for agents triggered together to share one read. A vote never uses a snapshot that predates it."""
 _MAX_SNAPSHOTS = 8
-_PAUSE_RATIO = 0.1
-"""The pause after a diagnosis, as a fraction of its duration."""
+_MAX_FULL_COLLECTIONS = 3
+"""Each holds a whole namespace, so this bounds memory. A collection's timeout starts when it gets a slot."""
 _OUTAGE_GRACE_PERIOD = timedelta(seconds=20)
 """How long to retry a restarting or throttling API server, because partial evidence would mislead.
 
@@ -84,14 +84,16 @@ class EvidenceSource:
         self._changes = changes
         self._snapshots: TTLCache[str, _Snapshot] = TTLCache(clock.now, _MAX_SNAPSHOTS)
         self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
-        self._diagnosing = asyncio.Lock()
+        self.pacer = Pacer(clock)
+        self._slots = asyncio.Semaphore(_MAX_FULL_COLLECTIONS)
         self._outages: dict[str, tuple[datetime, datetime]] = {}
 
     async def evidence(self, incident: Incident, scope: Scope | None = None) -> Evidence:
         """Return evidence at most two seconds old. A cached wider snapshot also serves a narrower scope."""
-        return (
-            await self._get_snapshot(incident, scope or self._full_scope, changes=scope is None and self._changes)
-        ).evidence
+        if scope is not None:
+            return (await self._get_snapshot(incident, scope)).evidence
+        async with self._slots:
+            return (await self._get_snapshot(incident, self._full_scope, changes=self._changes)).evidence
 
     async def certain(self, incident: Incident, cause: Cause) -> tuple[Evidence, list[Hypothesis]] | None:
         """Confirm a cause from partial evidence, and return that evidence with the matching top hypotheses.
@@ -116,28 +118,21 @@ class EvidenceSource:
 
         ``changes`` includes change history even if this source omits it by default.
         """
-        snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes or self._changes)
+        async with self._slots:
+            return await self._diagnose(incident, changes=changes or self._changes)
+
+    async def _diagnose(self, incident: Incident, *, changes: bool) -> tuple[Evidence, Diagnosis]:
+        snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes)
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
-            async with self._pace_diagnosis():
+            async with self.pacer.take_turn():
+                if snapshot.diagnosed is not None and snapshot.diagnosed[0] == incident.spec:
+                    return snapshot.evidence, snapshot.diagnosed[1]  # computed while this task waited
                 diagnosis = diagnose(snapshot.evidence, incident, self._clock.now())
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None:
                 diagnosis = apply_forecast(diagnosis, incident, runway)
             snapshot.diagnosed = (incident.spec, diagnosis)
         return snapshot.evidence, snapshot.diagnosed[1]
-
-    @asynccontextmanager
-    async def _pace_diagnosis(self) -> AsyncIterator[None]:
-        """Keep diagnoses apart. Each blocks the event loop, and several in a row would let the Lease expire."""
-        await self._diagnosing.acquire()
-        started_at = self._clock.now()
-        try:
-            yield
-        finally:
-            if (seconds := (self._clock.now() - started_at).total_seconds()) > 0:
-                asyncio.get_running_loop().call_later(_PAUSE_RATIO * seconds, self._diagnosing.release)
-            else:
-                self._diagnosing.release()
 
     async def _get_snapshot(self, incident: Incident, scope: Scope, *, changes: bool = False) -> _Snapshot:
         uid = incident.metadata.uid
@@ -152,7 +147,8 @@ class EvidenceSource:
                 or (changes and not snapshot.changes)
             ):
                 stamp = stamp_read()
-                evidence = await self._gather(incident, scope, self._history if changes else None)
+                with self.pacer.track_collection():
+                    evidence = await self._gather(incident, scope, self._history if changes else None)
                 self._raise_if_retryable(evidence)
                 snapshot = _Snapshot(scope, evidence, changes, stamp)
                 # A vote that was slow to collect its evidence must not collect it again.

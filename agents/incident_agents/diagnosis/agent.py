@@ -69,7 +69,8 @@ class DiagnosisAgent:
         ):
             return None
         evidence = await self._source.evidence(case.incident)
-        diagnosis = diagnose_after_change(evidence, case.incident, case.now)
+        async with self._source.pacer.take_turn():
+            diagnosis = diagnose_after_change(evidence, case.incident, case.now)
         return diagnosis and _prepare_for_readers(case, evidence, diagnosis)
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
-from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.ingresses import find_ingresses_for
@@ -21,6 +21,7 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log, Note
 from incident_commander.evidence.logs.times import time_in
 from incident_commander.evidence.trim import event_time
+from incident_commander.ports import Object
 
 _GATEWAY_ERROR = re.compile(r"(?<![\w.:/-])50[234](?![\w.:/-])|Connection refused\) while connecting to upstream")
 _ERROR_KEYWORDS = ("502", "503", "504", "connecting to upstream")
@@ -53,13 +54,18 @@ def find_early_exits(case: Case) -> Iterator[Finding]:
             yield _build_finding(workload, dropped)
 
 
+@cached_per_case
+def _list_killing_events(case: Case) -> list[Object]:
+    return [event for event in case.evidence.of(kinds.EVENT) if fields.text(event, "reason") == "Killing"]
+
+
 def _list_terminations(case: Case, workload: Workload) -> list[tuple[str, datetime]]:
     """Return the name and termination time of each pod of the workload that no longer exists."""
     existing = {fields.name(pod) for pod in workload.pods}
     terminations = []
-    for event in case.evidence.of(kinds.EVENT) if workload.kind == "Deployment" else ():
+    for event in _list_killing_events(case) if workload.kind == "Deployment" else ():
         pod = fields.text(event, "involvedObject", "name")
-        at = fields.parse_moment(event_time(event)) if fields.text(event, "reason") == "Killing" else None
+        at = fields.parse_moment(event_time(event))
         is_owned = pod.rsplit("-", 2)[0] == workload.name and fields.namespace(event) == workload.namespace
         if at is not None and is_owned and pod not in existing:
             terminations.append((pod, at))
