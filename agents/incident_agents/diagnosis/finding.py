@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from typing import Protocol
@@ -215,8 +216,8 @@ def add_rollback_advice(finding: Finding, words: str, workload: Workload) -> Fin
     command fits.
     """
     can_roll_back = workload.kind == "Deployment" and workload.maker is None and not has_claims(workload.object)
-    with_rollback = f"{words} Or roll it back: kubectl rollout undo {workload.short} -n {workload.namespace}"
-    remedy = Remedy.of(words).with_text(
-        with_rollback if can_roll_back and len(with_rollback) <= MAX_FACT_LENGTH else words[:MAX_FACT_LENGTH]
-    )
+    command = shlex.join(("kubectl", "rollout", "undo", workload.short, "-n", workload.namespace))
+    with_rollback = Remedy.of(words) + f" Or roll it back: {command}"
+    with_rollback.command = command
+    remedy = with_rollback if can_roll_back and len(with_rollback) <= MAX_FACT_LENGTH else truncate_fact(words)
     return replace(finding, facts={**finding.facts, "remedy": remedy}, takes_back=True)

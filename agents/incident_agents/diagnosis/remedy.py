@@ -14,13 +14,15 @@ class Remedy(str):
 
     It is a ``str`` so that it can be the value of the ``remedy`` or ``lasting`` fact: replacing the fact also replaces
     the fields. A plain string is advice without fields. ``format``, ``format_map`` and ``replace`` also apply to the
-    fields. Other string operations drop them; use ``with_text`` to keep them.
+    fields, and ``+`` keeps them. Other string operations drop them; use ``with_text`` to keep them.
     """
 
-    __slots__ = ("creates_target", "expands_volume", "explanation", "target")
+    __slots__ = ("command", "creates_target", "expands_volume", "explanation", "target")
 
     explanation: str
     """What the error means, with its closing punctuation. It is repeated in the summary."""
+    command: str
+    """The shell command at the end of the text, with quoted arguments."""
     target: str
     """The object to change: ``Kind/name``, ``Kind/namespace/name`` or ``WORKLOAD_SECRET``."""
     creates_target: bool
@@ -33,15 +35,23 @@ class Remedy(str):
         action: str,
         *,
         explanation: str = "",
+        command: str = "",
         target: str = "",
         creates_target: bool = False,
         expands_volume: bool = False,
     ) -> Self:
         """Render the text and attach the fields."""
+        action = f"{action}: {command}" if command else action
         remedy = super().__new__(cls, f"{explanation} {action}" if explanation else action)
-        remedy.explanation, remedy.target = explanation, target
+        remedy.explanation, remedy.target, remedy.command = explanation, target, command
         remedy.creates_target, remedy.expands_volume = creates_target, expands_volume
         return remedy
+
+    def __add__(self, suffix: str, /) -> Remedy:
+        return self.with_text(f"{self}{suffix}")
+
+    def __radd__(self, prefix: str, /) -> Remedy:
+        return self.with_text(f"{prefix}{self}")
 
     @classmethod
     def of(cls, advice: str) -> Remedy:
@@ -51,7 +61,7 @@ class Remedy(str):
     def with_text(self, text: str) -> Remedy:
         """Return a copy with the same fields and a different, usually truncated or extended, text."""
         copy = Remedy(text, target=self.target, creates_target=self.creates_target, expands_volume=self.expands_volume)
-        copy.explanation = self.explanation
+        copy.explanation, copy.command = self.explanation, self.command
         return copy
 
     def with_target(self, target: str) -> Remedy:
@@ -61,9 +71,10 @@ class Remedy(str):
         return copy
 
     def transform(self, function: Callable[[str], str]) -> Remedy:
-        """Return a copy with ``function`` applied to the text, the explanation and the target."""
+        """Return a copy with ``function`` applied to the text and to each text field."""
         copy = self.with_text(function(str(self)))
         copy.explanation, copy.target = function(self.explanation), function(self.target)
+        copy.command = function(self.command)
         return copy
 
     def format(self, *args: object, **kwargs: object) -> Remedy:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping
 from difflib import get_close_matches
 
+from incident_commander.api.causes.instruction import Instruction
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Hypothesis
@@ -36,9 +37,9 @@ def references(text: str) -> list[str]:
     return names
 
 
-ROLLBACK_ADVICE = (
-    "Roll back to revision ${facts.servedRevision}, which was healthy: kubectl rollout undo "
-    "${object.kind}/${object.name} -n ${object.namespace} --to-revision=${facts.servedRevision}"
+ROLLBACK_ADVICE = Instruction(
+    "Roll back to revision ${facts.servedRevision}, which was healthy",
+    "kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace} --to-revision=${facts.servedRevision}",
 )
 
 

@@ -10,13 +10,15 @@ from dataclasses import dataclass, field
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
+from incident_commander.api.causes.instruction import Instruction
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Hypothesis
-from incident_commander.api.stored_text import COMMAND_SEPARATOR
 from incident_commander.errors import Refusal
 from incident_commander.planning.template import ROLLBACK_ADVICE, can_recommend_rollback, expand, references, values_of
 
-_ROLL_BACK_ONE = "Roll back one revision: kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
+_ROLL_BACK_ONE = Instruction(
+    "Roll back one revision", "kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
+)
 _FIX_SELECTOR = "Make the Service selector match the pod labels: the selector is ${facts.selector}; ${facts.near}."
 
 
@@ -36,15 +38,16 @@ def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextSte
     Pass the ``finding`` behind the hypothesis, if available, to include the typed advice.
     """
     values = values_of(Incident(), hypothesis) | _describe_near_match(hypothesis)
-    for template in _iter_templates(hypothesis):
-        instruction, colon, command = template.partition(COMMAND_SEPARATOR)
+    for template in map(Instruction.of, _iter_templates(hypothesis)):
         try:
-            advice = expand(instruction, values)
+            advice = expand(template.text, values)
             if template in (ROLLBACK_ADVICE, _ROLL_BACK_ONE):
                 advice += _format_permanent_fix(hypothesis, values)
             quoted = {name: shlex.quote(value) for name, value in values.items()}
             remedy = _build_remedy(finding, template, advice) if finding is not None else None
-            return NextStep(advice, f"kubectl {expand(command, quoted)}" if colon else "", remedy)
+            if remedy is not None and remedy.command and advice.endswith(remedy.command):
+                return NextStep(advice.removesuffix(f": {remedy.command}"), remedy.command, remedy)
+            return NextStep(advice, expand(template.command, quoted), remedy)
         except Refusal:
             continue
     return None
@@ -63,7 +66,7 @@ def _build_remedy(finding: Finding, template: str, text: str) -> Remedy:
 def _format_permanent_fix(hypothesis: Hypothesis, values: dict[str, str]) -> str:
     """Return the permanent fix to append to rollback advice, or an empty string if none is known."""
     for template in ("${facts.lasting}", *hypothesis.cause.record.next_steps):
-        if COMMAND_SEPARATOR in template:
+        if Instruction.of(template).command:
             continue
         try:
             fix = expand(template, values)
@@ -82,9 +85,12 @@ def _iter_templates(hypothesis: Hypothesis) -> Iterator[str]:
     if hypothesis.cause is Cause.SERVICE_SELECTS_NOTHING:
         yield _FIX_SELECTOR
     yield from record.next_steps
-    advice = record.advice.message.partition(". ")[2]
-    yield advice
-    yield advice.replace(" -c ${facts.container}", "")  # kubectl defaults to the first container
+    message = Instruction.of(record.advice.message)
+    advice = message.text.partition(". ")[2]
+    yield Instruction(advice, message.command)
+    yield Instruction(advice, message.command.replace(" -c ${facts.container}", ""))  # the first is the default
+    if hypothesis.evidence:
+        yield f"{advice}."  # pasted text may not name the object that the command needs
 
 
 def _describe_near_match(hypothesis: Hypothesis) -> dict[str, str]:

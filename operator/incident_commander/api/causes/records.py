@@ -7,6 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Self
 
+from incident_commander.api.causes.instruction import Instruction
+
 
 @dataclass(frozen=True, slots=True)
 class Advice:
@@ -106,22 +108,29 @@ _SERVICE_REASON = "The Service and its pods do not match, and their owners must 
 _ADMISSION = Advice(
     "admission",
     "Admission rules are never changed automatically.",
-    "The API server rejects pods of ${object.kind} ${object.name}; the error is in the evidence. Create the missing "
-    "object, or make the pod template comply: kubectl describe replicaset -n ${object.namespace}",
+    Instruction(
+        "The API server rejects pods of ${object.kind} ${object.name}; the error is in the evidence. Create "
+        "the missing object, or make the pod template comply",
+        "kubectl describe replicaset -n ${object.namespace}",
+    ),
     who=_PLATFORM,
 )
 _AUTOSCALER = Advice(
     "autoscaler",
     "A broken autoscaler or blocked drain must be fixed by its owner.",
-    "${object.kind} ${object.name} is blocking scaling or eviction; see the evidence. Check its status: kubectl "
-    "describe -n ${object.namespace} ${object.kind} ${object.name}",
+    Instruction(
+        "${object.kind} ${object.name} is blocking scaling or eviction; see the evidence. Check its status",
+        "kubectl describe -n ${object.namespace} ${object.kind} ${object.name}",
+    ),
 )
 _CRASH = Advice(
     "crash",
     "The application crashes, and a rollback does not apply or did not help.",
-    "Container ${facts.container} of ${object.kind} ${object.name} keeps exiting (code "
-    "${facts.exitCode}). Read the crash log: kubectl logs -n ${object.namespace} ${facts.pod} -c "
-    "${facts.container} --previous",
+    Instruction(
+        "Container ${facts.container} of ${object.kind} ${object.name} keeps exiting (code "
+        "${facts.exitCode}). Read the crash log",
+        "kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} --previous",
+    ),
 )
 _DATABASE = Advice(
     "database",
@@ -171,15 +180,20 @@ _SATURATION = Advice(
 _UNHEALTHY_NODE = Advice(
     "sick-node",
     "Repairing a node requires a cluster administrator.",
-    "Node ${object.name} is unhealthy: ${facts.reason}. Check its kubelet and host: kubectl describe node "
-    "${object.name}",
+    Instruction(
+        "Node ${object.name} is unhealthy: ${facts.reason}. Check its kubelet and host",
+        "kubectl describe node ${object.name}",
+    ),
     who=_PLATFORM,
 )
 _START_UP = Advice(
     "start-up",
     "Volumes, sandboxes and ports are set up by the platform.",
-    "${object.kind} ${object.name} cannot start or use its volumes (container ${facts.container}). "
-    "Check the events: kubectl describe pod -n ${object.namespace} ${facts.pod}",
+    Instruction(
+        "${object.kind} ${object.name} cannot start or use its volumes (container ${facts.container}). Check "
+        "the events",
+        "kubectl describe pod -n ${object.namespace} ${facts.pod}",
+    ),
     who=_PLATFORM,
 )
 
@@ -222,7 +236,9 @@ class Cause(enum.StrEnum):
         facts="serviceAccount",
         explains=f"{_WORKLOAD_SYMPTOMS} DependencyDown",
         at_start=True,
-        next_steps=("Create it: kubectl create serviceaccount ${facts.serviceAccount} -n ${object.namespace}",),
+        next_steps=(
+            Instruction("Create it", "kubectl create serviceaccount ${facts.serviceAccount} -n ${object.namespace}"),
+        ),
         brought_by="any",
         advice=_ADMISSION,
         avoid=_NO_NEW_PODS,
@@ -295,7 +311,7 @@ class Cause(enum.StrEnum):
             "taint",
             _CAPACITY_REASON,
             "Every node with capacity excludes the pods of ${object.kind} ${object.name} (taint ${facts.taint}). "
-            "Tolerate it, remove it, or add nodes.",
+            "Add nodes, or a toleration if the taint reserves healthy nodes for such pods.",
             who=_PLATFORM,
         ),
         avoid=_NO_CAPACITY,
@@ -328,8 +344,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "unschedulable-volume",
             _CAPACITY_REASON,
-            "Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}, whose volume no available "
-            "node can attach. Check the claim: kubectl describe pvc -n ${object.namespace} ${facts.claim}",
+            Instruction(
+                "Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}, whose volume no "
+                "available node can attach. Check the claim",
+                "kubectl describe pvc -n ${object.namespace} ${facts.claim}",
+            ),
             who=_PLATFORM,
         ),
         avoid="deleting the claim: its data may be lost",
@@ -363,8 +382,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "cordoned-node",
             "The node may have been cordoned on purpose.",
-            "Pods are pending because node ${object.name} is cordoned. Confirm that the cordon is no longer needed, "
-            "then run: kubectl uncordon ${object.name}",
+            Instruction(
+                "Pods are pending because node ${object.name} is cordoned. Confirm that the cordon is no longer "
+                "needed, then run",
+                "kubectl uncordon ${object.name}",
+            ),
             who=_PLATFORM,
         ),
         avoid="draining the node: its remaining pods would become pending too",
@@ -422,8 +444,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "missing-config",
             "The content of a missing ConfigMap or Secret cannot be inferred.",
-            "${object.kind} ${object.name} lacks a setting, or a ConfigMap, a Secret or a key that it refers to."
-            " Create it, or correct the reference: kubectl describe pod -n ${object.namespace} ${facts.pod}",
+            Instruction(
+                "${object.kind} ${object.name} lacks a setting, or a ConfigMap, a Secret or a key that it refers to. "
+                "Create it, or correct the reference",
+                "kubectl describe pod -n ${object.namespace} ${facts.pod}",
+            ),
         ),
         avoid="a restart: new pods need the same configuration",
         by_words=True,
@@ -533,8 +558,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "work-in-progress",
             "Interrupting startup work would restart it or leave it incomplete.",
-            "Container ${facts.container} of ${object.kind} ${object.name} is making progress on startup work. Let it "
-            "finish, and follow its log: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} -f",
+            Instruction(
+                "Container ${facts.container} of ${object.kind} ${object.name} is making progress on startup work. "
+                "Let it finish, and follow its log",
+                "kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} -f",
+            ),
         ),
         avoid="a restart, a rollback or deleting its pod: the work would start over or be left incomplete",
         without_alert="alerts can show that a pod is not ready, but not that it is making progress",
@@ -548,8 +576,11 @@ class Cause(enum.StrEnum):
         explains=f"{_WORKLOAD_SYMPTOMS} CPUSaturated CPUThrottled NetworkLatency CrashAfterRollout",
         used_up=True,
         next_steps=(
-            "Raise its memory limit: kubectl set resources ${object.kind}/${object.name} -n ${object.namespace} "
-            "-c ${facts.container} --limits=memory=${facts.suggestedMemoryLimit}",
+            Instruction(
+                "Raise its memory limit",
+                "kubectl set resources ${object.kind}/${object.name} -n ${object.namespace} -c ${facts.container} "
+                "--limits=memory=${facts.suggestedMemoryLimit}",
+            ),
             "Raise its memory limit, or find what consumes the memory.",
         ),
         brought_by="image resources env config command args",
@@ -563,8 +594,10 @@ class Cause(enum.StrEnum):
         explains=f"{_WORKLOAD_SYMPTOMS} MemoryLimitTooLow CPUSaturated NetworkLatency",
         used_up=True,
         next_steps=(
-            "Restart it as a temporary fix, then find the leak: kubectl rollout restart "
-            "${object.kind}/${object.name} -n ${object.namespace}",
+            Instruction(
+                "Restart it as a temporary fix, then find the leak",
+                "kubectl rollout restart ${object.kind}/${object.name} -n ${object.namespace}",
+            ),
         ),
         brought_by="image env config command args",
         advice=_MEMORY,
@@ -594,15 +627,19 @@ class Cause(enum.StrEnum):
         explains=_SCALING,
         at_callers=True,
         next_steps=(
-            "Check the log for what is blocking the application: kubectl logs -n ${object.namespace} ${facts.pod} -c "
-            "${facts.container}",
+            Instruction(
+                "Check the log for what is blocking the application",
+                "kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container}",
+            ),
         ),
         advice=Advice(
             "not-answering",
             "Replacing pods was not possible or did not help, so the application needs investigation.",
-            "Container ${facts.container} of ${object.kind} ${object.name} is not responding on port "
-            "${facts.port}. Find what blocks it; a silent log points to a deadlock: kubectl logs -n "
-            "${object.namespace} ${facts.pod} -c ${facts.container}",
+            Instruction(
+                "Container ${facts.container} of ${object.kind} ${object.name} is not responding on port "
+                "${facts.port}. Find what blocks it; a silent log points to a deadlock",
+                "kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container}",
+            ),
         ),
         brought_by="any",
         avoid="relaxing the probe: requests would be sent to unresponsive pods",
@@ -661,8 +698,10 @@ class Cause(enum.StrEnum):
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout DependencyDown DependencySlow DatabaseReadOnly",
         used_up=True,
         next_steps=(
-            "Free space, or expand the claim (spec.resources.requests.storage): kubectl edit pvc ${object.name} -n "
-            "${object.namespace}",
+            Instruction(
+                "Free space, or expand the claim (spec.resources.requests.storage)",
+                "kubectl edit pvc ${object.name} -n ${object.namespace}",
+            ),
         ),
         advice=Advice(
             "volume-full",
@@ -716,8 +755,10 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "scaled-to-zero",
             "The workload may have been scaled to zero on purpose.",
-            "${object.kind} ${object.name} is scaled to zero. Scale it up if it is needed: "
-            "kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=1",
+            Instruction(
+                "${object.kind} ${object.name} is scaled to zero. Scale it up if it is needed",
+                "kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=1",
+            ),
         ),
         avoid="a restart of its callers: there are no pods to serve them",
     )
@@ -731,10 +772,11 @@ class Cause(enum.StrEnum):
         advice=Advice(
             "replicas-changed",
             "The replica count may have been changed on purpose.",
-            "${facts.missedBy} has been failing since ${object.kind} ${object.name} was scaled. Unless that is "
-            "needed, scale it "
-            "back: kubectl scale -n ${object.namespace} ${object.kind}/${object.name} "
-            "--replicas=${facts.replicasBefore}",
+            Instruction(
+                "${facts.missedBy} has been failing since ${object.kind} ${object.name} was scaled. Unless that is "
+                "needed, scale it back",
+                "kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=${facts.replicasBefore}",
+            ),
         ),
         avoid="a restart of ${facts.missedBy}: the replica count would not change",
     )
@@ -1037,8 +1079,11 @@ class Cause(enum.StrEnum):
         explains=f"{_PROBE_SYMPTOMS} DependencySlow CPUSaturated NetworkLatency",
         used_up=True,
         next_steps=(
-            "Raise its CPU limit: kubectl set resources ${object.kind}/${object.name} -n ${object.namespace} -c "
-            "${facts.container} --limits=cpu=${facts.suggestedCPULimit}",
+            Instruction(
+                "Raise its CPU limit",
+                "kubectl set resources ${object.kind}/${object.name} -n ${object.namespace} -c ${facts.container} "
+                "--limits=cpu=${facts.suggestedCPULimit}",
+            ),
             "Raise its CPU limit, or remove the limit.",
         ),
         brought_by="resources",
@@ -1126,8 +1171,10 @@ class Cause(enum.StrEnum):
         values={"suggestedMaxReplicas": "one more than its metrics ask for; where these are not known, a tenth more"},
         explains=f"{_PROBE_SYMPTOMS} DependencySlow CPUThrottled",
         next_steps=(
-            "Raise maxReplicas from ${facts.maxReplicas}, or find out where the load comes from: kubectl edit hpa "
-            "${facts.hpa} -n ${object.namespace}",
+            Instruction(
+                "Raise maxReplicas from ${facts.maxReplicas}, or find out where the load comes from",
+                "kubectl edit hpa ${facts.hpa} -n ${object.namespace}",
+            ),
         ),
         advice=Advice(
             "hpa-maximum",
@@ -1156,8 +1203,10 @@ class Cause(enum.StrEnum):
         explains="CustomResourceFailed DependencyDown ServiceSelectsNothing",
         at_callers=True,
         next_steps=(
-            "Read its log; the Job is not retried automatically: kubectl logs job/${object.name} -n "
-            "${object.namespace}",
+            Instruction(
+                "Read its log; the Job is not retried automatically",
+                "kubectl logs job/${object.name} -n ${object.namespace}",
+            ),
         ),
         advice=Advice(
             "job",
@@ -1172,12 +1221,17 @@ class Cause(enum.StrEnum):
         facts="cronJob job failures failure remedy",
         explains="UnschedulableResources NodePressure CPUSaturated",
         at_callers=True,
-        next_steps=("Read the log of its last Job: kubectl logs job/${facts.job} -n ${object.namespace}",),
+        next_steps=(
+            Instruction("Read the log of its last Job", "kubectl logs job/${facts.job} -n ${object.namespace}"),
+        ),
         advice=Advice(
             "cron-job",
             _JOB_REASON,
-            "Job ${facts.job} failed (${facts.failure}); read its log. The next run starts on schedule. If a rerun "
-            "is safe: kubectl create job -n ${object.namespace} --from=cronjob/${object.name} NAME",
+            Instruction(
+                "Job ${facts.job} failed (${facts.failure}); read its log. The next run starts on schedule. If a "
+                "rerun is safe",
+                "kubectl create job -n ${object.namespace} --from=cronjob/${object.name} NAME",
+            ),
         ),
     )
     DISRUPTION_BLOCKED = Record(
@@ -1197,8 +1251,10 @@ class Cause(enum.StrEnum):
         facts="node reason remedy",
         explains=_DEAD_NODE_SYMPTOMS,
         next_steps=(
-            "If its machine is off, start the node again or have it replaced; if it runs, restart its kubelet: kubectl "
-            "describe node ${object.name}",
+            Instruction(
+                "If its machine is off, start the node again or have it replaced; if it runs, restart its kubelet",
+                "kubectl describe node ${object.name}",
+            ),
         ),
         advice=_UNHEALTHY_NODE,
         avoid=_LOST_NODE,
@@ -1299,8 +1355,10 @@ class Cause(enum.StrEnum):
         "TLSCertificateInvalid ScaledToZero VolumeClaimPending UnschedulableVolume DatabaseCredentialsInvalid",
         in_chains=True,
         next_steps=(
-            "Check its status and events: kubectl describe ${object.kind} ${object.name} -n ${object.namespace}",
-            "Check its status and events: kubectl describe ${object.kind} ${object.name}",
+            Instruction(
+                "Check its status and events", "kubectl describe ${object.kind} ${object.name} -n ${object.namespace}"
+            ),
+            Instruction("Check its status and events", "kubectl describe ${object.kind} ${object.name}"),
         ),
         without_alert="each tool has metrics of its own about what it reconciles",
         advice=Advice(

@@ -145,7 +145,7 @@ def remove_placeholders(diagnosis: Diagnosis, bundle: Bundle) -> Diagnosis:
         return hypothesis.model_copy(
             update={
                 "object": hypothesis.object if hypothesis.object is None or hypothesis.object.name != UNNAMED else None,
-                "summary": _PLACEHOLDER_NAME.sub(_replace_placeholder, hypothesis.summary).replace(", 0 restarts", ""),
+                "summary": _PLACEHOLDER_NAME.sub(_replace_placeholder, hypothesis.summary),
                 "facts": {
                     fact: _PLACEHOLDER_NAME.sub(_replace_placeholder, value)
                     for fact, value in hypothesis.facts.items()

@@ -358,9 +358,13 @@ def _advise_on_deadline(job: Object, failure: str, other_runs: Sequence[Object])
 
 def _explain_exit(case: Case, job: Object) -> tuple[str, dict[str, str]]:
     """Return the Job's exit message as a summary suffix, and advice facts. Both are empty if the reason is unknown."""
-    failed_containers = (
-        (pod, name) for pod in case.topology.pods_of(job) for name, _, _ in _iter_failed_containers(pod)
-    )
+    members = case.topology.pods_of(job)
+    failed_containers = [(pod, name) for pod in members for name, _, _ in _iter_failed_containers(pod)] or [
+        (pod, log.container)
+        for pod in members
+        if case.unwell(pod)
+        for log in case.logs(pod)  # tables lack exit codes
+    ]
     reason = next(
         filter(None, (exit_reason(case, pod, name, _MAX_QUOTE_LENGTH) for pod, name in failed_containers)), None
     )

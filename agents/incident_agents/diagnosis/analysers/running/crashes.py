@@ -290,6 +290,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
         "resource": error.resource if error is not None else "",
     }
     dns = cluster_dns(case)
+    restarts = f", {worst.container.restarts} restarts" if worst.container.restarts else ""
     if cause is Cause.DATABASE_LOCK_CONTENTION:
         facts["dependency"] = _database_name(case, workload)
     finding = build_workload_finding(
@@ -298,7 +299,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
         unhealthy,
         name,
         confidence=(66 if looping else 46) + (_KNOWN_ERROR_BONUS if settled else 0),
-        summary=f"container {name} keeps exiting ({exit_status}, {worst.container.restarts} restarts){detail}{tail}",
+        summary=f"container {name} keeps exiting ({exit_status}{restarts}){detail}{tail}",
         evidence=evidence,
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         depends_on=[dns.ref]

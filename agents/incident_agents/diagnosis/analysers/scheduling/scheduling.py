@@ -268,8 +268,12 @@ def _lacks_scheduler_text(message: str) -> bool:
     return not message or message.startswith("Failed to schedule pod")
 
 
-def _advise_on_volume(reason: Reason) -> str:
+def _advise_on_volume(case: Case, pod: Object, reason: Reason) -> str:
     """Return generic advice for a volume-related scheduling failure, or ""."""
+    for volume in case.evidence.of(kinds.PERSISTENT_VOLUME) if _UNBOUND in reason.detail else ():
+        is_local = fields.text(volume, "spec", "claimRef", "namespace") == fields.namespace(pod)
+        if is_local and fields.text(volume, "status", "phase") == "Released":
+            return f"Volume {fields.name(volume)} is Released. If it holds this pod's data, remove its old claimRef."
     return next((remedy for keyword, remedy in _VOLUME_REMEDIES.items() if keyword in reason.detail), "")
 
 
@@ -317,8 +321,8 @@ def _explain_shortage(case: Case, pod: Object, resource: str) -> tuple[str, dict
             f"Check Allocatable in kubectl describe node. If {resource} is missing, the device plugin is not running "
             "or advertises none. Otherwise all are in use: add nodes."
         )
-    elif resource == "pods" and any(allocatable):
-        note = f"{note}: each node allows at most {max(allocatable):.0f}"
+    elif resource == "pods":
+        note += f": each node allows at most {max(allocatable):.0f}" if any(allocatable) else ""
         facts["remedy"] = (
             "Add nodes, or allow more pods per node: use larger machines, raise the kubelet's maxPods, and on AWS "
             "set ENABLE_PREFIX_DELEGATION in the VPC CNI."
@@ -350,7 +354,7 @@ def _explain_reason(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[
         claims = claims_of(pod)
         pending = [c for c in claims if _get_claim_phase(case, pod, c) not in ("Bound", "")]
         claim = missing["claim"] if missing is not None else next(iter(pending or claims), "")
-        remedy = _advise_on_volume(reason)
+        remedy = _advise_on_volume(case, pod, reason)
         location = (
             filters.describe_volume_location(case, fields.namespace(pod), claim)
             if "node affinity" in reason.detail

@@ -225,6 +225,8 @@ def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str,
         f"Add a Secret for {reference.host} to the imagePullSecrets of {workload.short}.",
         target=workload.short,
     )
+    if reference.host.endswith((".amazonaws.com", ".azurecr.io", ".pkg.dev", "gcr.io")):
+        login += " Or allow the pull in the nodes' IAM role and the repository's policy."
     if image_reference.uses_node_credentials(case, pod, image):
         login = (
             f"Renew the nodes' credentials for {reference.host} (their cloud identity or service principal): other "

@@ -92,6 +92,8 @@ _WITH_VALUE = frozenset(
 )
 
 
+_PLACEHOLDER = re.compile(r"[$`<{%]")
+"""Marks a shell variable, command substitution or ``<pod>`` in place of a name."""
 _FILTER = re.compile(r"\b(?:[ef]?grep|rg|awk|sed|head|tail|findstr|select-string|sls)\b", re.IGNORECASE)
 
 
@@ -183,11 +185,12 @@ def _parse_arguments(tokens: list[str]) -> Command:
         operands = [kind if slash else "pod", name, *operands[1:]]
     elif operands and "/" in operands[0]:
         operands = operands[0].split("/", 1)
+    namespace = options.get("-n", options.get("--namespace", ""))
     return Command(
         verb=verb,
         kind=operands[0] if operands else "",
-        name=operands[1] if len(operands) > 1 else "",
-        namespace=options.get("-n", options.get("--namespace", "")),
+        name=operands[1] if len(operands) > 1 and not _PLACEHOLDER.search(operands[1]) else "",
+        namespace="" if _PLACEHOLDER.search(namespace) else namespace,
         container=options.get(
             "-c", options.get("--container", operands[2] if verb == "logs" and len(operands) > 2 else "")
         ),

@@ -383,6 +383,8 @@ def _parse_node(root: Node) -> Object:
     }
     for key, title in (("capacity", "Capacity"), ("allocatable", "Allocatable")):
         observed[key] = {child.key: child.value for child in root.under(title)}
+    if total := re.match(r"\((\d{1,6}) in total", root["Non-terminated Pods"]):
+        observed["allocated"] = {"pods": total[1]}  # computed by kubectl; not an API field
     return {"spec": {"taints": taints, "unschedulable": root["Unschedulable"] == "true"}, "status": observed}
 
 

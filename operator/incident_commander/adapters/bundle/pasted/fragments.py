@@ -26,6 +26,7 @@ _CONTAINER_FIELD = re.compile(
     r"(?P<indent> *)(?:Container ID|Image|Image ID|Ports?|Host Ports?|Command|Args|State|Last State|Ready|"
     r"Restart Count|Limits|Requests|Liveness|Readiness|Startup|Environment|Mounts):(?: .*)?"
 )
+_FAILED_STATE = re.compile(r" *(?:Last )?State: +(?:Terminated|Waiting)")
 _FIELDS, _FIELD = re.compile(r"(?:Spec|Status):"), re.compile(r"  [A-Z][A-Za-z ]*:(?:  .*)?")
 """Sections and fields of a custom resource description."""
 _CONDITION_FIELD = re.compile(
@@ -126,7 +127,7 @@ def fragment_at(lines: Sequence[str], place: int, asked: Command | None) -> Frag
         else []
     )
     if field is None or sum(item["indent"] == field["indent"] for item in near) < (
-        1 if kind is kinds.POD else _MIN_CONTAINER_FIELDS
+        1 if kind is kinds.POD or _FAILED_STATE.fullmatch(line) else _MIN_CONTAINER_FIELDS
     ):
         return None
     name_match = next((match for item in rest if (match := _CONTAINER.search(item)) is not None), None)
@@ -151,6 +152,8 @@ def _infer_command(lines: Sequence[str], rest: Sequence[str]) -> Command:
     """
     rows = [row for row in map(_ROW.fullmatch, rest) if row is not None]
     kind = next((_SOURCES[row["From"]] for row in rows if row["From"] in _SOURCES), kinds.POD)
+    if any(row["Reason"] == "ProvisioningFailed" for row in rows):  # the source is named after the CSI driver
+        kind = kinds.PERSISTENT_VOLUME_CLAIM
     if kind is not kinds.POD:
         return _describe_unnamed(kind)
     texts = "\n".join(rest), "\n".join(lines[:_NAME_WINDOW_LINES])

@@ -18,12 +18,13 @@ _REASONS = {
     "FailedAttachVolume": r"(?:Multi-Attach error|AttachVolume\.\w+ failed) for volume .+",
     "FailedMount": r"(?:MountVolume\.\w+ failed for volume|Unable to attach or mount volumes:) .+",
     "Unhealthy": r"(?:Readiness|Liveness|Startup) probe (?:failed|errored)\b.+",
-    "FailedCreatePodSandBox": r"Failed to create pod sandbox\b.+",
+    "FailedCreatePodSandBox": r"(?:Failed (?:to )?create pod sandbox|[Nn]etworkPlugin \w+ failed to set up pod"
+    r"|failed to setup network for sandbox)\b.+",
     "Failed": r"Failed to pull image \".+|Error: (?:(?:configmap|secret) \"[^\"]+\" not found|container has runAs.+)",
     "BackOff": r"Back-off pulling image \".+|[Bb]ack-off (?:\S+ )?restarting failed container\b.*",
 }
 _QUOTED = re.compile("|".join(f"(?P<{reason}>{message})" for reason, message in _REASONS.items()))
-_SIGNS = ("nodes are available: ", "volume", " probe ", "pod sandbox", "pull", "Error: ", "ack-off ")
+_SIGNS = ("nodes are available: ", "volume", " probe ", " sandbox", "etworkPlugin ", "pull", "Error: ", "ack-off ")
 _MAX_EVENTS = 20
 
 

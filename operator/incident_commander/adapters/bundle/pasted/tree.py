@@ -11,6 +11,8 @@ _GAP = re.compile(r"\s{2,}")
 _DASHES = re.compile(r"\s*-{2,}(?:\s+-{2,})*\s*")
 _LAST = "Events"
 """The final section, in which unindented lines continue the previous message."""
+_STATES = ("Running", "Terminated", "Waiting")
+_STATE_DETAILS = ("Reason", "Message", "Exit Code", "Signal", "Started", "Finished")
 _EMPTY_VALUES = frozenset(("<none>", "<unset>", "<unknown>", "<nil>", ""))
 
 
@@ -69,6 +71,11 @@ def tree(lines: Sequence[str]) -> Node:
             continue
         match = _KEYED.fullmatch(line.strip())
         node = Node(match["key"], (match["value"] or "").strip(), line) if match else Node("", "", line)
+        if node.key in _STATE_DETAILS and any(
+            depth == indent and above.key in ("State", "Last State") and above.value in _STATES
+            for depth, above in stack
+        ):
+            indent += 1  # the paste lost its indentation
         while stack[-1][0] >= indent:
             stack.pop()
         stack[-1][1].below.append(node)

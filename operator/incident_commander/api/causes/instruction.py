@@ -1,0 +1,25 @@
+"""An advice template that ends in a shell command."""
+
+from __future__ import annotations
+
+from typing import Self
+
+
+class Instruction(str):
+    """Advice rendered as ``text: command``. Reports read the two fields; Runbooks store the rendered string."""
+
+    __slots__ = ("command", "text")
+
+    text: str
+    command: str
+
+    def __new__(cls, text: str, command: str = "") -> Self:
+        """Render the advice and attach the fields."""
+        instruction = super().__new__(cls, f"{text}: {command}" if command else text)
+        instruction.text, instruction.command = text, command
+        return instruction
+
+    @classmethod
+    def of(cls, advice: str) -> Instruction:
+        """Return the advice as an Instruction. A plain string has no command."""
+        return advice if isinstance(advice, Instruction) else cls(advice)
