@@ -627,6 +627,29 @@ spec:
                         description: Name of the analyser that produced the hypothesis.
                         type: string
                         maxLength: 256
+                      checks:
+                        description: Checks that passed or failed. A check that the evidence cannot decide is omitted.
+                        type: array
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: object
+                          x-kubernetes-map-type: atomic
+                          required: [message, name, passed]
+                          properties:
+                            name:
+                              description: The check.
+                              type: string
+                              enum: [StillTrue, ExplainsSymptom, DiffersFromBaseline, AdviceSafe]
+                            passed:
+                              description: >-
+                                False if the evidence contradicts the hypothesis or, for AdviceSafe, if the advice had to
+                                be amended.
+                              type: boolean
+                            message:
+                              description: The observation that decided the check.
+                              type: string
+                              maxLength: 256
                 gaps:
                   description: Evidence that could not be read.
                   type: array

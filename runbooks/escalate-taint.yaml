@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Every node with capacity excludes the pods of ${object.kind} ${object.name} (taint ${facts.taint}). Tolerate it, remove it, or add nodes.
+          Every node with capacity excludes the pods of ${object.kind} ${object.name} (taint ${facts.taint}). Add nodes, or a toleration if the taint reserves healthy nodes for such pods.

@@ -18,6 +18,7 @@ from incident_agents.diagnosis.analysers.startup import image_reference
 from incident_agents.diagnosis.analysers.startup.config import absent
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import work_up
+from incident_agents.diagnosis.refutation.still_true import exists_now
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.vote import is_about
 from incident_commander.api import kinds
@@ -47,8 +48,6 @@ _REFERENCE_FIELDS = {
     "serviceAccount": "serviceaccount",
 }
 """Maps each fact that names a pod dependency to a substring of the pod spec fields that reference it."""
-_REQUIRED_KINDS = {"secret": kinds.SECRET, "configMap": kinds.CONFIG_MAP, "serviceAccount": kinds.SERVICE_ACCOUNT}
-"""Dependencies whose absence is itself the cause."""
 
 
 def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime) -> Diagnosis | None:
@@ -161,9 +160,7 @@ def _has_same_startup_fault(evidence: Evidence, workload: Object, original: Hypo
         return any(_is_same_image(original.cause, image, other) for other in _list_images(spec))
     if dependencies := {fact: name for fact in _REFERENCE_FIELDS if (name := facts.get(fact))}:
         needed = any(_has_reference(spec, _REFERENCE_FIELDS[fact], name) for fact, name in dependencies.items())
-        return needed and not any(
-            _was_created(evidence, workload, fact, name, original) for fact, name in dependencies.items()
-        )
+        return needed and not exists_now(evidence, fields.namespace(workload), facts)
     return _get_diagnosed_spec(evidence, workload, original) == spec
 
 
@@ -202,11 +199,3 @@ def _has_reference(spec: Any, key_part: str, name: str) -> bool:
         or _has_reference(value, key_part, name)
         for key, value in spec.items()
     )
-
-
-def _was_created(evidence: Evidence, workload: Object, fact: str, name: str, original: Hypothesis) -> bool:
-    """Return True if the missing object or key has since been created. Secrets are not readable on a live cluster."""
-    kind = _REQUIRED_KINDS.get(fact)
-    obj = evidence.find(kind, fields.namespace(workload), name) if kind is not None else None
-    keys = {"", *fields.mapping(obj, "data"), *fields.mapping(obj, "binaryData")}
-    return obj is not None and original.facts.get("key", "") in keys

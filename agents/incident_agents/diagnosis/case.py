@@ -232,11 +232,11 @@ class Case:
         by_object = group_by(self.evidence.of(kinds.EVENT), _get_involved_ref)
         return {ref: sorted(events, key=event_time, reverse=True) for ref, events in by_object.items()}
 
-    def events(self, obj: Object, *reasons: str) -> list[Object]:
-        """Return recent events about an object, newest first, optionally filtered by reason."""
+    def events(self, obj: Object | str, *reasons: str) -> list[Object]:
+        """Return recent events about an object or reference, newest first, optionally filtered by reason."""
         return [
             e
-            for e in self._events.get(reference(obj), ())
+            for e in self._events.get(obj if isinstance(obj, str) else reference(obj), ())
             if (not reasons or fields.text(e, "reason") in reasons) and self.is_fresh(e)
         ]
 

@@ -1,4 +1,4 @@
-"""The diagnosis pipeline: run every analyser, rank the findings, and derive the verdict."""
+"""The diagnosis pipeline: detect findings, try to refute them, rank them, and add advice."""
 
 from __future__ import annotations
 
@@ -6,18 +6,16 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
+from incident_agents.diagnosis.advice import add_advice, filter_advice
 from incident_agents.diagnosis.analysers import ALL
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.generic import add_error_detail
 from incident_agents.diagnosis.complaints.lead import find_lead
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.mentions import link_findings
 from incident_agents.diagnosis.onset import add_onset
-from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, MAX_UNRELATED_CONFIDENCE, rank
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, MAX_UNRELATED_CONFIDENCE, limit_unconfirmed, rank
 from incident_agents.diagnosis.reasons.chain import add_cause_chains
-from incident_agents.diagnosis.reasons.config_errors import add_config_reaction
-from incident_agents.diagnosis.reasons.migrations import flag_migration
-from incident_agents.diagnosis.reasons.outside import flag_external_cause
+from incident_agents.diagnosis.refutation import refute_findings
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.answering import find_serving_workloads
 from incident_agents.diagnosis.symptoms.callees import find_suspect_dependencies
@@ -85,10 +83,7 @@ def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Wor
             ranked = [f for f in ranked if f.confidence > MAX_UNRELATED_CONFIDENCE]
         unknown = [_build_unknown_hypothesis(case, verdict, message, bool(ranked))]
     top = add_cause_chains(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
-    enriched = [
-        flag_external_cause(flag_migration(case, add_config_reaction(case, add_error_detail(case, finding))))
-        for finding in top
-    ]
+    enriched = [add_advice(case, finding) for finding in top]
     hypotheses: list[tuple[Hypothesis, Finding | None]] = [
         (add_onset(case, hypothesis_of(f), f.depends_on), f) for f in enriched
     ]
@@ -130,8 +125,8 @@ def run_analysers(analysers: Iterable[str], case: Case) -> dict[str, list[Findin
 
 
 def rank_findings(case: Case, found: Mapping[str, Sequence[Finding]]) -> list[Finding]:
-    """Link and rank the analysers' findings. Return them with their final confidence, best first."""
-    findings = link_findings(case, [f for group in found.values() for f in group])
+    """Refute, link and rank the analysers' findings. Return them with their final confidence, best first."""
+    findings = link_findings(case, refute_findings(case, [f for group in found.values() for f in group]))
     call_graph = calls(case) if len(findings) > 1 else {}
     callers = {
         ref: transitive_callers(call_graph, ref)
@@ -140,7 +135,7 @@ def rank_findings(case: Case, found: Mapping[str, Sequence[Finding]]) -> list[Fi
     related = case.near_refs
     if findings and case.target is not None:
         related = related.union(find_failure_path(case), find_suspect_dependencies(case))
-    return rank(findings, case.target_refs, related, callers)
+    return limit_unconfirmed(rank(findings, case.target_refs, related, callers))
 
 
 def hypothesis_of(finding: Finding) -> Hypothesis:
@@ -154,6 +149,7 @@ def hypothesis_of(finding: Finding) -> Hypothesis:
         evidence=citations[:_MAX_CITATIONS],
         facts={k: citing.redact_and_truncate(v, 256) for k, v in list(finding.facts.items())[:MAX_FACTS]},
         analyser=finding.analyser or None,
+        checks=list(finding.checks) or None,
     )
 
 
@@ -177,14 +173,15 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
     if best_lead is not None:
         evidence = [best_lead.complaint.cited, *evidence]
     suspect = best_lead.complaint.about if best_lead is not None else refused.by if refused is not None else None
-    return Hypothesis(
+    unknown = Finding(
         cause=Cause.UNKNOWN,
         object=target or (origin[0].target if origin is not None and best_lead is None else suspect),
         confidence=CONFIDENCE[verdict],
-        summary=citing.redact_and_truncate(f"{subject}{message}{origin_note}{tail}", 1024),
-        evidence=list(dict.fromkeys([*(failing[1].said if failing else ()), *evidence]))[:_MAX_CITATIONS],
-        facts={"remedy": citing.redact_and_truncate(best_lead.remedy, 256)} if best_lead is not None else {},
+        summary=f"{subject}{message}{origin_note}{tail}",
+        evidence=(*(failing[1].said if failing else ()), *evidence),
+        facts={"remedy": best_lead.remedy} if best_lead is not None else {},
     )
+    return hypothesis_of(filter_advice(unknown) if unknown.facts else unknown)
 
 
 def _is_negative_condition(condition: Object) -> bool:

@@ -24,6 +24,7 @@ from incident_agents.diagnosis.topology.custom_owners import (
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
+from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
@@ -35,6 +36,8 @@ from incident_commander.evidence.structured import truncate_middle
 from incident_commander.ports import Object
 
 Key = tuple[Cause, str, str]
+Outcome = tuple[bool, str] | None
+"""Whether a check passed and why, or None if the evidence cannot decide it."""
 
 MAX_FACT_LENGTH = 256
 """The maximum length of a fact, in characters."""
@@ -107,6 +110,19 @@ class Finding:
     """The underlying reason in the summary is inferred from timing alone, so reports name no object to change."""
     quote: str = ""
     """The application's error message, if the summary does not quote it directly after its first colon."""
+    needs_impact: bool = False
+    """The defect is often harmless, so it is refuted unless its workloads or their callers are failing."""
+    checks: tuple[HypothesisCheck, ...] = ()
+    """The checks that the evidence could decide."""
+
+    @property
+    def refuted(self) -> bool:
+        """Whether the evidence contradicts the finding."""
+        return any(not check.passed and check.name != "AdviceSafe" for check in self.checks)
+
+    def list_workloads(self, case: Case) -> list[Workload]:
+        """Return the workloads that the finding is about."""
+        return [case.by_ref[ref] for ref in sorted(self.about) if ref in case.by_ref]
 
     def shown(self) -> Finding:
         """Return a copy with the summary and each fact reduced to one line of bounded length."""
@@ -146,9 +162,11 @@ def build_object_finding(
     evidence: Iterable[Citation],
     facts: Mapping[str, str],
     about: Iterable[Object | Workload | str | None] = (),
+    needs_impact: bool = False,
 ) -> Finding:
     """Build a finding about one object. ``about`` lists other affected objects."""
-    return Finding(cause, target_of(obj), confidence, summary, tuple(evidence), facts, _to_references((obj, *about)))
+    refs = _to_references((obj, *about))
+    return Finding(cause, target_of(obj), confidence, summary, tuple(evidence), facts, refs, needs_impact=needs_impact)
 
 
 def _to_references(items: Iterable[Object | Workload | str | None]) -> frozenset[str]:

@@ -95,7 +95,7 @@ def _iter_pairs(findings: Sequence[Finding]) -> Iterator[tuple[int, int]]:
         if effect.confidence < CONFIDENCE_THRESHOLD or effect.object is None or not effect.cause.record.by_words:
             continue
         for m, other in enumerate(findings):
-            if other.object is not None and other.object != effect.object:
+            if other.object is not None and other.object != effect.object and not other.refuted:
                 yield n, m
 
 

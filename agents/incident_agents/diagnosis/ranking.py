@@ -29,6 +29,7 @@ MAX_CONFIDENCE = 97
 TIE_MARGIN = 5
 """Hypotheses within this many points are tied: their order can change between two runs."""
 
+_MAX_UNCONFIRMED_CONFIDENCE = 79
 _EFFECT_MARGIN, _BONUS_PER_EFFECT, _MAX_BONUS = 12, 2, 6
 _RELATED_PENALTY, _UNRELATED_PENALTY = 8, 40
 
@@ -52,6 +53,10 @@ def explains(cause: Finding, effect: Finding, callers: Callers | None = None) ->
     """Return True if ``effect`` is a consequence of ``cause``."""
     if cause is effect or cause.coincides or (cause.cause.record.inferred and effect.object is None):
         return False  # an in-cluster network fault does not explain errors about an external host
+    if {cause.cause, effect.cause} == {Cause.TRAFFIC_SURGE, Cause.HPA_AT_MAXIMUM}:
+        surge, autoscaler = (cause, effect) if cause.cause is Cause.TRAFFIC_SURGE else (effect, cause)
+        if "client" not in surge.facts and not surge.depends_on and surge.about & autoscaler.about:
+            return cause is autoscaler  # an autoscaler exists to absorb ordinary demand
     if str(cause.object) in effect.blames:
         return True
     if str(effect.object) in cause.blames:
@@ -101,6 +106,21 @@ def rank(
     return _deduplicate(
         [replace(ranked[n], explained_by=frozenset(ranked[m].key for m in all_causes[n])) for n in order]
     )
+
+
+def limit_unconfirmed(ranked: Sequence[Finding]) -> list[Finding]:
+    """Cap ranked findings that did not pass the symptom check and one other. Return them best first.
+
+    A weaker finding stays outside the tie margin of a capped one, so the cap does not make it actionable.
+    """
+    limited: list[Finding] = []
+    for finding in ranked:
+        passed = {check.name for check in finding.checks if check.passed}
+        cap = MAX_CONFIDENCE if "ExplainsSymptom" in passed and len(passed) > 1 else _MAX_UNCONFIRMED_CONFIDENCE
+        if limited and finding.confidence < ranked[0].confidence - TIE_MARGIN:
+            cap = min(cap, limited[0].confidence - TIE_MARGIN - 1)
+        limited.append(replace(finding, confidence=min(finding.confidence, cap)))
+    return sorted(limited, key=lambda finding: -finding.confidence)
 
 
 def _cap_confidence(ranked: list[Finding], n: int, cap: int, other: int, reason: str) -> None:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import enum
+import re
+from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.lead import find_lead
@@ -22,7 +24,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Alert
-from incident_commander.evidence import pods
+from incident_commander.evidence import fields, pods
 from incident_commander.evidence.health import WorkloadHealth
 from incident_commander.evidence.logs.gist import gist
 
@@ -51,40 +53,56 @@ def decide_fallback_verdict(case: Case, state: WorkloadHealth | None) -> tuple[V
     if case.called and case.target is None and all_explained(case):
         return Verdict.HEALTHY, "; ".join(explanations(case))
     if state is None:
-        fallback = "no workload could be assessed, and no clear problem was found"
+        symptom = next(_iter_pasted_symptoms(case), "")
+        fallback = f"no workload could be assessed, but {symptom}" if symptom else "no workload could be assessed"
         return Verdict.INCONCLUSIVE, "; ".join((*appearances.describe_idle_objects(case), fallback))
     if state.healthy is None:
         return Verdict.INCONCLUSIVE, "; ".join(
             (f"health is unknown: {state.message}", *appearances.describe_idle_objects(case))
         )
-    health_note = f" ({state.message})" if case.evidence.target is not None else ""
-    if state.healthy and (firing := [pair for pair in find_workload_alerts(case) if not _is_harmless(case, pair[0])]):
-        alert, workload = firing[0]
+    if not state.healthy:
+        return Verdict.UNKNOWN, f"not healthy ({state.message}), but no cause was identified"
+    worst = find_worst_failing(case)
+    if symptom := next(_iter_symptoms(case, worst), ""):
+        return Verdict.UNKNOWN, f"{symptom} ({state.message})" if case.evidence.target is not None else symptom
+    if symptom := next(_iter_pasted_symptoms(case), ""):
+        return Verdict.UNKNOWN, f"{state.message}, but {symptom}"
+    note = f"; however, {worst[1].share:.0%} of the log records of {worst[0].ref} are errors" if worst else ""
+    return (
+        Verdict.HEALTHY,
+        f"{state.message}{note}{_format_top_error(worst[1]) if worst else ''}{_format_benign_notes(case)}",
+    )
+
+
+def _iter_symptoms(case: Case, worst: tuple[Workload, Failing] | None) -> Iterator[str]:
+    """Describe the alerts and request failures that contradict a healthy pod status."""
+    firing = [(alert, f" for {w.ref}") for alert, w in find_workload_alerts(case) if not _is_harmless(case, alert)]
+    if firing := firing or [(alert, "") for alert in find_unexplained_alerts(case)]:
         more = f" and {len(firing) - 1} more" if len(firing) > 1 else ""
-        message = f"alert {alert.name}{more} is firing for {workload.ref}, but no cause was identified"
-        return Verdict.UNKNOWN, f"{message}{health_note}"
-    if state.healthy and (alerts := find_unexplained_alerts(case)):
-        more = f" and {len(alerts) - 1} more" if len(alerts) > 1 else ""
-        return Verdict.UNKNOWN, f"alert {alerts[0].name}{more} is firing, but no cause was identified{health_note}"
-    worst = find_worst_failing(case) if state.healthy else None
+        yield f"alert {firing[0][0].name}{more} is firing{firing[0][1]}, but no cause was identified"
     if worst is not None and worst[1].share >= _MIN_ERROR_RATIO and worst[1].hourly >= _MIN_ERRORS_PER_HOUR:
         error_rate = f"{worst[1].share:.0%} of its log records are errors{_format_top_error(worst[1])}"
-        return Verdict.UNKNOWN, f"{worst[0].ref} is running, but {error_rate}; no cause was identified{health_note}"
-    if state.healthy and (refused := find_rejected_requests(case)) is not None:
-        return Verdict.UNKNOWN, f"{refused.by}: {refused.words}{health_note}"
-    if state.healthy and case.evidence.pasted and find_lead(case) is not None:
-        return Verdict.UNKNOWN, f"{state.message}, but the input contains errors"
-    if state.healthy:
-        error_note = (
-            f"{worst[1].share:.0%} of the log records of {worst[0].ref} are errors{_format_top_error(worst[1])}"
-            if worst
-            else ""
-        )
-        return (
-            Verdict.HEALTHY,
-            f"{state.message}{f'; however, {error_note}' if error_note else ''}{_format_benign_notes(case)}",
-        )
-    return Verdict.UNKNOWN, f"not healthy ({state.message}), but no cause was identified"
+        yield f"{worst[0].ref} is running, but {error_rate}; no cause was identified"
+    if (refused := find_rejected_requests(case)) is not None:
+        yield f"{refused.by}: {refused.words}"
+
+
+def _iter_pasted_symptoms(case: Case) -> Iterator[str]:
+    """Describe the errors, exhausted capacity and slow operations that pasted text states."""
+    if not case.evidence.pasted:
+        return
+    if find_lead(case) is not None:
+        yield "the input contains errors"
+    for node in case.evidence.of(kinds.NODE):
+        used, limit = (fields.quantity(node, "status", key, "pods") for key in ("allocated", "allocatable"))
+        if used and limit and used >= limit:
+            yield f"node {fields.name(node)} is full: it runs {used} of {limit} pods (maxPods)"
+    for log in case.evidence.logs:
+        for group in case.listen(log).remarks:
+            if group.count >= _MIN_SLOW_LINES and all(
+                _SLOW_CALL.search(log.lines[n]) for n in group.places[-_MIN_SLOW_LINES:]
+            ):
+                yield f"its log shows slow calls: {gist(group.line, 160)}"
 
 
 def _is_harmless(case: Case, alert: Alert) -> bool:
@@ -128,6 +146,12 @@ def _format_benign_notes(case: Case) -> str:
     return "".join(f"; {sentence}" for sentence in notes)
 
 
+_MIN_SLOW_LINES = 3
+_SLOW_CALL = re.compile(
+    r"(?i)\b(?:query|request|call|response|procedure|GET|POST)\b.{0,120}(?:ed in|took|duration|latency)[ :=]+"
+    r"(?:[3-9]|[1-9]\d{1,5})(?:(?:\.\d+)? ?s(?:ec(?:ond)?s?)?|\d{3}(?:\.\d+)? ?ms)\b"
+)
+"""A call that took at least three seconds."""
 _MIN_ERROR_RATIO, _MIN_ERRORS_PER_HOUR = 0.25, 12
 """A lower ratio or rate of errors may be normal."""
 

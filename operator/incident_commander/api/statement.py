@@ -8,6 +8,7 @@ from typing import Annotated, Literal
 from pydantic import ConfigDict, Field
 
 from incident_commander.api.causes import Cause
+from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.meta import LongText, Message, Model, Percent, ShortText, TargetRef, Text, Timestamp
 from incident_commander.api.plan import Plan
 
@@ -74,6 +75,8 @@ class Hypothesis(Model):
     """Parameters that runbooks may refer to as ${facts.NAME}."""
     analyser: ShortText | None = None
     """Name of the analyser that produced the hypothesis."""
+    checks: Annotated[list[HypothesisCheck], Field(max_length=4)] | None = None
+    """Checks that passed or failed. A check that the evidence cannot decide is omitted."""
 
 
 class AlertState(enum.StrEnum):

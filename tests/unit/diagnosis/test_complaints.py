@@ -81,7 +81,7 @@ def test_a_crash_that_nobody_knows_gets_the_advice_of_its_own_words() -> None:
     found = evidence(None, SYNC, RS, sick, node(), logs=[words])
     root = report_of("shop", work_up(found, None, NOW)).roots[0]
     assert root.next_step is not None
-    assert "expired or outdated" in root.next_step.words
+    assert root.next_step.words == 'Investigate this message: "plan 7 was retired, and is no longer accepted".'
 
 
 def test_a_finding_that_only_says_where_gets_the_advice_for_what_it_cites() -> None:

@@ -106,7 +106,7 @@ def test_a_crossed_route_among_them_is_found(text: str, right: str, wrong: str, 
     routed_by(made, text.replace(right, wrong))
     found = made.diagnose()
     top = found.hypotheses[0]
-    assert (top.cause, top.confidence >= 80, top.facts["expected"]) == (Cause.GATEWAY_MISROUTED, True, expected), told(
+    assert (top.cause, top.confidence == 79, top.facts["expected"]) == (Cause.GATEWAY_MISROUTED, True, expected), told(
         found
     )
     assert top.object is not None
@@ -121,7 +121,7 @@ def test_two_routes_that_are_swapped_are_found_though_both_services_are_reached(
     routed_by(made, swapped.replace("lb://other", "lb://fleet-seat"))
     found = made.diagnose()
     top = found.hypotheses[0]
-    assert (top.cause, top.confidence >= 80, top.facts["expected"]) == (
+    assert (top.cause, top.confidence == 79, top.facts["expected"]) == (
         Cause.GATEWAY_MISROUTED,
         True,
         "fleet-ticket",

@@ -71,7 +71,7 @@ cart-6c8d7b9f54-x7k2p   1/1     Running   0          12m   app=cart,pod-template
 
 def test_nobody_has_to_allow_anything_where_a_program_itself_refuses_to_start() -> None:
     report = reported("2026-12-22 10:00:01 FATAL two shelves are called north; refusing to start\n")
-    assert report.do.startswith("Fix the problem that the application reports")
+    assert report.do.startswith('Investigate this message: "two shelves')
 
 
 def test_a_release_that_hangs_is_one_cause_and_no_refusal_besides() -> None:

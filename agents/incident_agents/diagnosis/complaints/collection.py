@@ -9,20 +9,20 @@ from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis.analysers.custom.status_problems import find_status_problems
 from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.refutation.still_true import is_event_resolved
 from incident_agents.diagnosis.symptoms.log_highlights import is_shell_trace, is_uninformative, is_wrapper_error
 from incident_agents.diagnosis.symptoms.platform_failures import CONTAINER_ENDED
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import GROUP
 from incident_commander.api.statement import Citation
-from incident_commander.evidence import citing, fields, pods
+from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Note, reference, target_of
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.levels import level_of
 from incident_commander.evidence.logs.transcript import LineGroup
-from incident_commander.evidence.trim import AUTOSCALER_SILENCE, event_time
 from incident_commander.ports import Object
 
 _ERROR_KEYWORDS = (
@@ -160,15 +160,7 @@ def _collect_from_events(case: Case) -> Iterator[Complaint]:
         known_kind = kinds.kind_named(kind)
         obj = case.find(known_kind, namespace, name) if known_kind is not None else None
         message = clean_line(fields.text(event, "message"))[:_MAX_MESSAGE_LENGTH]
-        if CONTAINER_ENDED.search(message) or (
-            known_kind is kinds.POD and obj is not None and _is_resolved_startup_event(case, obj, event)
-        ):
-            continue
-        if (
-            known_kind is kinds.HORIZONTAL_POD_AUTOSCALER
-            and obj is not None
-            and _has_autoscaler_recovered(case, obj, event)
-        ):
+        if CONTAINER_ENDED.search(message) or is_event_resolved(case, event):
             continue
         count = fields.integer(event, "count") or fields.integer(event, "series", "count") or 1
         if obj is None:
@@ -179,29 +171,6 @@ def _collect_from_events(case: Case) -> Iterator[Complaint]:
                 _build_object_warning(case.topology.top(obj), message, Source.EVENT, citing.of_event(event)),
                 count=count,
             )
-
-
-def _is_resolved_startup_event(case: Case, pod: Object, event: Object) -> bool:
-    """Return True if the event predates the successful start of a ready pod that has never restarted."""
-    if fields.condition(pod, "Ready").get("status") != "True" or any(
-        container.restarts for container in pods.containers(pod)
-    ):
-        return False
-    start_times = [fields.parse_moment(event_time(started)) for started in case.events(pod, "Started")]
-    start_times += [
-        fields.moment(container.status, "state", "running", "startedAt") for container in pods.containers(pod)
-    ]
-    at = fields.parse_moment(event_time(event))
-    return at is not None and any(started is not None and started > at for started in start_times)
-
-
-def _has_autoscaler_recovered(case: Case, autoscaler: Object, event: Object) -> bool:
-    """Return True if the warning has not recurred and the autoscaler's conditions are healthy."""
-    fails = any(
-        fields.condition(autoscaler, name).get("status") == "False" for name in ("AbleToScale", "ScalingActive")
-    )
-    at = fields.parse_moment(event_time(event))
-    return not fails and at is not None and case.now - at > AUTOSCALER_SILENCE
 
 
 def _build_object_warning(obj: Object, message: str, source: Source, citation: Citation) -> Complaint:

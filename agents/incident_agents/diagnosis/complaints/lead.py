@@ -11,29 +11,16 @@ from incident_agents.diagnosis.complaints.collection import Complaint, Source, c
 from incident_agents.diagnosis.complaints.settings import find_mentioned_setting
 from incident_agents.diagnosis.complaints.signs import signs, weigh
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
-from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_commander.evidence.logs.gist import gist
 
-_ADVICE_BY_FEATURE = {
-    "outdated": "Renew or update the expired or outdated item in this message",
-    "taken": "Release the resource that is already in use, or limit it to one client",
-    "excess": "Raise the limit in this message, or reduce usage",
-    "mismatch": "Find out which value is wrong, back it up, and correct it",
-    "refusal": "Allow the rejected operation, or stop using it",
-    "absent": "Create the missing item, or correct its name",
-    "requirement": "Meet the requirement in this message",
-    "left": "Check why this is skipped or disabled",
-}
-"""Generic advice by message feature, the most specific first."""
+_FAILURE_FEATURES = frozenset(("outdated", "taken", "excess", "mismatch", "refusal", "absent", "requirement", "left"))
 _DUPLICATE_KEY = re.compile(
     r"duplicate key (?:value|error|row|in object)|duplicate entry .{1,200} for key|unique constraint .{0,80}"
     r"(?:failed|violated)",
     re.IGNORECASE,
 )
-_REFUSES_TO_RUN = re.compile(r"\brefus(?:es?|ing) to (?:start|run|boot|continue|proceed|load|serve)\b", re.IGNORECASE)
-"""The application itself refuses to run, so granting a permission would not help."""
 _SESSION_ERROR = re.compile(
     r"violates (?:foreign key|not-null|check) constraint|canceling (?:autovacuum task|statement due to user request)"
     r"|terminating connection due to idle|could not (?:receive data from|send data to) client"
@@ -89,14 +76,12 @@ def find_lead_for(case: Case, about: frozenset[str], least: float) -> Lead | Non
         for message in related
         if message.source is not Source.CONDITION or "symptom" not in signs(case, message)
     )
-    return _select_best(
-        case, [message for message in specific if signs(case, message) & _ADVICE_BY_FEATURE.keys()], least
-    )
+    return _select_best(case, [message for message in specific if signs(case, message) & _FAILURE_FEATURES], least)
 
 
 def _indicates_problem(signs: frozenset[str]) -> bool:
     """Return True if the message's wording or severity indicates a problem."""
-    return bool(signs & _ADVICE_BY_FEATURE.keys()) or not signs & {"calm", "in-note"}
+    return bool(signs & _FAILURE_FEATURES) or not signs & {"calm", "in-note"}
 
 
 def _is_routine_database_error(case: Case, complaint: Complaint) -> bool:
@@ -115,28 +100,17 @@ def _select_best(case: Case, complaints: Iterable[Complaint], min_score: float) 
 
 
 def suggest_remedy(case: Case, complaint: Complaint) -> str:
-    """Return the known error's remedy, or generic advice plus the setting that the message refers to."""
+    """Return the known error's remedy, or else a quotation and the setting that the message refers to."""
     if advice := advice_about(complaint.words):
         return advice["remedy"]
-    features = signs(case, complaint)
-    action = next((text for sign, text in _ADVICE_BY_FEATURE.items() if sign in features), "Investigate this message")
-    workload = case.by_ref.get(str(complaint.about))
+    workload, quoted = case.by_ref.get(str(complaint.about)), quote_message(complaint.words)
     if _DUPLICATE_KEY.search(complaint.words):
-        action = Remedy(
-            explanation="A client inserts a row that already exists.",
-            action="If this is unintended, check for the row first or use an upsert",
-        )
-    elif action == _ADVICE_BY_FEATURE["refusal"] and _REFUSES_TO_RUN.search(complaint.words):
-        action = "Fix the problem that the application reports"
-    elif "taken" in features and workload is not None and len(workload.living) > 1:
-        action = Remedy(
-            f"Scale {workload.short} to one replica, or give each replica its own resource ({len(workload.living)} "
-            "share one)",
-            target=workload.short,
-        )
+        return f"{quoted} If a client inserts the row twice by mistake, use an upsert."
     location = find_mentioned_setting(case, workload, complaint.words) if workload is not None else ""
-    if not location and "outdated" in features and workload is not None and workload.image:
-        location = f"image {workload.image}"
-    hint = f" Check {location}." if location else ""
-    quoted = f'{action}: "{gist(complaint.words, _MAX_QUOTE_LENGTH)}".'
-    return Remedy.of(action).with_text(f"{quoted}{hint}" if len(quoted) + len(hint) <= MAX_FACT_LENGTH else quoted)
+    with_location = f"{quoted} Check {location}."
+    return with_location if location and len(with_location) <= MAX_FACT_LENGTH else quoted
+
+
+def quote_message(message: str) -> str:
+    """Return the next step for a message whose wording alone does not justify a specific remedy."""
+    return f'Investigate this message: "{gist(message, _MAX_QUOTE_LENGTH)}".'

@@ -107,7 +107,7 @@ def _find_mention(finding: Finding, effects: Sequence[Finding]) -> Finding | Non
 
 def _find_prior_change(case: Case, finding: Finding) -> Reason | None:
     """Return the last change to a workload that exhausted a resource for no known reason."""
-    workloads = [case.by_ref[ref] for ref in sorted(finding.about) if ref in case.by_ref]
+    workloads = finding.list_workloads(case)
     is_explained = finding.facts.get("remedy") or finding.facts.get("recentRollout") == "true"
     if is_explained or not finding.cause.record.used_up or len(workloads) != 1:
         return None

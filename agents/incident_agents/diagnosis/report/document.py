@@ -12,6 +12,7 @@ from incident_agents.diagnosis.report.cited_series import CitedSeries
 from incident_agents.diagnosis.report.report import Report, Root
 from incident_agents.diagnosis.report.ruled_out import Examined
 from incident_agents.diagnosis.verdict import Verdict
+from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.meta import Model, Percent, Timestamp
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis, RuleMatch
 from incident_commander.evidence.series import sparkline
@@ -79,6 +80,8 @@ class Cause(_Part):
     """Parameters that runbooks can refer to."""
     analyser: str = ""
     """The analyser that found the cause."""
+    checks: list[HypothesisCheck] = []
+    """The checks that the cause passed or failed. A check that the evidence cannot decide is omitted."""
 
 
 class Effect(_Part):

@@ -7,12 +7,13 @@ import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from incident_agents.diagnosis.complaints.lead import quote_message
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.instruction import Instruction
 from incident_commander.api.incident import Incident
-from incident_commander.api.statement import Hypothesis
+from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.planning.template import ROLLBACK_ADVICE, can_recommend_rollback, expand, references, values_of
 
@@ -33,7 +34,7 @@ class NextStep:
 
 
 def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextStep | None:
-    """Return the first advice template that the facts can fill, or None.
+    """Return the first advice template that the facts can fill, else a quotation of the error, or None.
 
     Pass the ``finding`` behind the hypothesis, if available, to include the typed advice.
     """
@@ -50,7 +51,8 @@ def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextSte
             return NextStep(advice, expand(template.command, quoted), remedy)
         except Refusal:
             continue
-    return None
+    messages = (c.value for c in hypothesis.evidence if c.kind in (CitationKind.EVENT, CitationKind.LOG))
+    return next((NextStep(quote_message(message), remedy=Remedy("")) for message in messages), None)
 
 
 def _build_remedy(finding: Finding, template: str, text: str) -> Remedy:
@@ -89,8 +91,6 @@ def _iter_templates(hypothesis: Hypothesis) -> Iterator[str]:
     advice = message.text.partition(". ")[2]
     yield Instruction(advice, message.command)
     yield Instruction(advice, message.command.replace(" -c ${facts.container}", ""))  # the first is the default
-    if hypothesis.evidence:
-        yield f"{advice}."  # pasted text may not name the object that the command needs
 
 
 def _describe_near_match(hypothesis: Hypothesis) -> dict[str, str]:

@@ -7,6 +7,7 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.coverage import describe_unread_target_pods, describe_unread_workloads
+from incident_agents.diagnosis.symptoms.impact import find_inspected_workloads
 from incident_agents.diagnosis.symptoms.old_jobs import has_job_failed, has_successful_successor, is_obsolete_job
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -49,6 +50,7 @@ def _assess_all(case: Case) -> WorkloadHealth | None:
     namespace = case.evidence.namespace
     workloads = [w for w in case.workloads if namespace is None or w.namespace == namespace]
     workloads = [w for w in workloads if not any(map(pods.is_overprovisioning_placeholder, w.living))]
+    workloads.sort(key=lambda w: w.ref not in find_inspected_workloads(case))
     states = [_assess(case, w.target, w) for w in workloads if not _is_leftover(case, w.object)]
     assessed = [state for state in states if state.healthy is not None]
     starting = [state for state in states if state.reason == _STARTING and state.healthy is None]

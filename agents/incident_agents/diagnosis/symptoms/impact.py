@@ -34,3 +34,16 @@ def unready_since(case: Case, workload: Workload) -> datetime | None:
         fields.moment(condition, "lastTransitionTime") for condition in conditions if condition.get("status") == "False"
     )
     return min((at for at in times if at is not None), default=None)
+
+
+@cached_per_case
+def find_inspected_workloads(case: Case) -> frozenset[str]:
+    """Return the unhealthy workloads of a paste that the user described or read the logs or events of."""
+    return frozenset(
+        w.ref
+        for w, pod in (case.sick if case.evidence.pasted else ())
+        if w.image
+        or fields.items(w.object, "spec", "template", "spec", "containers")
+        or any(case.logs(pod))
+        or case.events(pod)
+    )

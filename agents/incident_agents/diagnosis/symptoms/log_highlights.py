@@ -20,8 +20,8 @@ from incident_commander.ports import Object
 
 _ERROR_WORDING = re.compile(
     r"\b(?:fail(?:ed|ure)?|refused|denied|missing|not found|no such|invalid|refusing|unable|cannot|could not|unknown"
-    r"|abort(?:ed|ing)?|already (?:running|in use|locked|started)"
-    r"|not (?:defined|supported|recogni[sz]ed|permitted)|unrecogni[sz]ed|syntax error|segmentation fault|core dumped)\b",
+    r"|abort(?:ed|ing)?|already (?:running|in use|locked|started)|syntax error"
+    r"|not (?:defined|supported|recogni[sz]ed|permitted)|unrecogni[sz]ed|segmentation fault|core dumped)\b",
     re.IGNORECASE,
 )
 """Error wording, for lines without a log level."""

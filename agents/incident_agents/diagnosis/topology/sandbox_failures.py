@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from incident_agents.diagnosis.symptoms.known_errors import match_product_error
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
 from incident_commander.evidence.logs.gist import gist
@@ -68,7 +70,8 @@ def sandbox_failure(said: str, node: str) -> Failure | None:
     summary, remedy = (text.format_map(values) for text in (failure.words, failure.remedy))
     if not node:  # a pasted Event may not name the node
         summary, remedy = (
-            text.replace("node  ", "its node ").replace("node ,", "its node,") for text in (summary, remedy)
+            re.sub(r"node (?=[ ,.]|$)", "its node", text).removesuffix(" --field-selector spec.nodeName=")
+            for text in (summary, remedy)
         )
     if signature is not None:
         summary, remedy = f"{summary}{signature.meaning}", signature.advice["remedy"]

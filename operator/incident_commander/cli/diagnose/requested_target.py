@@ -28,7 +28,7 @@ _MAX_LISTED_NAMES = 12
 """The maximum number of names in an error message."""
 _MAX_CITATIONS = 3
 _PLACEHOLDER_NAME = re.compile(
-    r"(?P<whose>(?:container|pod|node|HPA|Deployment|Resource) )?(?P<pod>(?:Pod/)?(?:[\w.-]+/)?)"
+    r"(?P<whose>(?:container|claim|pod|node|HPA|Deployment|Resource) )?(?P<pod>(?:Pod/)?(?:[\w.-]+/)?)"
     rf"\b{UNNAMED}(?:/{UNNAMED})?"
 )
 

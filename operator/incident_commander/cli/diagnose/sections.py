@@ -64,6 +64,8 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
     yield "Where to look", _format_citations(report.clues)
     title = "Less likely" if report.roots else "Possible causes"
     yield title, (Line(f"{name(hypothesis)}: {hypothesis.summary}") for hypothesis in report.suspicions)
+    checked = (*(root.cause for root in report.roots[:_MAX_CAUSES]), *report.suspicions)
+    yield "Checks", (Line(f"{name(h)}: {check}: {check.message}") for h in checked for check in h.checks or ())
     yield "Metrics (^ marks the change)", _plot_series(report)
     if len(report.order.groups) > 1:
         moved = zip(report.order.began, report.order.groups, strict=True)

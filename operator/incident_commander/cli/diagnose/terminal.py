@@ -22,6 +22,7 @@ from incident_commander.cli.render.text import moment, safe, styled
 from incident_commander.evidence.changes import Change
 from incident_commander.evidence.gaps import CAPTURE_PREFIX, format_names, shorten_gap
 from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.structured import truncate_middle
 from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.citations import describe_source
 
@@ -97,7 +98,9 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
     summary, effects = first.cause.summary, consequences(first.effects)
     if not wide:
         summary, effects = _strip_namespace(summary, report), _strip_namespace(effects, report)
-    yield Text.assemble(styled(summary, limit=limit), f" ({first.cause.confidence}% confidence)")
+    yield Text.assemble(
+        styled(truncate_middle(summary, limit), limit=limit), f" ({first.cause.confidence}% confidence)"
+    )
     if log_line := find_log_quote(first.cause):
         yield Text.assemble(("Log: ", "bold"), styled(log_line, limit=2 * _MAX_VALUE_LENGTH))
     if effects:
@@ -169,6 +172,7 @@ def _render_other_causes(report: Report) -> Iterator[RenderableType]:
     for other in others[:_MAX_LISTED]:
         text = styled(_strip_namespace(f"{name(other)}: {other.summary}", report), limit=_MAX_VALUE_LENGTH)
         yield Text.assemble((f"{label}: ", "bold yellow"), text)
+        yield from (styled(f"  {check}: {check.message}", "dim") for check in other.checks or () if not check.passed)
 
 
 def _render_footer(report: Report) -> Iterator[RenderableType]:
@@ -196,7 +200,9 @@ def _render_footer(report: Report) -> Iterator[RenderableType]:
         if sources
         else ""
     )
-    yield styled(f"-o wide shows details.{caveat}", "dim")
+    passed = [check.name for root in report.roots[:1] for check in root.cause.checks or () if check.passed]
+    tally = f" Passed {len(passed)} of 4 checks." if passed else ""
+    yield styled(f"-o wide shows details.{tally}{caveat}", "dim")
 
 
 def _parse_gap(gap: str) -> Iterator[tuple[str, str]]:

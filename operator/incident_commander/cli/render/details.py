@@ -95,6 +95,8 @@ def _render_evidence(incident: Incident) -> Iterator[RenderableType]:
         yield _build_table(
             [(f"{hypothesis.confidence:3d}%", _join_parts(f"{hypothesis.cause}{at}", hypothesis.summary))]
         )
+        checks = (check for check in hypothesis.checks or () if rank == 0 or not check.passed)
+        yield from (_build_table([("    ", f"{check}: {check.message}")]) for check in checks)
         if rank == 0:
             yield from (
                 _build_table([("   -", f"{describe_source(citation)}: {citation.value}")])

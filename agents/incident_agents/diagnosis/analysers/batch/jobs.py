@@ -38,6 +38,7 @@ _NEAR_DEADLINE_RATIO = 0.7
 """An earlier run that used this fraction of the deadline suggests that the deadline is too short."""
 _SIDECAR_GRACE_PERIOD = timedelta(minutes=5)
 """Long enough for a sidecar to exit after being asked to."""
+_NO_REASON = "no reason given"
 _OLD_FAILURE_CONFIDENCE = 40
 """The confidence for an old failure without an alert. Failed Jobs remain until they are deleted."""
 _MAX_QUOTE_LENGTH = 200
@@ -317,6 +318,7 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
     exit_message, advice = _explain_exit(case, job)
     if interrupted is None and (impact := aftermath(case, job)) is not None:
         exit_message, evidence, advice = exit_message + impact.words, [*evidence, impact.cited], impact.advice | advice
+    detail = exit_message if exit_message and failure == _NO_REASON else f": {failure}{exit_message}"
     return build_object_finding(
         Cause.JOB_FAILED,
         job,
@@ -325,7 +327,7 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
         else 78
         if has_job_failed(job) or interrupted is not None
         else 58,
-        summary=f"Job {fields.name(job)} {'failed' if has_job_failed(job) else 'is failing'}: {failure}{exit_message}",
+        summary=f"Job {fields.name(job)} {'failed' if has_job_failed(job) else 'is failing'}{detail}",
         evidence=evidence,
         facts=advice | facts,
         about=[*case.topology.pods_of(job), *find_managers_and_services(case, job)],
@@ -402,4 +404,4 @@ def _describe_failure(case: Case, job: Object) -> tuple[str, list[Citation]]:
         evidence += [citing.of_object(pod, f"{path}.exitCode") for _, path, _ in _iter_failed_containers(pod)]
         evidence += quote(case, pod)
     evidence += [citing.of_event(e) for e in events]
-    return description or "no reason given", evidence[:9]
+    return description or _NO_REASON, evidence[:9]

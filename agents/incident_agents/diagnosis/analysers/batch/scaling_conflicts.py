@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.symptoms.scalings import scalings
 from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
 from incident_commander.api import kinds
@@ -121,7 +120,8 @@ def _find_vpa_conflicts(case: Case, by_target: Mapping[str, Sequence[Object]]) -
                 yield build_object_finding(
                     Cause.HPA_CANNOT_SCALE,
                     vpa,
-                    confidence=74 if find_affected_workloads(case, workload) else 44,
+                    confidence=74,
+                    needs_impact=True,
                     summary=(
                         f"VerticalPodAutoscaler {name} and HPA {fields.name(hpa)} both scale {ref} on "
                         f"{resource_names}: each reacts to the other's changes"

@@ -10,8 +10,6 @@ from typing import Any
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
-from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import movements
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.presumed_callers import find_callers_by_log
 from incident_agents.diagnosis.topology.calls import calls, transitive_callers
@@ -30,7 +28,6 @@ QUESTION = Question(
     causes={Cause.HPA_AT_MAXIMUM},
     needs=Needs(kinds=(kinds.HORIZONTAL_POD_AUTOSCALER,)),
 )
-_MIN_RISE_FACTOR = 1.3
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -120,8 +117,6 @@ def _build_finding(case: Case, hpa: Object, max_replicas: int, current: int) -> 
     ready = sum(pods.ready(p) for p in members)
     if members and ready < len(members) / 2:
         confidence -= 30  # unready replicas, not load, are driving the metrics
-    if scaled is not None and case.evidence.target is None and _has_normal_load_or_latency(case, reference(scaled)):
-        confidence = min(confidence, 44)
     condition_index = next(
         n for n, c in enumerate(fields.items(hpa, "status", "conditions")) if c.get("type") == "ScalingLimited"
     )
@@ -164,22 +159,6 @@ def _owner_advice(hpa: Object, max_replicas: int) -> dict[str, str]:
         ),
         "avoid": f"editing the HPA: {owner.kind} {owner.name} reverts the change",
     }
-
-
-def _has_normal_load_or_latency(case: Case, scaled: str) -> bool:
-    """Return True if the scaled workload's load or latency has not increased.
-
-    Some HPAs are permanently at their maximum, and higher latency at constant load is not caused by too few replicas.
-    """
-    return any(
-        metrics and all(m.rose < _MIN_RISE_FACTOR and not m.alerted for m in metrics)
-        for measures in (_LOAD_MEASURES, _IMPACT_MEASURES)
-        for metrics in [[m for m in movements(case) if m.subject == scaled and m.measure in measures]]
-    )
-
-
-_LOAD_MEASURES = (Measure.CPU, Measure.REQUESTS)
-_IMPACT_MEASURES = (Measure.LATENCY,)
 
 
 def _max_usage_ratio(hpa: Object) -> Decimal | None:

@@ -34,8 +34,6 @@ _NEAR_LIMIT_RATIO = 0.8
 """Fraction of the CPU limit below which usage, averaged over minutes, does not indicate throttling."""
 _BENIGN_CONFIDENCE = 46
 _CPU_LIMIT_PATH = ("resources", "limits", "cpu")
-_RETRY_CONFIDENCE = 46
-"""Confidence cap when all callers are slow at an unchanged request rate, so the surge is probably retries."""
 _MAX_LISTED_NAMES = 5
 _HIGH_THROTTLED_RATIO = 0.25
 """The threshold of the Kubernetes mixin's CPUThrottlingHigh alert."""
@@ -139,13 +137,6 @@ def _check_surges(
         )
     confidence = 72 + (8 if request_rate.rose >= _MIN_RISE_FACTOR else 0)
     confidence += 6 if any(m.subject == workload.ref for m in overload) else 0
-    slow_refs = {
-        ref
-        for ref, moves in by_subject.items()
-        if any(m.measure is Measure.LATENCY and _has_latency_risen(m) for m in moves)
-    }
-    if surge.asking and surge.asking <= slow_refs:
-        confidence = min(confidence, _RETRY_CONFIDENCE)
     yield build_workload_finding(
         Cause.TRAFFIC_SURGE,
         workload,

@@ -43,6 +43,7 @@ QUESTION = Question(
 )
 
 _MIN_ERRORS = 3
+_RESOLVER_FAILURE = re.compile(r":53: (?:i/o timeout|read: connection refused|server misbehaving)")
 
 
 @dataclass
@@ -90,6 +91,10 @@ def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
         address = error.address
         affects_all_names = _is_cluster_dns_down(case) and not is_ip(address.host)
         service = case.service_at(address, workload.namespace)
+        # An unresponsive resolver also fails names of Services that were not collected.
+        affects_all_names |= (
+            address.host.split(".")[2:3] == ["svc"] and _RESOLVER_FAILURE.search(error.line) is not None
+        )
         if error.of_name and (
             affects_all_names or (service is not None and not _is_empty_headless_service(case, workload, service))
         ):
@@ -152,7 +157,9 @@ def _report_workload_failure(case: Case, failures: _LookupFailures, *, alone: bo
             if has_newline
             else _advise_cluster_dns(workload, pod)
             if custom_resolver
-            else "",
+            else ""
+            if workload.recent_rollout
+            else "Compare the pod's resolver (/etc/resolv.conf) and its access to port 53 with a healthy pod's.",
         },
         depends_on=[dns.ref] if not custom_resolver and (dns := cluster_dns(case)) is not None else [],
     )
@@ -182,7 +189,7 @@ def _report_missing_record(case: Case, failures: _LookupFailures) -> Finding | N
 
 
 def _describe_services(count: int) -> str:
-    return "which is an existing Service" if count == 1 else "which are existing Services"
+    return "which is a Service name" if count == 1 else "which are Service names"
 
 
 def _describe_custom_resolver(case: Case, pod: Object) -> tuple[str, list[Citation]]:

@@ -232,7 +232,7 @@ def _find_mismatch(
             ports = ", ".join(str(n) for n in exposed[:4])
             return 82, f", but that Service exposes {ports}", ports
         return None
-    if expected:
+    if expected and expected[0] not in conventions.reached:
         return 84, f", which does not exist; its name and path suggest Service {expected[0]}", expected[0]
     if any(w.name == host for w in case.workloads):
         return None  # the name is correct, but its Service is missing

@@ -22,7 +22,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.ports import Object
 
-_REFUSED_CONFIDENCE, _IMPACT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 74, 44
+_REFUSED_CONFIDENCE, _IMPACT_CONFIDENCE = 92, 74
 
 
 def find_overbroad_selectors(case: Case) -> Iterator[Finding]:
@@ -145,7 +145,8 @@ def _build_finding(
     return build_object_finding(
         Cause.SERVICE_WRONG_PORT,
         service,
-        confidence=_REFUSED_CONFIDENCE if refused else _IMPACT_CONFIDENCE if affected else _NO_IMPACT_CONFIDENCE,
+        confidence=_REFUSED_CONFIDENCE if refused else _IMPACT_CONFIDENCE,
+        needs_impact=not refused,
         summary=(
             f"Service {name} also selects the pods of {others}, which do not listen on port {target}: requests to "
             f"them fail, while requests to {serving.ref} succeed"

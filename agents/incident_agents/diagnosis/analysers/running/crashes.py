@@ -56,8 +56,6 @@ _START_REASONS = frozenset({"StartError", "ContainerCannotRun", "RunContainerErr
 _TERMINATION_EXIT_CODES = (0, 1, 2, 137, 143)
 """Typical exit codes after SIGTERM or SIGKILL."""
 _SIGKILL_EXIT_CODE = 137
-_MIN_FLAPPING_RESTARTS = 5
-"""This many restarts indicate a problem even if the container becomes ready between them."""
 _KNOWN_ERROR_BONUS = 16
 """Added to the confidence when the final log lines match a known error."""
 _CLEAN_EXIT_ADVICE = Remedy(
@@ -101,11 +99,7 @@ def _check_containers(case: Case) -> Iterator[Finding]:
     )
     crashed = ((workload, crash) for workload, crash in candidates if crash is not None)
     for group in group_by(crashed, lambda pair: (pair[0].ref, pair[1].container.name)).values():
-        crashes = [crash for _, crash in group]
-        finding = _build_finding(case, group[0][0], crashes)
-        if all(case.recovered(c.container) and c.container.restarts < _MIN_FLAPPING_RESTARTS for c in crashes):
-            finding = replace(finding, confidence=min(finding.confidence, 40))
-        yield finding
+        yield _build_finding(case, group[0][0], [crash for _, crash in group])
 
 
 def _detect_crash(case: Case, workload: Workload, pod: Object, container: pods.Container) -> _Crash | None:

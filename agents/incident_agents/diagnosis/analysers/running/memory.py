@@ -87,7 +87,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         cardinality_findings = list(find_cardinality_source(case, usage.workload)) if replays_wal else []
         yield from cardinality_findings
         if usage.killed and _has_no_limit(usage) and not any(_is_leaking(trend, None) for trend in usage.trends):
-            yield _build_node_oom_finding(case, usage)
+            yield _build_node_oom_finding(usage)
             continue
         for verdict in _classify_oom_kill(usage) if usage.killed else _classify_near_limit(usage):
             finding = _add_explanation(case, usage, _build_finding(usage, verdict, peak))
@@ -96,11 +96,10 @@ def analyse(case: Case) -> Iterator[Finding]:
                 and not case.unwell(usage.pod)
                 and not _has_memory_alert(case)
             )
-            recovered = usage.killed and verdict.trend is None and _has_recovered(case, usage)
             finding = replace(
                 finding, depends_on=finding.depends_on.union(*(source.about for source in cardinality_findings))
             )
-            yield replace(finding, confidence=min(finding.confidence, 44)) if likely_cache or recovered else finding
+            yield replace(finding, confidence=min(finding.confidence, 44)) if likely_cache else finding
 
 
 def _has_no_limit(usage: _MemoryUsage) -> bool:
@@ -109,7 +108,7 @@ def _has_no_limit(usage: _MemoryUsage) -> bool:
     return bool(image) and usage.limit is None and not fields.text(usage.pod, "spec", "resources", "limits", "memory")
 
 
-def _build_node_oom_finding(case: Case, usage: _MemoryUsage) -> Finding:
+def _build_node_oom_finding(usage: _MemoryUsage) -> Finding:
     """Build a finding for a container without a limit that was killed when its node ran out of memory.
 
     https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/#node-out-of-memory-behavior
@@ -121,7 +120,7 @@ def _build_node_oom_finding(case: Case, usage: _MemoryUsage) -> Finding:
         usage.workload,
         [usage.pod],
         name,
-        confidence=44 if _has_recovered(case, usage) else 76,
+        confidence=76,
         summary=f"container {name} has no memory limit, and was killed (OOMKilled) because {node} ran out of memory",
         evidence=[citing.of_object(usage.pod, path) for path in cited_paths],
         facts={
@@ -364,8 +363,3 @@ def _round_up_to_mib(size: Decimal) -> int:
 
 def _format_mib(value: float) -> str:
     return f"{math.ceil(value / _MIB)}Mi"
-
-
-def _has_recovered(case: Case, usage: _MemoryUsage) -> bool:
-    """Return True if the container is healthy again after at most two restarts."""
-    return case.recovered(usage.container) and usage.container.restarts < 3

@@ -72,8 +72,8 @@ _PROVISIONER_ERRORS = (
         "StorageFull",
         "",
         Remedy(
-            explanation="The backend of StorageClass {class} is full.",
-            action="Free space, add disks, or request a smaller volume.",
+            explanation="The backend of StorageClass {class} is full or has reached a quota.",
+            action="Free space, add disks, raise the quota, or request a smaller volume.",
         ),
     ),
     Failure(

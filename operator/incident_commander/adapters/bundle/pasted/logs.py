@@ -108,8 +108,9 @@ def _select_pod(command: Command, pods: Sequence[Object], services: Sequence[Obj
 
 
 def _prefer_unready(pods: Sequence[Object]) -> Sequence[Object]:
-    """Return the unready pods, or all pods if all are ready."""
-    return [pod for pod in pods if fields.condition(pod, "Ready").get("status") != "True"] or pods
+    """Return the unready pods that have not completed, or all pods if there are none."""
+    active = (pod for pod in pods if fields.text(pod, "status", "phase") != "Succeeded")
+    return [pod for pod in active if fields.condition(pod, "Ready").get("status") != "True"] or pods
 
 
 def _find_pod_name(lines: Sequence[str]) -> str:

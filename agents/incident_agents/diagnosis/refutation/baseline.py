@@ -1,0 +1,87 @@
+"""Check that a finding is what sets the failing workload apart from healthy peers and from its own past."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding, Outcome
+from incident_agents.diagnosis.metrics.measures import Measure
+from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.topology.calls import calls, transitive_callees
+from incident_commander.api.causes import Cause
+from incident_commander.api.statement import CitationKind
+from incident_commander.evidence.addresses import CONNECTION_FAILURES
+
+_CONNECTIVITY_CAUSES = (Cause.DNS_RESOLUTION_FAILURE, Cause.NETWORK_POLICY_BLOCKS)
+_PROXIES = ("/istio-proxy", "/linkerd-proxy", "/envoy")
+_MIN_RISE_FACTOR, _MIN_SLOWDOWN_FACTOR, _MIN_SLOWDOWN_MILLISECONDS = 1.3, 2.0, 5.0
+
+
+def check_baseline(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Outcome:
+    """Fail a finding if the difference lies elsewhere, and pass one that marks a change or an outlier."""
+    facts, workloads = finding.facts, finding.list_workloads(case)
+    if finding.cause is Cause.APPLICATION_ERROR and (rival := _find_connectivity_cause(finding, rivals)):
+        return False, f"the logged error follows from {rival.cause} in the same workload"
+    if finding.cause is Cause.TRAFFIC_SURGE and "client" not in facts and (objection := _refute_surge(case, finding)):
+        return False, objection
+    if finding.cause is Cause.HPA_AT_MAXIMUM and case.evidence.target is None and len(workloads) == 1:
+        ref = workloads[0].ref
+        if _is_flat(case, ref, Measure.CPU, Measure.REQUESTS) or _is_flat(case, ref, Measure.LATENCY):
+            return False, "the workload's load or latency is the same as before"
+    if finding.cause is Cause.DNS_RESOLUTION_FAILURE:
+        failing = {ref for ref, errors in case.complaints.items() if any(error.of_name for error in errors)}
+        if failing == {str(finding.object)} and any(
+            any(case.listen_to(w)) for w in case.workloads if w.ref not in failing
+        ):
+            return True, "no other workload logs failed lookups"
+    if facts.get("recentRollout") == "true" and "servedRevision" in facts:
+        return True, "an earlier revision was healthy"
+    if "changedConfigMap" in facts:
+        return True, "the configuration changed shortly before the failure"
+    return (True, "the metric differs from its earlier level") if "baseline" in facts else None
+
+
+def _find_connectivity_cause(finding: Finding, rivals: Sequence[Finding]) -> Finding | None:
+    """Return the workload's own connectivity fault, if the finding only quotes failed connections or a mesh proxy."""
+    lines = [citation for citation in finding.evidence if citation.kind is CitationKind.LOG]
+    if not lines or not all(line.ref.endswith(_PROXIES) or CONNECTION_FAILURES.search(line.value) for line in lines):
+        return None
+    causes = (r for r in rivals if r.cause in _CONNECTIVITY_CAUSES and r.confidence >= CONFIDENCE_THRESHOLD)
+    return next((cause for cause in causes if str(finding.object) in cause.about), None)
+
+
+def _refute_surge(case: Case, finding: Finding) -> str:
+    """Return the reason why more requests do not explain the latency, or an empty string."""
+    latencies = sorted((m for m in movements(case) if m.measure is Measure.LATENCY), key=lambda m: m.by)
+    delays = {
+        m.subject: m.by
+        for m in latencies
+        if m.alerted or (m.rose >= _MIN_SLOWDOWN_FACTOR and m.by >= _MIN_SLOWDOWN_MILLISECONDS)
+    }
+    callers = {
+        ref for ref in finding.depends_on if str(finding.object) in calls(case).get(ref, ())
+    } or finding.depends_on
+    if callers and callers <= delays.keys():
+        return "the callers are slow at their usual request rate, so the extra requests are probably retries"
+    # A delay originates where no dependency accounts for at least half of it.
+    origins = (
+        ref
+        for ref in delays
+        if ref in case.by_ref
+        and not any(2 * delays.get(callee, -1) >= delays[ref] for callee in transitive_callees(calls(case), ref))
+    )
+    origin = max(origins, key=lambda ref: delays[ref], default=None)
+    if origin is not None and (
+        _is_flat(case, origin, Measure.REQUESTS)
+        or finding.about.isdisjoint({origin, *transitive_callees(calls(case), origin)})
+    ):
+        return "the largest delay starts in a workload that the extra requests do not reach"
+    return ""
+
+
+def _is_flat(case: Case, ref: str, *measures: Measure) -> bool:
+    """Return True if the workload has metrics of these kinds and none has risen."""
+    metrics = [m for m in movements(case) if m.subject == ref and m.measure in measures]
+    return bool(metrics) and all(m.rose < _MIN_RISE_FACTOR and not m.alerted for m in metrics)

@@ -1,0 +1,111 @@
+"""Check that a finding describes the present: nothing was created, succeeded or recovered since its evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+
+from incident_agents.diagnosis.analysers.admission.pod_refusals import has_uncreated_pods
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.finding import Finding, Outcome
+from incident_agents.diagnosis.symptoms.impact import is_affected
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.evidence import Evidence, reference
+from incident_commander.evidence.logs.transcript import RECENCY_RECENT
+from incident_commander.evidence.trim import AUTOSCALER_SILENCE, event_time
+from incident_commander.ports import Object
+
+_REQUIRED_KINDS = {"secret": kinds.SECRET, "configMap": kinds.CONFIG_MAP, "serviceAccount": kinds.SERVICE_ACCOUNT}
+_SUCCESS_REASONS = {
+    "FailedCreate": ("SuccessfulCreate",),
+    "FailedScheduling": ("Scheduled",),
+    "FailedAttachVolume": ("SuccessfulAttachVolume", "Started"),
+    "FailedMount": ("Pulling", "Pulled", "Started"),
+    "FailedCreatePodSandBox": ("Pulling", "Pulled", "Started"),
+    "ProvisioningFailed": ("ProvisioningSucceeded",),
+}
+"""For each failure Event, the later Events which show that the operation succeeded."""
+_MAX_BRIEF_COUNT, _MIN_SILENCE = 3, timedelta(minutes=15)
+"""Probes and conflicting writes are retried within seconds, so a few failures followed by silence have ended."""
+_MIN_FLAPPING_RESTARTS, _MIN_FLAPPING_OOM_KILLS = 5, 3
+
+
+def check_still_true(case: Case, finding: Finding, _: Sequence[Finding]) -> Outcome:
+    """Fail a finding whose evidence is out of date, and pass one that is observed now."""
+    is_absence = finding.cause in (Cause.CONFIG_MISSING, Cause.SERVICE_ACCOUNT_MISSING)
+    if is_absence and finding.object and exists_now(case.evidence, finding.object.namespace, finding.facts):
+        return False, "the missing object exists now"
+    if _have_containers_recovered(case, finding):
+        return False, "the containers have been ready since their last restart"
+    workloads = finding.list_workloads(case)
+    cited = [c for c in finding.evidence if c.kind is not CitationKind.OBJECT or c.path.startswith("status.conditions")]
+    is_blocked = any(w.kind != "Job" and has_uncreated_pods(w) for w in workloads)
+    if cited and not is_blocked and all(_cites_resolved_event(case, citation) for citation in cited):
+        return False, "the operation has since succeeded or stopped failing"
+    if any(is_affected(case, workload) for workload in workloads):
+        return True, "an affected workload is unhealthy or alerting now"
+    is_recent = finding.cause is Cause.TARGET_GONE or any(_is_recent(case, c) for c in finding.evidence)
+    return (True, "the evidence is recent") if is_recent else None
+
+
+def exists_now(evidence: Evidence, namespace: str | None, facts: Mapping[str, str]) -> bool:
+    """Return True if the Secret, ConfigMap, key or ServiceAccount that the facts name is in the evidence."""
+    objects = (evidence.find(kind, namespace, facts[fact]) for fact, kind in _REQUIRED_KINDS.items() if fact in facts)
+    key = facts.get("key", "")
+    return any(key in {"", *fields.mapping(obj, "data"), *fields.mapping(obj, "binaryData")} for obj in objects if obj)
+
+
+def is_event_resolved(case: Case, event: Object) -> bool:
+    """Return True if the operation that a Warning event reports has since succeeded or stopped failing."""
+    involved, reason, at = fields.mapping(event, "involvedObject"), fields.text(event, "reason"), _get_time(case, event)
+    siblings = case.events({"kind": involved.get("kind"), "metadata": involved})
+    if any(e.get("reason") in _SUCCESS_REASONS.get(reason, ()) and _get_time(case, e) > at for e in siblings):
+        return True
+    kind = kinds.kind_named(fields.text(involved, "kind"))
+    obj = case.find(kind, fields.text(involved, "namespace"), fields.text(involved, "name")) if kind else None
+    if obj is not None and kind is kinds.HORIZONTAL_POD_AUTOSCALER:
+        statuses = [fields.condition(obj, name).get("status") for name in ("AbleToScale", "ScalingActive")]
+        return "False" not in statuses and case.now - at > AUTOSCALER_SILENCE
+    if obj is not None and kind is kinds.POD:
+        starts = [fields.moment(c.status, "state", "running", "startedAt") for c in pods.containers(obj)]
+        starts += [_get_time(case, e) for e in siblings if e.get("reason") == "Started"]
+        if fields.created(obj) or any(starts):  # otherwise the pod's state was only inferred from this event
+            is_stable = pods.ready(obj) and not any(c.restarts for c in pods.containers(obj))
+            return is_stable and any(start is not None and start > at for start in starts)
+    is_retried = reason == "Unhealthy" or "the object has been modified" in fields.text(event, "message")
+    latest = case.once("latest event", lambda: max(_get_time(case, e) for e in case.evidence.of(kinds.EVENT)))
+    count = fields.integer(event, "count") or fields.integer(event, "series", "count") or 1
+    return is_retried and count <= _MAX_BRIEF_COUNT and max(latest, case.now) - at > _MIN_SILENCE
+
+
+def _get_time(case: Case, event: Object) -> datetime:
+    return fields.parse_moment(event_time(event)) or case.now
+
+
+def _cites_resolved_event(case: Case, citation: Citation) -> bool:
+    events = case.events(citation.ref, citation.path) if citation.kind is CitationKind.EVENT else []
+    return bool(events) and events[0].get("type") == "Warning" and is_event_resolved(case, events[0])
+
+
+def _have_containers_recovered(case: Case, finding: Finding) -> bool:
+    """Return True if the finding rests on past exits of containers that are stable now."""
+    if finding.cause is Cause.MEMORY_LEAK or not any(".lastState." in c.path for c in finding.evidence):
+        return False
+    refs = finding.about | {citation.ref for citation in finding.evidence}
+    members = (pod for w in finding.list_workloads(case) for pod in w.living if reference(pod) in refs)
+    containers = [c for pod in members for c in pods.containers(pod) if finding.facts.get("container") == c.name]
+    is_oom = any(citation.value == "OOMKilled" for citation in finding.evidence)
+    limit = _MIN_FLAPPING_OOM_KILLS if is_oom else _MIN_FLAPPING_RESTARTS
+    return bool(containers) and all(case.recovered(c) and c.restarts < limit for c in containers)
+
+
+def _is_recent(case: Case, citation: Citation) -> bool:
+    """Return False for a log line from the older half of its log. Analysers read only recent data of other kinds."""
+    if citation.kind is not CitationKind.LOG:
+        return True
+    logs = (log for log in case.evidence.logs if citation.ref.startswith(f"Pod/{log.namespace}/{log.pod}/"))
+    places = ((log, n) for log in logs for n, line in enumerate(log.lines) if citation.value[:60] in line)
+    return any(case.listen(log).recency(n) >= RECENCY_RECENT for log, n in places)

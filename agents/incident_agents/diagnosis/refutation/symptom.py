@@ -1,0 +1,92 @@
+"""Check that a finding explains an observed failure. A setting without a matching symptom is only a remark."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from datetime import timedelta
+
+from incident_agents.diagnosis.case import Case, cached_per_case
+from incident_agents.diagnosis.finding import Finding, Outcome
+from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
+from incident_agents.diagnosis.symptoms.impact import find_affected_workloads, find_inspected_workloads
+from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.routes import read_route_entries
+from incident_commander.api.causes import Cause
+from incident_commander.api.statement import CitationKind
+from incident_commander.evidence import fields
+from incident_commander.evidence.addresses import parse_config_addresses
+from incident_commander.evidence.listing import SYSTEM
+
+_FAILURE_MARKERS = ("404", "500", "502", "503", "504", "no mapping", "error")
+_FAILURE = re.compile(r"(?<![\w.,:/-])(?:404|50[0234])(?![\w.])|no mapping|\berror\b")
+_ROUTE_PATH = re.compile(r"(?<![\w/:])(?:/[\w-]+)+")
+_MIN_BYSTANDER_AGE = timedelta(days=1)
+
+
+def check_symptom(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Outcome:
+    """Pass a finding that an observed failure supports, and fail one that the failures do not involve."""
+    workloads = finding.list_workloads(case)
+    if _is_bystander(case, finding, rivals):
+        return False, "the input is about another workload, which does not depend on this one"
+    if finding.needs_impact and not any(find_affected_workloads(case, workload) for workload in workloads):
+        return False, "no workload that depends on this setting is failing"
+    if any(c.kind is not CitationKind.OBJECT or c.path.startswith("status") for c in finding.evidence):
+        return True, "a status, event, log or metric shows the failure"
+    if finding.cause is Cause.GATEWAY_MISROUTED and str(finding.object) in case.by_ref:
+        return _check_route(case, finding, rivals)
+    if finding.cause is Cause.DNS_RESOLUTION_FAILURE and not finding.facts.get("host"):
+        if any(error.of_name for w in workloads for error in case.complaints[w.ref]):
+            return True, "the workload logs failed lookups"
+        is_node_resolver = any(citation.value in ("Default", "ClusterFirst") for citation in finding.evidence)
+        if is_node_resolver and not any(w.recent_rollout or calls(case).get(w.ref) for w in workloads):
+            return False, "no lookup is seen to fail, and the workload calls no known Service"
+        return None
+    if any(find_affected_workloads(case, workload) for workload in workloads):
+        return True, "a workload that depends on this setting is failing"
+    if workloads and case.sick and case.evidence.pasted:
+        return False, "the unhealthy workloads do not depend on this setting"
+    is_entry_point = finding.object is not None and finding.object.kind in ("Service", "Ingress")
+    if finding.cause is Cause.TARGET_GONE or (is_entry_point and finding.confidence >= CONFIDENCE_THRESHOLD):
+        return True, "the objects themselves show that requests cannot be served"
+    return None
+
+
+def _check_route(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Outcome:
+    """Compare a gateway's route with the failing requests. A route to no Service would fail every request."""
+    gateway, route = case.by_ref[str(finding.object)], finding.facts.get("route", "")
+    backends = list(parse_config_addresses(finding.facts.get("backend", "")))
+    if _is_route_failing(case, route) or any(
+        e.address.host == b.host for e in case.complaints[gateway.ref] for b in backends
+    ):
+        return True, "failing requests use this route"
+    others = [rival.facts.get("route", "") for rival in rivals if rival.key == finding.key]
+    if not any(case.service_at(backend, gateway.namespace) for backend in backends):
+        others += [entry.said for entries in read_route_entries(case, gateway) for entry in entries]
+    is_unused = _ROUTE_PATH.search(route) and any(_is_route_failing(case, other) for other in others)
+    return (False, "the failing requests use other routes") if is_unused else None
+
+
+def _is_bystander(case: Case, finding: Finding, rivals: Sequence[Finding]) -> bool:
+    """Return True for a much older workload that is only listed beside the one that the user inspected."""
+    inspected, workload = find_inspected_workloads(case), case.by_ref.get(str(finding.object))
+    if not inspected or workload is None or workload.ref in inspected or workload.namespace == SYSTEM:
+        return False
+    if any(rival.depends_on & finding.about for rival in rivals) or any(case.complaints[ref] for ref in inspected):
+        return False
+    newest = max((fields.created(pod) or case.now for pod in workload.pods), default=case.now)
+    created = (fields.created(pod) or case.now for ref in inspected for pod in case.by_ref[ref].pods)
+    return min(created, default=case.now) - newest > _MIN_BYSTANDER_AGE
+
+
+@cached_per_case
+def _is_route_failing(case: Case, route: str) -> bool:
+    """Return True if an error line contains one of the route's paths."""
+    paths = [re.escape(path) for path in _ROUTE_PATH.findall(route.lower())]
+    return bool(paths) and re.search(rf"(?:{'|'.join(paths)})(?![\w-])", _join_error_lines(case)) is not None
+
+
+@cached_per_case
+def _join_error_lines(case: Case) -> str:
+    groups = (group for log in case.evidence.logs for group in case.listen(log).holding(_FAILURE_MARKERS))
+    return "\n".join(group.low for group in groups if _FAILURE.search(group.low))

@@ -1,0 +1,22 @@
+"""The checks that a diagnosis applies to each hypothesis."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from incident_commander.api.meta import Model, ShortText
+
+
+class HypothesisCheck(Model):
+    """The result of one attempt to refute a hypothesis or its advice."""
+
+    name: Literal["StillTrue", "ExplainsSymptom", "DiffersFromBaseline", "AdviceSafe"]
+    """The check."""
+    passed: bool
+    """False if the evidence contradicts the hypothesis or, for AdviceSafe, if the advice had to be amended."""
+    message: ShortText
+    """The observation that decided the check."""
+
+    def __str__(self) -> str:
+        failure = "amended" if self.name == "AdviceSafe" else "failed"
+        return f"{self.name} {'passed' if self.passed else failure}"
