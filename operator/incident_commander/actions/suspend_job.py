@@ -10,7 +10,7 @@ from incident_commander.actions.run_job import rerunnable
 from incident_commander.actions.steps import build_patch_step, check
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
-from incident_commander.evidence import fields
+from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.health import finished_at
 from incident_commander.evidence.migrators import migrates
@@ -19,11 +19,6 @@ from incident_commander.evidence.storage import has_claims
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.ports import Object
 
-_DO_NOT_DISRUPT = {
-    "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
-    "karpenter.sh/do-not-disrupt": "true",
-}
-"""https://github.com/kubernetes/autoscaler/blob/master/cluster-autoscaler/FAQ.md, https://karpenter.sh/docs/concepts/disruption/"""
 _WARNING_PATTERN = re.compile(
     r"\b(?:do not|don't|never|must not|cannot) (?:be )?(?:interrupt|stop|suspend|kill|delete|cancel|re-?run|restart)"
     r"|\bnot (?:idempotent|safe|resumable)|\bmust (?:finish|complete)",
@@ -62,15 +57,13 @@ class SuspendJob(Action):
 
 def _find_suspend_obstacle(job: Object) -> str:
     """Return why the Job must not be interrupted, or an empty string."""
-    annotations, pod_annotations = (
-        fields.strings(job, *at, "metadata", "annotations") for at in ((), ("spec", "template"))
-    )
+    annotations = fields.strings(job, "metadata", "annotations")
     may_not_retry = fields.integer(job, "spec", "backoffLimit") == 0 or fields.mapping(job, "spec", "podFailurePolicy")
     reasons = {
         "migrates data": migrates(job),
         "has claims": has_claims(job),
         "has a controller or is a Helm hook": controller(job) is not None or "helm.sh/hook" in annotations,
-        "is marked do-not-disrupt": any(pod_annotations.get(key) == value for key, value in _DO_NOT_DISRUPT.items())
+        "is marked do-not-disrupt": pods.is_marked_do_not_disrupt(fields.mapping(job, "spec", "template"))
         or any(_WARNING_PATTERN.search(note) for _, _, note in iter_annotations(job)),
         "is not retried after every failure": may_not_retry and not rerunnable(job),
     }

@@ -10,6 +10,11 @@ from typing import Any
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
+_DO_NOT_DISRUPT = {
+    "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
+    "karpenter.sh/do-not-disrupt": "true",
+}
+"""https://github.com/kubernetes/autoscaler/blob/master/cluster-autoscaler/FAQ.md, https://karpenter.sh/docs/concepts/disruption/"""
 _STARTING = frozenset({"", "ContainerCreating", "PodInitializing"})
 
 
@@ -211,3 +216,8 @@ def _detect_problem(c: Container) -> tuple[str, str, int | None] | None:
 def _read_list(obj: Object, *path: str) -> list[Any]:
     items = fields.value(obj, *path)
     return items if isinstance(items, list) else []
+
+
+def is_marked_do_not_disrupt(pod: Object) -> bool:
+    """Return True if a pod or pod template has an annotation that forbids voluntary eviction."""
+    return bool(_DO_NOT_DISRUPT.items() & fields.strings(pod, "metadata", "annotations").items())

@@ -31,6 +31,7 @@ from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.preconditions import require
 from incident_commander.planning.prevention import check_prevention, extend_verification, require_no_obstacle
 from incident_commander.planning.provenance import BY_FACT, eviction_name
+from incident_commander.planning.restart_hazards import explain_restart_hazards
 from incident_commander.planning.stakes import require_confidence
 from incident_commander.ports import Object
 
@@ -267,6 +268,7 @@ def derive(
     plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
     reasons = [
         check_prevention(incident, plan, policy, (situation.target for situation in situations.values())),
+        explain_restart_hazards(incident, plan, (situation.target for situation in situations.values())),
         explain_data_loss(plan, policy),
         find_onset_conflict(plan, hypothesis, situations),
         explain_pending_config(plan.blast_radius, runbook, hypothesis),
