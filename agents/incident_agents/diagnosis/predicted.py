@@ -26,7 +26,9 @@ _NEXT_STEPS = {
 def apply_forecast(diagnosis: Diagnosis, incident: Incident, runway: Runway) -> Diagnosis:
     """Replace the diagnosis with the forecast, unless alerts report a failure that has already begun."""
     series, forecast, target = runway.at_risk, runway.to_forecast(), incident.spec.target_ref
-    has_cause = any(
+    # Further growth must not turn a forecast into an ordinary cause, whose fix would bypass spec.prevention.
+    was_forecast = any(top.cause is Cause.EXHAUSTION_PREDICTED for top in incident.status.hypotheses[:1])
+    has_cause = not was_forecast and any(
         h.cause is not Cause.UNKNOWN and h.confidence >= MIN_ACTION_CONFIDENCE for h in diagnosis.hypotheses
     )
     namespace = incident.metadata.namespace or ""
