@@ -17,6 +17,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
 from incident_commander.evidence.dependencies import Link, links
 from incident_commander.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Effect, Member, effect_of
+from incident_commander.intake.early_warning import parse_early_warning
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.cache import LoadingCache
 from incident_commander.ports.cluster import pages
@@ -138,7 +139,12 @@ def _parse_open_member(obj: Object, now: datetime) -> Member | None:
         status.phase is Phase.ESCALATED and finished_at is not None and now - finished_at < MAX_ROOT_WAIT
     )
     inactive = (status.phase.terminal and not recently_escalated) or incident.metadata.deletion_timestamp is not None
-    return None if inactive else _build_member(incident)
+    return None if inactive or _has_only_early_warnings(incident) else _build_member(incident)
+
+
+def _has_only_early_warnings(incident: Incident) -> bool:
+    """Return True if no alert reports a failure, so the Incident cannot explain another workload's outage."""
+    return all(parse_early_warning(alert, incident.metadata.namespace or "") for alert in incident.spec.alerts)
 
 
 def _build_member(incident: Incident) -> Member | None:
