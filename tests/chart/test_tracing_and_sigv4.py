@@ -31,6 +31,7 @@ def test_pods_get_the_settings_and_egress() -> None:
     ("values", "message"),
     [
         (f"{TRACING},extraEnv.OTEL_TRACES_SAMPLER=always_on", "use tracing.sampleRatio"),
+        (f"{TRACING}/v1/traces", "remove /v1/traces"),
         ("tracing.sampleRatio=1.5", "sampleRatio"),
         (f"{SIGV4},prometheus.tokenSecret.name=token", "tokenSecret empty"),
     ],

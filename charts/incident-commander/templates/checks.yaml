@@ -32,6 +32,9 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_PROMETHEUS_URL" "prometheus.url"
 -}}
 {{- if (.Values.tracing).endpoint -}}
+{{- if hasSuffix "/v1/traces" (trimSuffix "/" .Values.tracing.endpoint) -}}
+{{- fail "tracing.endpoint is a base URL; remove /v1/traces, which the exporter appends" -}}
+{{- end -}}
 {{- $set = merge $set (dict
   "OTEL_EXPORTER_OTLP_CERTIFICATE" "tracing.caSecret"
   "OTEL_EXPORTER_OTLP_ENDPOINT" "tracing.endpoint"
