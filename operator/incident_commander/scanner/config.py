@@ -6,9 +6,10 @@ from pathlib import Path
 from typing import Annotated, Self
 
 import yaml
-from pydantic import ConfigDict, Field, ValidationError, model_validator
+from pydantic import ConfigDict, Field, ValidationError, field_validator, model_validator
 
 from incident_commander.api.meta import Model
+from incident_commander.api.quantity import parse_quantity
 from incident_commander.errors import ConfigurationError
 from incident_commander.forecasting.catalogue import Resource, load_catalogue
 
@@ -25,6 +26,14 @@ class CustomSeries(Model):
     usage: _Expression
     limit: Annotated[Annotated[float, Field(gt=0)] | _Expression, Field(union_mode="left_to_right")]
     labels: Annotated[list[_LabelName], Field(min_length=1, max_length=8)]
+
+    @field_validator("limit", mode="before")
+    @classmethod
+    def _parse_limit(cls, limit: object) -> object:
+        try:
+            return float(parse_quantity(limit)) if isinstance(limit, str) else limit
+        except ValueError:
+            return limit
 
 
 class ScannerConfig(Model):

@@ -196,3 +196,9 @@ async def test_a_certificate_has_one_incident_although_it_has_no_target() -> Non
     for name, count in (("tls", 1), ("other", 2)):
         assert await submit(bench, resource="certificate", name=name) == 200
         assert len(bench.incidents()) == count
+
+
+@pytest.mark.parametrize(("limit", "expected"), [("10Gi", 10 * 2**30), ("5", 5), ("queue_max", "queue_max")])
+def test_a_series_limit_is_a_quantity_or_a_query(limit: str, expected: float | str) -> None:
+    config = ScannerConfig.model_validate({"series": [{"name": "a", "usage": "a", "limit": limit, "labels": ["a"]}]})
+    assert config.list_resources()[-1].limit == expected
