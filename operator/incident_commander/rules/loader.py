@@ -66,6 +66,10 @@ def load_file(path: Path) -> Iterator[Rule | InvalidRule]:
                         yield parse_resource(body)
                     except InvalidRule as error:
                         yield InvalidRule(f"{fields.name(body)}: {error}")
+    except yaml.MarkedYAMLError as error:
+        location = f"line {error.problem_mark.line + 1}: " if error.problem_mark else ""
+        hint = "; put patterns in single quotes" if "escape" in (error.problem or "") else ""
+        yield InvalidRule(f"{location}invalid YAML: {error.problem}{hint}")
     except (OSError, ValueError, RecursionError, yaml.YAMLError) as error:
         yield InvalidRule(" ".join(str(error).split()))
 

@@ -184,3 +184,10 @@ def test_only_display_code_reads_rule_matches() -> None:
     readers = {path for path in sources if ".rule_matches" in path.read_text()}
     others = {path for path in readers if not {"cli", "views", "report", "reports"} & set(path.relative_to(ROOT).parts)}
     assert {"/".join(path.parts[-2:]) for path in others} == {"phases/diagnosis.py", "notifier/messages.py"}
+
+
+def test_a_double_quoted_pattern_gets_its_line_and_a_hint(tmp_path: Path) -> None:
+    (tmp_path / "rule.yaml").write_text('spec:\n  pattern: "LEDGER-\\d"')
+    output = CliRunner().invoke(full_app(), ["rules", "test", str(tmp_path)]).stdout
+    assert "rule.yaml: line 2: " in output
+    assert "single quotes" in output
