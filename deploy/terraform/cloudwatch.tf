@@ -57,6 +57,8 @@ resource "aws_s3_bucket_metric" "audit" {
   name   = "audit"
 }
 
+# There is no traffic between Incidents, so missing data is normal. The replication alarm keeps its state, as the S3 User
+# Guide advises.
 resource "aws_cloudwatch_metric_alarm" "failures" {
   for_each = merge([
     for name, source in local.metric_sources :
@@ -73,7 +75,7 @@ resource "aws_cloudwatch_metric_alarm" "failures" {
   evaluation_periods  = 1
   comparison_operator = "GreaterThanThreshold"
   threshold           = 0
-  treat_missing_data  = "notBreaching" # there is no traffic between Incidents
+  treat_missing_data  = each.value.metric == "OperationsFailedReplication" ? "ignore" : "notBreaching"
   alarm_actions       = var.alarms.actions
   ok_actions          = var.alarms.actions
   tags                = var.tags
