@@ -96,6 +96,10 @@ lint: $(STAMP) ## run ruff, mypy --strict, the import contracts and the docs bui
 	@echo "==> import contracts" && $(BIN)/lint-imports
 	@echo "==> docs" && $(BIN)/mkdocs build
 
+lint-workflows: $(STAMP) ## run actionlint and ShellCheck on the workflows (needs micromamba or conda)
+	@tools=$$($(BIN)/python -m tests.conda actionlint==1.7.12 shellcheck==0.11.0); export PATH="$$tools:$$PATH"; \
+	actionlint && shellcheck release/publish
+
 format: $(STAMP) ## run ruff --fix and ruff format
 	@$(BIN)/ruff check --fix . && $(BIN)/ruff format .
 
@@ -150,7 +154,7 @@ image: ## build the container image with Docker or buildah (IMAGE=name:tag)
 	else e2e/cluster/load-image "$(IMAGE)" --build . --only-build $(addprefix --build-arg=,$(IMAGE_ARGS)); fi
 
 release: node ## build all release artefacts of the last commit into dist/ (TAG=v1.2.3 checks the version)
-	@$(WITH_NODE) $(BIN)/python -m release $(if $(TAG),--tag $(TAG))
+	@$(WITH_NODE) $(BIN)/python -m release $(if $(TAG),--tag $(TAG)) $(if $(REGISTRY),--registry $(REGISTRY))
 
 wheel: node ## build only the Python wheel
 	@$(WITH_NODE) $(BIN)/python -m release wheel
@@ -185,8 +189,8 @@ e2e-chart: $(STAMP) ## run the core scenarios against the image and Helm chart
 e2e-console: node browser ## test the console in Chromium against the chart on the local cluster
 	@$(WITH_NODE) $(BIN)/python -m e2e.console
 
-e2e-lifecycle: $(STAMP) ## test install, upgrade, key rotation, uninstall and the documented commands
-	@$(BIN)/python -m e2e.lifecycle
+e2e-lifecycle: $(STAMP) ## test upgrade, rollback, restore, uninstall and the documented commands (ARGS=STEP)
+	@$(BIN)/python -m e2e.lifecycle $(ARGS)
 
 cluster-up: ## start a local single-node Kubernetes cluster without Docker (needs root)
 	@e2e/cluster/up
@@ -205,5 +209,5 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: console console-pages console-lint test-browser test-login node browser
 .PHONY: bench-scale bench-mutation docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-console e2e-lifecycle
-.PHONY: release wheel chart-package sbom image-archive release-notes
+.PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
 .PHONY: test-tracing test-terraform test-minimum test-families

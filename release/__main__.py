@@ -10,7 +10,7 @@ from pathlib import Path
 
 from release import artefacts
 from release.notes import notes
-from release.source import ROOT, ReleaseError, Source, git, last_commit
+from release.source import ROOT, ReleaseError, Source, export_commit, git
 
 
 def _write_notes(_source: Source, to: Path) -> Path:
@@ -34,6 +34,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m release", description="Build release artefacts from HEAD.")
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; default: all, with checksums")
     parser.add_argument("--tag", help="fail unless this is the tag of the version in pyproject.toml")
+    parser.add_argument("--registry", help="registry and owner of the chart's default image, such as ghcr.io/acme")
     parser.add_argument("--to", type=Path, default=ROOT / "dist", help="output directory; emptied before a full build")
     options = parser.parse_args()
     if unknown := set(options.parts) - set(PARTS):
@@ -42,9 +43,11 @@ def main() -> int:
     try:
         if git("status", "--porcelain"):
             print("Warning: uncommitted changes are not included in the release.", file=sys.stderr)
-        with last_commit() as source:
+        with export_commit() as source:
             if options.tag not in (None, f"v{source.version}"):
                 raise ReleaseError(f"the tag is {options.tag}, and pyproject.toml has version {source.version}")
+            if options.registry:
+                artefacts.set_default_registry(source, options.registry)
             if not options.parts:
                 shutil.rmtree(to, ignore_errors=True)
             to.mkdir(parents=True, exist_ok=True)

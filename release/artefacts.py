@@ -5,6 +5,7 @@ from __future__ import annotations
 import gzip
 import hashlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -37,6 +38,14 @@ def sdist(source: Source, to: Path) -> Path:
 def _build_package(target: str, source: Source, to: Path) -> None:
     env = {"SOURCE_DATE_EPOCH": str(source.seconds), REQUIRE_PAGES: "1"}
     _run([sys.executable, "-m", "hatchling", "build", f"--target={target}", f"--directory={to}"], source.folder, env)
+
+
+def set_default_registry(source: Source, registry: str) -> None:
+    """Make the exported chart pull its image from ``registry``, keeping the comments in values.yaml."""
+    if not re.fullmatch(r"[a-z0-9.-]+(:\d+)?(/[a-z0-9._-]+)*", registry):
+        raise ReleaseError(f"invalid registry {registry!r}: use a lowercase host and path, such as ghcr.io/acme")
+    path = source.folder / "charts" / NAME / "values.yaml"
+    path.write_text(path.read_text().replace(f"  repository: {NAME}\n", f"  repository: {registry}/{NAME}\n"))
 
 
 def chart(source: Source, to: Path) -> Path:

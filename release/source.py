@@ -1,4 +1,4 @@
-"""A clean export of HEAD, which keeps uncommitted changes out of releases."""
+"""A clean export of a commit, which keeps uncommitted changes out of releases."""
 
 from __future__ import annotations
 
@@ -43,9 +43,9 @@ def git(*arguments: str, root: Path = ROOT) -> bytes:
 
 
 @contextmanager
-def last_commit(root: Path = ROOT) -> Iterator[Source]:
-    """Export HEAD to a temporary directory."""
-    commit, seconds = git("log", "-1", "--format=%H %ct", root=root).decode().split()
+def export_commit(revision: str = "HEAD", *, root: Path = ROOT) -> Iterator[Source]:
+    """Export a commit to a temporary directory."""
+    commit, seconds = git("log", "-1", "--format=%H %ct", revision, "--", root=root).decode().split()
     with TemporaryDirectory(prefix="release-") as folder:
         with tarfile.open(fileobj=io.BytesIO(git("archive", commit, root=root))) as files:
             files.extractall(folder, filter="data")

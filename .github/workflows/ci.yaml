@@ -42,7 +42,7 @@ jobs:
   integrations:
     strategy:
       fail-fast: false
-      matrix: {target: [test-tracing, test-terraform, test-minimum]}
+      matrix: {target: [lint-workflows, test-tracing, test-terraform, test-minimum]}
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     env: {CI: "true"}

@@ -1,29 +1,16 @@
 """OpenTofu and the AWS provider from conda-forge, confined to a loopback endpoint with dummy credentials."""
 
 import json
-import os
 import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
 
 from charts.helm import ROOT
+from tests.conda import install_packages
 from tests.functional.terraform.account import REGION
 
 _PACKAGES = ("opentofu==1.11.5", "terraform-provider-aws==6.46.0")
-
-
-def install_tofu() -> Path:
-    """Return the conda prefix with the packages, creating it on first use."""
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "incident-commander"
-    prefix = cache / "-".join(_PACKAGES).replace("==", "-")
-    if not (prefix / ".installed").exists():
-        installer = next(filter(None, map(shutil.which, ("micromamba", "mamba", "conda"))), None)
-        assert installer, "installing OpenTofu needs micromamba, mamba or conda on PATH"
-        options = ["--yes", "--quiet", "--override-channels", "--channel", "conda-forge"]
-        subprocess.run([installer, "create", "--prefix", prefix, *options, *_PACKAGES], check=True)
-        (prefix / ".installed").touch()
-    return prefix
 
 
 class TofuError(Exception):
@@ -34,7 +21,7 @@ class Module:
     """An initialised copy of deploy/terraform."""
 
     def __init__(self, folder: Path, endpoint: str) -> None:
-        self._folder, self._prefix = folder, install_tofu()
+        self._folder, self._prefix = folder, install_packages(*_PACKAGES)
         self._environment = {
             "HOME": str(folder),
             "AWS_ACCESS_KEY_ID": "dummy",

@@ -15,7 +15,7 @@ import pytest
 
 from release import artefacts
 from release.notes import notes
-from release.source import ReleaseError, last_commit
+from release.source import ReleaseError, export_commit
 
 SECONDS = 1_767_600_000
 CHART = "charts/incident-commander"
@@ -71,7 +71,7 @@ def project(tmp_path: Path, commit: Commit) -> Path:
 
 def made(part: Callable[..., Path], project: Path, to: Path) -> Path:
     to.mkdir()
-    with last_commit(project) as source:
+    with export_commit(root=project) as source:
         return part(source, to)
 
 
@@ -99,7 +99,7 @@ def test_a_chart_keeps_no_time_but_that_of_the_commit(project: Path, tmp_path: P
 
 
 def test_a_folder_without_commits_is_refused_with_the_words_of_git(tmp_path: Path) -> None:
-    with pytest.raises(ReleaseError, match="not a git repository"), last_commit(tmp_path):
+    with pytest.raises(ReleaseError, match="not a git repository"), export_commit(root=tmp_path):
         pass
 
 
