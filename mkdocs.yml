@@ -62,6 +62,8 @@ nav:
       - keys.md
       - backup.md
       - upgrade.md
+      - releases.md
+      - soc2.md
       - developing.md
   - Troubleshooting:
       - troubleshooting.md

@@ -92,7 +92,16 @@ class Desk:
 
     async def operates(self) -> None:
         """Run the operations, doctor and upgrade commands."""
-        await self.paste("operations", "doctor", "chart-upgrade")
+        await self.paste("operations", "doctor", "chart-values", "chart-upgrade", "chart-check")
+
+    async def run_failing_upgrade(self) -> str:
+        """Run the upgrade with a shorter timeout, expect it to fail, and return its output."""
+        (block,) = of_scene("chart-upgrade")
+        return await self._paste(replace(block, text=block.text.replace("--timeout 5m", "--timeout 100s")), code=1)
+
+    async def collect_evidence(self) -> None:
+        """Run the SOC 2 evidence commands."""
+        await self.paste("soc2")
 
     async def uninstalls(self) -> None:
         """Uninstall the chart."""
@@ -106,7 +115,7 @@ class Desk:
 
     # Helpers
 
-    async def _paste(self, block: Block) -> str:
+    async def _paste(self, block: Block, *, code: int = 0) -> str:
         self.say(f"{block}: {block.first}")
         here = replace(
             block,
@@ -114,7 +123,7 @@ class Desk:
             seen=tuple(line.replace(_MISSING, self.missing_image) for line in block.seen),
         )
         try:
-            said = await asyncio.to_thread(self._shell.run, here)
+            said = await asyncio.to_thread(self._shell.run, here, code=code)
         except (AssertionError, subprocess.TimeoutExpired) as error:
             raise Failure(str(error)) from error
         self.pasted.append(block)

@@ -4,15 +4,15 @@ README.md:
   "make demo    # two incidents on a simulated cluster":
     runs: tests/unit/cli/test_demo.py
   "make image IMAGE=REGISTRY/incident-commander:0.1.0 && docker push REGISTRY/incident-commander:0.1.0":
-    runs: e2e/lifecycle.py
+    runs: e2e/lifecycle/installation.py
   "export PATH=$PWD/.venv/bin:$PATH":
     runs: tests/functional/docs/test_first_hour.py
     reason: a selection of commands that are tested on their own pages
 charts/incident-commander/README.md:
   "helm install incident-commander charts/incident-commander --namespace incident-commander --create-namespace \\":
-    runs: e2e/lifecycle.py
+    runs: e2e/lifecycle/installation.py
   "helm uninstall incident-commander -n incident-commander":
-    runs: e2e/lifecycle.py
+    runs: e2e/lifecycle/installation.py
 docs/audit.md:
   "incident-commander audit verify events.jsonl":
     runs: tests/unit/cli/test_audit.py
@@ -36,7 +36,7 @@ docs/developing.md:
     runs: .ci/run
 docs/install.md:
   "make image IMAGE=REGISTRY/incident-commander:0.1.0     # uses Docker, or buildah on Debian":
-    runs: e2e/lifecycle.py
+    runs: e2e/lifecycle/installation.py
     reason: by buildah, from the same Dockerfile; there is no Docker where the maintainers work
   "make venv && export PATH=$PWD/.venv/bin:$PATH":
     runs: .ci/run
@@ -67,6 +67,9 @@ docs/memory.md:
 docs/notifications.md:
   "incident-commander notify --dry-run --sample Escalated --severity Critical -n shop":
     runs: tests/unit/cli/test_notifying.py
+docs/releases.md:
+  "for artefact in incident-commander charts/incident-commander; do":
+    reason: it needs a published release, Sigstore and GitHub
 docs/reports.md:
   "kubectl incident report kubepodcrashlooping-5f2c81a90d -n shop > web.md":
     runs: tests/unit/cli/test_report.py
