@@ -44,14 +44,17 @@ _MEMORY_BYTES = 256 * MIB
 _MAX_NOISE = 0.02
 """The largest standard deviation of a memory sample or of the load, relative to its value."""
 _WRITE_NOISE_FACTOR = 25
-_BASELINE_RULES = (
-    *(rule for rule in DEFAULT_RULES if rule.alert != "KubePersistentVolumeFillingUp"),
+_OUTAGE_RULES = tuple(rule for rule in DEFAULT_RULES if rule.alert != "ContainerMemoryNearLimit")
+_THRESHOLD_RULES = (
+    *DEFAULT_RULES,
     Rule(
         "KubePersistentVolumeFillingUp",
         "kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes < 0.03",
         severity="critical",
     ),
 )
+_BASELINES = {"threshold": _THRESHOLD_RULES, "outage": _OUTAGE_RULES}
+_PARTS = (*_BASELINES, "controls")
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,7 +184,7 @@ class Trial:
         seconds: float | None = None,
         *,
         noise: float = 0,
-        rules: Sequence[Rule] = DEFAULT_RULES,
+        rules: Sequence[Rule] = _OUTAGE_RULES,
         **spec: Any,
     ) -> None:
         self.world = world = World(seed, rules=rules)
@@ -228,12 +231,12 @@ class Trial:
         return any(i.spec.prediction and has_changes(i) for i in self.system.incidents())
 
 
-async def _measure_case(case: str, seeds: range) -> Counter[str]:
+async def _measure_case(case: str, seeds: range, rules: Sequence[Rule]) -> Counter[str]:
     """Run each seed with the scanner and, for a failure, also without it. Every plan is approved."""
     counts: Counter[str] = Counter()
     for seed in seeds:
         noise = random.Random(f"noise/{seed}").uniform(0, _MAX_NOISE)
-        build_trial = partial(Trial, case, seed, noise=noise, rules=_BASELINE_RULES)
+        build_trial = partial(Trial, case, seed, noise=noise, rules=rules)
         if case in FAILURES:
             counts["failed with alerts only"] += await build_trial().run(predict=False, approve=True)
         trial = build_trial()
@@ -244,17 +247,27 @@ async def _measure_case(case: str, seeds: range) -> Counter[str]:
     return counts
 
 
-async def _measure(seeds: range) -> bool:
-    failures = sum([await _measure_case(case, seeds) for case in FAILURES], Counter[str]())
-    actions = sum([(await _measure_case(case, seeds))["acted"] for case in CONTROLS])
+async def _measure(seeds: range, part: str) -> bool:
+    """Run the controls, or the failures against one baseline. Return True if the goal is met."""
+    if part == "controls":
+        # A threshold alert could restart a control first and so hide a preventive restart.
+        actions = sum([(await _measure_case(case, seeds, _OUTAGE_RULES))["acted"] for case in CONTROLS])
+        print(f"actions on {len(CONTROLS) * len(seeds)} healthy controls: {actions}")
+        return not actions
+    failures = sum([await _measure_case(case, seeds, _BASELINES[part]) for case in FAILURES], Counter[str]())
     failed = failures["failed with alerts only"]
     prevented = failed - failures["failed with the scanner"]
-    print(f"prevented: {prevented} of {failed}; actions on {len(CONTROLS) * len(seeds)} healthy controls: {actions}")
-    return failed > 0 and prevented >= _GOAL * failed and not actions
+    print(f"prevented, compared with {part} alerts: {prevented} of {failed}")
+    return failed > 0 and prevented >= _GOAL * failed
 
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seeds", type=int, default=5, help="runs per case")
+    parser.add_argument("--first-seed", type=int, default=0)
+    parser.add_argument("--only", choices=_PARTS, help="run one baseline or the controls")
+    options = parser.parse_args()
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.ERROR))
-    raise SystemExit(0 if asyncio.run(_measure(range(parser.parse_args().seeds))) else 1)
+    selected_seeds = range(options.first_seed, options.first_seed + options.seeds)
+    passed = [asyncio.run(_measure(selected_seeds, name)) for name in _PARTS if options.only in (None, name)]
+    raise SystemExit(0 if all(passed) else 1)
