@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import shutil
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import aiohttp
@@ -42,6 +44,25 @@ class Monitoring:
     async def has_series(self, query: str) -> bool:
         """Return True if an instant query has a result."""
         return bool((await self._ask("query", query=query))["data"]["result"])
+
+    @asynccontextmanager
+    async def silence(self, **labels: str) -> AsyncIterator[None]:
+        """Silence the alerts with these labels while the block runs."""
+        now = datetime.now(UTC)
+        body = {
+            "matchers": [{"name": name, "value": value, "isRegex": False} for name, value in labels.items()],
+            "startsAt": now.isoformat(),
+            "endsAt": (now + timedelta(hours=1)).isoformat(),
+            "createdBy": "e2e",
+            "comment": "End-to-end scenario",
+        }
+        async with aiohttp.ClientSession(timeout=_TIMEOUT, raise_for_status=True) as session:
+            async with session.post(f"{self.alertmanager}/api/v2/silences", json=body) as response:
+                silence = (await response.json())["silenceID"]
+            try:
+                yield
+            finally:
+                (await session.delete(f"{self.alertmanager}/api/v2/silence/{silence}")).release()
 
     async def ready(self, say: Teller) -> None:
         """Wait until Prometheus scrapes kube-state-metrics and the kubelet."""

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from copy import deepcopy
+from dataclasses import replace
 from typing import Any
 from urllib.parse import urlencode
 
@@ -13,7 +14,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentStatus, Outcome, Phase
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT, OPERATOR_NAMESPACE
-from incident_commander.api.policy import Mode
+from incident_commander.api.policy import Limits, Mode
 from incident_commander.coordinator.accounts import ImpactRecorder
 from incident_commander.evidence.runway import read_runway
 from incident_commander.history.records import month_of, read_records
@@ -25,7 +26,7 @@ from incident_commander.views.blockers import list_blocking_reasons
 from incident_commander.views.detail import build_detail
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
-from incident_rehearsal.prometheus.rules import Rule
+from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal.system import policy
 from incident_rehearsal.world import World
 
@@ -48,17 +49,18 @@ def read_status(trial: Trial) -> IncidentStatus:
 
 
 async def warn(trial: Trial, **spec: Any) -> IncidentStatus:
-    await trial.system.engine.run(seconds=trial.seconds * 0.77)
+    is_memory = trial.subject.resource == "memory"
+    await trial.system.engine.run(seconds=trial.seconds - 40 if is_memory else trial.seconds * 0.77)
     trial.open_incident(**spec)
-    await trial.system.engine.run(seconds=90)
+    await trial.system.engine.run(seconds=30 if is_memory else 90)
     return read_status(trial)
 
 
-@pytest.mark.parametrize(("case", "seconds"), [("leak", 900), ("volume", 1800), ("hpa", 1200)])
+@pytest.mark.parametrize(("case", "seconds"), [("leak", 600), ("volume", 1800), ("hpa", 1200)])
 async def test_a_gradual_failure_is_prevented(case: str, seconds: int) -> None:
     trial = Trial(case, 1, seconds)
     monitor = InvariantMonitor(trial.system)
-    failed = await trial.run(approve=case != "leak", lifetimes=1.3)
+    failed = await trial.run(approve=case != "leak", lifetimes=1 + 540 / seconds)
     status = read_status(trial)
     assert (failed, status.outcome) == (False, Outcome.PREVENTED), "\n".join(e.message for e in status.timeline)
     assert status.votes == "6/6"
@@ -77,6 +79,25 @@ async def test_a_false_warning_changes_nothing_and_closes(case: str) -> None:
     assert read_status(trial).outcome is Outcome.SELF_HEALED
 
 
+async def test_an_earlier_oom_kill_allows_a_restart_below_90_percent() -> None:
+    trial = Trial("leak", 1, 900, rules=[])
+    await trial.system.engine.run(seconds=1650)
+    trial.open_incident()
+    assert all(container.memory < 0.88 * 256 * 2**20 for _, container in trial.world.kubelet.running())
+    await trial.system.engine.run(seconds=30)
+    assert read_status(trial).phase is Phase.VERIFYING, read_status(trial).hypotheses
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("for_seconds", [0, 15, 30, 45])
+async def test_a_forecast_and_a_threshold_alert_restart_only_once(for_seconds: int) -> None:
+    rules = [replace(r, for_seconds=for_seconds) for r in DEFAULT_RULES if r.alert == "ContainerMemoryNearLimit"]
+    trial = Trial("leak", 1, 1200, rules=rules, limits=Limits(cooldown_seconds=0))
+    assert not await trial.run(lifetimes=1.7)
+    assert {incident.spec.is_forecast_only for incident in trial.system.incidents()} == {True, False}
+    assert len(list_foreign_writes(trial.system)) == 1
+
+
 async def test_one_policy_without_the_opt_in_leaves_only_a_report() -> None:
     trial = Trial("leak", 1, 600)
     trial.world.apply(
@@ -86,7 +107,7 @@ async def test_one_policy_without_the_opt_in_leaves_only_a_report() -> None:
     assert (status.phase, status.cause) == (Phase.ESCALATED, Cause.EXHAUSTION_PREDICTED)
     assert [plan.reason for plan in status.rejected_plans or ()] == ["PreventionDisabled"]
     assert status.forecast is not None
-    assert status.forecast.exhaustion_seconds == pytest.approx(138, abs=30)
+    assert status.forecast.exhaustion_seconds == pytest.approx(40, abs=15)
 
 
 async def test_the_executor_refuses_an_approved_plan_after_the_opt_in_is_withdrawn() -> None:
@@ -165,7 +186,9 @@ async def test_added_capacity_and_a_single_replica_restart_need_approval(case: s
 async def test_missing_samples_do_not_close_the_incident() -> None:
     trial = Trial("leak", 1, 600)
     trial.world.prometheus.down_jobs.add("kubelet")
-    status = await warn(trial)
+    await warn(trial)
+    await trial.system.engine.run(seconds=60)
+    status = read_status(trial)
     assert (status.phase, status.cause) == (Phase.ESCALATED, Cause.UNKNOWN)
 
 
@@ -173,7 +196,7 @@ async def test_an_unmeasured_runway_is_not_prevented() -> None:
     trial = Trial("leak", 1, 900)
     assert (await warn(trial)).phase is Phase.VERIFYING
     trial.world.prometheus.down_jobs.add("kubelet")
-    await trial.system.engine.run(seconds=560)
+    await trial.system.engine.run(seconds=620)
     assert read_status(trial).outcome is Outcome.INCONCLUSIVE
 
 
@@ -181,7 +204,7 @@ async def test_an_unmeasured_runway_is_not_prevented() -> None:
     ("age", "cause", "writes"), [(300, Cause.EXHAUSTION_PREDICTED, 0), (1380, Cause.MEMORY_LEAK, 1)]
 )
 async def test_an_alert_keeps_its_fix_or_escalation_without_the_opt_in(age: int, cause: Cause, writes: int) -> None:
-    trial = Trial("leak", 1, 1600, prevention=Mode.OBSERVE)
+    trial = Trial("leak", 1, 1600, rules=DEFAULT_RULES, prevention=Mode.OBSERVE)
     await trial.system.engine.run(seconds=age)
     trial.open_incident(alerts=[build_alert(trial, MEMORY_TREND)])
     await trial.system.engine.run(seconds=70)
@@ -191,7 +214,7 @@ async def test_an_alert_keeps_its_fix_or_escalation_without_the_opt_in(age: int,
 
 
 async def test_a_reported_forecast_does_not_block_the_fix_for_a_later_alert() -> None:
-    trial = Trial("leak", 1, 900, prevention=Mode.OBSERVE)
+    trial = Trial("leak", 1, 900, rules=DEFAULT_RULES, prevention=Mode.OBSERVE)
     assert not await trial.run()
     assert [i.status.cause for i in trial.system.incidents() if i.status.execution.attempts] == [Cause.MEMORY_LEAK]
 

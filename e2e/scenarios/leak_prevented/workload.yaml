@@ -1,4 +1,4 @@
-# Starts at 37 MiB, leaks 64 KiB/s and would be OOM-killed after about seven minutes.
+# Starts at 48 MiB, leaks 48 KiB/s and would be OOM-killed after about six minutes.
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: sessions, namespace: "${NAMESPACE}", labels: {app: sessions, team: accounts}}
@@ -14,7 +14,7 @@ spec:
         - name: sessions
           image: ${IMAGE}
           imagePullPolicy: IfNotPresent
-          command: [awk, 'BEGIN { while (1) { block[n++] = sprintf("%65000s", "x"); if (n > 590) system("sleep 1") } }']
+          command: [awk, 'BEGIN { while (1) { block[n++] = sprintf("%49000s", "x"); if (n > 1000) system("sleep 1") } }']
           resources:
             requests: {cpu: 5m, memory: 16Mi}
             limits: {memory: 64Mi}

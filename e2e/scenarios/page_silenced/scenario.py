@@ -3,11 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
-from datetime import UTC, datetime, timedelta
-
-import aiohttp
 
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import NotYet, wait_for
@@ -38,7 +33,7 @@ async def play(stage: Stage) -> None:
     await stage.cli("claim", name, "--release", "--yes")
     await wait_for_page("trigger")
 
-    async with _silence(stage.monitoring.alertmanager, stage.namespace):
+    async with stage.monitoring.silence(namespace=stage.namespace):
         await wait_for_page("acknowledge")
         await asyncio.sleep(REMINDER_SECONDS + 10)
         page = (await stage.read(name))["status"]["told"]["webhook"].get("page")
@@ -46,22 +41,3 @@ async def play(stage: Stage) -> None:
         await stage.roll_out("web", image=stage.variables["IMAGE"])
         await wait_for_page("resolve", seconds=480)
     stage.attempted(await stage.read(name))
-
-
-@asynccontextmanager
-async def _silence(alertmanager: str, namespace: str) -> AsyncIterator[None]:
-    now = datetime.now(UTC)
-    body = {
-        "matchers": [{"name": "namespace", "value": namespace, "isRegex": False}],
-        "startsAt": now.isoformat(),
-        "endsAt": (now + timedelta(minutes=20)).isoformat(),
-        "createdBy": "e2e",
-        "comment": "Scenario page-silenced",
-    }
-    async with aiohttp.ClientSession(raise_for_status=True, timeout=aiohttp.ClientTimeout(total=10)) as session:
-        async with session.post(f"{alertmanager}/api/v2/silences", json=body) as response:
-            silence = (await response.json())["silenceID"]
-        try:
-            yield
-        finally:
-            (await session.delete(f"{alertmanager}/api/v2/silence/{silence}")).release()

@@ -55,14 +55,15 @@ async def read_runway(
     namespace = (target.namespace if target else None) or incident.metadata.namespace or ""
     selector = {key: [value] for key, value in spec.labels.items() if spec.usage or key in resource.labels}
     names: list[str] = []
+    members: list[Object] = []
     if target is not None:
         scope = build_polling_scope(target)
         evidence = await gather(target, cluster=cluster, metrics=None, clock=clock, namespace=namespace, scope=scope)
         names, capacity = _inspect_target(incident, resource, evidence.objects)
         healthy = workload_health(target, evidence.objects).healthy
         runway = replace(runway, healthy=healthy, measures_target=bool(names), claim_bytes=capacity)
+        members = [pod for pod in evidence.of(kinds.POD) if fields.name(pod) in names]
         if names and resource.name == "served-certificate":
-            members = [pod for pod in evidence.of(kinds.POD) if fields.name(pod) in names]
             runway = replace(runway, renewed=await _is_certificate_renewed(metrics, members, runway))
         if resource.kind == "Pod" and not names:
             return replace(runway, gap=f"{target.short} has no running pods")
@@ -79,7 +80,27 @@ async def read_runway(
     gap = (
         f"Prometheus has no recent samples of {', '.join(missing[:3]) or 'the series'}" if missing or not series else ""
     )
-    return replace(runway, series=series, unit=resource.unit, gap=gap)
+    return replace(runway, series=mark_oom_kills(series, members, now), unit=resource.unit, gap=gap)
+
+
+def mark_oom_kills(
+    series: Sequence[SeriesRunway], members: Sequence[Object], now: datetime
+) -> tuple[SeriesRunway, ...]:
+    """Set ``oom_killed`` from the pods' statuses.
+
+    A limit can be raised in place, so only kills within the period that ``resized`` covers are considered.
+    """
+    since = now - timedelta(seconds=RESIZE_COOLDOWN_SECONDS)
+    limits = {entry.name: entry.limit for entry in series if not entry.resized}
+    kills = {
+        (container.name, limit)
+        for pod in members
+        for container in pods.containers(pod)
+        if fields.text(container.status, "lastState", "terminated", "reason") == "OOMKilled"
+        and (fields.moment(container.status, "lastState", "terminated", "finishedAt") or since) > since
+        and (limit := limits.get(f"{fields.name(pod)}/{container.name}"))
+    }
+    return tuple(replace(entry, oom_killed=(entry.name.partition("/")[2], entry.limit) in kills) for entry in series)
 
 
 async def _is_certificate_renewed(metrics: Metrics, members: Sequence[Object], runway: Runway) -> bool:
@@ -157,7 +178,8 @@ async def _forecast_series(
             lowest = float(min(history.points[:, 1].min(), recent.points[:, 1].min()))
             resized = bool((limits < 0.99 * (recent.limit or 0)).any())
             name = recent.name if resource.labels else "/".join(values[0] for values in selector.values())
-            series.append(SeriesRunway(name, prediction, recent.current, recent.limit, lowest, resized))
+            samples = tuple(recent.points[:, 1].tolist())
+            series.append(SeriesRunway(name, prediction, recent.current, recent.limit, lowest, resized, samples))
     return tuple(series)
 
 

@@ -26,6 +26,10 @@ class SeriesRunway:
     limit: float | None
     lowest: float
     resized: bool = False
+    samples: tuple[float, ...] = ()
+    """The recent values at 15-second steps, oldest first. A longer scrape interval repeats them."""
+    oom_killed: bool = False
+    """True if this container was recently OOM-killed at this limit, in any pod of the target."""
 
     @property
     def headroom(self) -> float:

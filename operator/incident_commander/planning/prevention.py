@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from itertools import takewhile
+from statistics import fmean
 
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
@@ -22,9 +24,11 @@ _EXPANSION_PERCENTS = (25, 50, 100)
 _VOLUME_RUNWAY_SECONDS = 24 * 3600
 _MAX_FILESYSTEM_TO_CLAIM = 1.1
 _MAX_HPA_GROWTH = 1.5
-_MIN_RESTART_USAGE_RATIO = 0.8
-_URGENT_USAGE_RATIO, _URGENT_SECONDS = 0.9, 600
-"""Memory often levels off below its limit, so a restart waits until one of these is reached."""
+_MIN_RESTART_USAGE_RATIO, _MIN_RESTART_USAGE_RATIO_AFTER_OOM = 0.9, 0.8
+"""A healthy first rise looks like a leak. Only an earlier OOM kill shows that the growth does not level off."""
+_SUSTAINED_SAMPLES = 3
+_GROWTH_SAMPLES = 4
+_NO_STEADY_GROWTH = "the forecast does not show steady growth with enough confidence"
 _MIN_WINDOW_SECONDS = 240
 
 
@@ -37,21 +41,35 @@ def size_prevention(runway: Runway) -> dict[str, str]:
         return {OBSTACLE: "the target is not healthy"}
     if runway.resource == "served-certificate" and series and series.prediction.status is Status.WARNING:
         return {} if runway.renewed else {OBSTACLE: "no renewed certificate was found in the pods' Secrets"}
+    if runway.resource == "memory" and series:
+        obstacle = _find_restart_obstacle(series)
+        return {OBSTACLE: obstacle} if all(map(_find_restart_obstacle, runway.series)) else {}
     growth = series.prediction.growth_per_second if series else None
     if series is None or series.prediction.status is not Status.WARNING or not growth or not series.limit:
-        return {OBSTACLE: "the forecast does not show steady growth with enough confidence"}
+        return {OBSTACLE: _NO_STEADY_GROWTH}
     if runway.resource == "volume":
         return _size_volume(series, series.limit, growth, runway.claim_bytes)
-    if runway.resource == "hpa":
-        needed = min(series.current + 2 * growth * runway.horizon_seconds, series.limit * _MAX_HPA_GROWTH)
-        return {"suggestedMaxReplicas": str(math.ceil(max(needed, series.limit + 1)))}
+    needed = min(series.current + 2 * growth * runway.horizon_seconds, series.limit * _MAX_HPA_GROWTH)
+    return {"suggestedMaxReplicas": str(math.ceil(max(needed, series.limit + 1)))}
+
+
+def _find_restart_obstacle(series: SeriesRunway) -> str:
+    """Return why one container's memory does not justify a restart, or an empty string."""
+    if series.prediction.status is not Status.WARNING or not series.prediction.growth_per_second or not series.limit:
+        return _NO_STEADY_GROWTH
     if series.current - series.lowest < series.headroom:
-        return {OBSTACLE: "a restart would not yet double the time left"}
-    if series.current < _MIN_RESTART_USAGE_RATIO * series.limit:
-        return {OBSTACLE: f"usage is below {_MIN_RESTART_USAGE_RATIO:.0%} of the limit and may still level off"}
-    if series.current < _URGENT_USAGE_RATIO * series.limit and series.headroom / growth > _URGENT_SECONDS:
-        return {OBSTACLE: "there is still time to see whether usage levels off"}
-    return {}
+        return "a restart would not yet double the time left"
+    ratio = _MIN_RESTART_USAGE_RATIO_AFTER_OOM if series.oom_killed else _MIN_RESTART_USAGE_RATIO
+    if not _is_sustained(series.samples, ratio * series.limit):
+        return f"usage has not stayed above {ratio:.0%} of the limit and may still level off"
+    earlier, latest = series.samples[-2 * _GROWTH_SAMPLES : -_GROWTH_SAMPLES], series.samples[-_GROWTH_SAMPLES:]
+    return "" if earlier and fmean(latest) > fmean(earlier) else "usage did not grow in the last minute"
+
+
+def _is_sustained(samples: Sequence[float], threshold: float) -> bool:
+    """Return True if the latest samples all exceed the threshold and are not repeats of a single scrape."""
+    above = list(takewhile(lambda value: value > threshold, reversed(samples)))
+    return len(above) >= _SUSTAINED_SAMPLES and len(set(above)) > 1
 
 
 def _size_volume(series: SeriesRunway, size: float, growth: float, claim_bytes: float) -> dict[str, str]:

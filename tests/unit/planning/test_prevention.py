@@ -1,12 +1,13 @@
 """The size of a preventive change, and the reasons to make none."""
 
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
 
 from incident_commander.api.incident import CheckResult
+from incident_commander.evidence.runway import mark_oom_kills
 from incident_commander.forecasting.result import Exhaustion, Prediction, Reason, Status
 from incident_commander.forecasting.runway import Runway, SeriesRunway
 from incident_commander.planning.prevention import OBSTACLE, size_prevention
@@ -58,8 +59,48 @@ def test_the_measured_runway_must_have_grown(after: Runway, result: CheckResult)
     assert check_runway(build_volume().to_forecast(), after, after.at).result is result
 
 
+def build_memory(*latest: float, **changes: Any) -> Runway:
+    samples = (70, 71, 72, 73, 74, *latest)
+    return replace(build_volume(200, current=latest[-1], samples=samples, **changes), resource="memory")
+
+
 @pytest.mark.parametrize(
-    ("current", "per_hour", "waits"), [(79, 200, True), (85, 10, True), (85, 200, False), (91, 10, False)]
+    ("latest", "oom_killed", "waits"),
+    [
+        pytest.param((91, 92, 93), False, False, id="sustained"),
+        pytest.param((87, 88, 89), False, True, id="first-rise"),
+        pytest.param((88, 95, 96), False, True, id="spike"),
+        pytest.param((95, 95, 95, 95), False, True, id="one-slow-scrape"),
+        pytest.param((91, *[92] * 8), False, True, id="levelled-off"),
+        pytest.param((81, 82, 83), True, False, id="killed-before"),
+        pytest.param((79, 82, 83), True, True, id="killed-before-but-early"),
+    ],
 )
-def test_a_restart_waits_while_usage_may_level_off(current: int, per_hour: int, waits: bool) -> None:
-    assert (OBSTACLE in size_prevention(replace(build_volume(per_hour, current=current), resource="memory"))) is waits
+def test_a_restart_waits_while_usage_may_level_off(latest: tuple[int, ...], oom_killed: bool, waits: bool) -> None:
+    assert (OBSTACLE in size_prevention(build_memory(*latest, oom_killed=oom_killed))) is waits
+
+
+@pytest.mark.parametrize(("other", "waits"), [((95, 96, 88), True), ((91, 92, 93), False)])
+def test_one_replicas_spike_neither_causes_nor_blocks_a_restart(other: tuple[int, ...], waits: bool) -> None:
+    spike = build_memory(85, 86, 98)
+    assert (OBSTACLE in size_prevention(replace(spike, series=spike.series + build_memory(*other).series))) is waits
+
+
+@pytest.mark.parametrize(
+    ("reason", "hours", "resized", "marked"),
+    [
+        ("OOMKilled", 1, False, ["a/app", "b/app"]),
+        ("OOMKilled", 1, True, []),
+        ("OOMKilled", 7, False, []),
+        ("Error", 1, False, []),
+    ],
+)
+def test_an_oom_kill_applies_to_the_same_container_and_limit(
+    reason: str, hours: int, resized: bool, marked: list[str]
+) -> None:
+    runway = build_memory(85, resized=resized)
+    limits = {"a/app": 100, "b/app": 100, "a/proxy": 100, "c/app": 200}
+    series = [replace(runway.series[0], name=name, limit=limit) for name, limit in limits.items()]
+    state = {"terminated": {"reason": reason, "finishedAt": runway.at.isoformat()}}
+    pod = {"metadata": {"name": "a"}, "status": {"containerStatuses": [{"name": "app", "lastState": state}]}}
+    assert [s.name for s in mark_oom_kills(series, [pod], runway.at + timedelta(hours=hours)) if s.oom_killed] == marked

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import math
+
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import Forecast
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.transition import Draft, Transition
@@ -12,6 +15,9 @@ from incident_commander.coordinator.view import TargetState, View
 from incident_commander.planning.prevention import OBSTACLE, allows_prevention, size_prevention
 
 _MIN_POLL_SECONDS, _MAX_POLL_SECONDS = 30.0, 300.0
+_MIN_PREVENTION_POLL_SECONDS = 5.0
+"""A fast leak leaves less than a minute between the restart threshold and the OOM kill."""
+_MIN_REOPEN_SECONDS = 15.0
 _POLLS_PER_RUNWAY = 20
 _MAX_PLANNING_SERIAL = 8
 """Stops reopening if the agents keep disagreeing with the coordinator's forecast."""
@@ -44,10 +50,23 @@ def follow_forecast(view: View, draft: Draft) -> Transition | None:
     if spec.is_forecast_only and view.target in (TargetState.MISSING, TargetState.REPLACED):
         message = "the target was deleted; nothing was changed"
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).done()
-    if _may_plan_again(view) and OBSTACLE not in size_prevention(runway):
+    has_new_samples = (view.now - (status.finished_at or view.now)).total_seconds() >= _MIN_REOPEN_SECONDS
+    if _may_plan_again(view) and has_new_samples and OBSTACLE not in size_prevention(runway):
         return reopen_incident(view, draft, "the forecast now justifies a preventive change")
-    seconds = (forecast.exhaustion_seconds or runway.horizon_seconds) / _POLLS_PER_RUNWAY
-    return draft.done(min(max(seconds, _MIN_POLL_SECONDS), _MAX_POLL_SECONDS))
+    return draft.done(_compute_poll_seconds(view, forecast))
+
+
+def _compute_poll_seconds(view: View, forecast: Forecast) -> float:
+    """Return a fraction of the time left. A noisy or missing sample must not postpone a preventive change."""
+    if not _may_plan_again(view):
+        seconds = (forecast.exhaustion_seconds or math.inf) / _POLLS_PER_RUNWAY
+        return min(max(seconds, _MIN_POLL_SECONDS), _MAX_POLL_SECONDS)
+    seconds_left = forecast.exhaustion_low_seconds
+    if seconds_left is None and (stored := view.incident.status.forecast) and stored.at:
+        # Polls are most frequent around the stored exhaustion time, and back off after it.
+        seconds_left = abs((stored.exhaustion_seconds or 0) - round((view.now - stored.at).total_seconds()))
+    seconds = seconds_left / _POLLS_PER_RUNWAY if seconds_left else _MIN_POLL_SECONDS
+    return min(max(seconds, _MIN_PREVENTION_POLL_SECONDS), _MAX_POLL_SECONDS)
 
 
 def _may_plan_again(view: View) -> bool:
@@ -58,5 +77,4 @@ def _may_plan_again(view: View) -> bool:
         and allows_prevention(view.policy)
         and view.incident.spec.claim is None
         and status.planning_serial < _MAX_PLANNING_SERIAL
-        and (view.now - (status.finished_at or view.now)).total_seconds() >= _MIN_POLL_SECONDS
     )
