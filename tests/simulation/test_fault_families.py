@@ -114,6 +114,16 @@ def test_the_first_victim_of_a_shared_outage_is_not_restarted():
     assert (result.incidents, result.actions) == (3, ())
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("situation", "runbooks"), [("unattended", ("restart-before-exhaustion",)), ("prevention-off", ())]
+)
+def test_a_predicted_leak_is_restarted_only_with_the_opt_in(situation, runbooks):
+    result = run_trial(compose("predicted-leak", situation), GENERATED, trace=True)
+    assert (result.runbooks, result.fixable, result.violations) == (runbooks, bool(runbooks), ()), result.trace
+    assert ("spec.prevention" in str(result.blocks)) == (not runbooks), result.trace
+
+
 def test_an_outage_is_fixable_whether_or_not_the_operator_runs():
     assert Simulation(compose("missing-image"), GENERATED).judge().fixable
 

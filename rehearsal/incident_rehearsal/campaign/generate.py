@@ -14,7 +14,7 @@ from incident_rehearsal.campaign.families.family import Family
 from incident_rehearsal.campaign.manifests import SERVER_KINDS, describe_workload
 from incident_rehearsal.campaign.model import Activity, Fault, Inputs, ServiceSpec, Trial
 from incident_rehearsal.campaign.situations import SITUATIONS, Situation
-from incident_rehearsal.campaign.steps import OpenIncident, SetNode
+from incident_rehearsal.campaign.steps import SetNode
 from incident_rehearsal.campaign.truth import NODE_ACTIONS
 from incident_rehearsal.patching import merge
 
@@ -118,7 +118,7 @@ def _can_host(services: Sequence[ServiceSpec], family: Family) -> bool:
 def _is_independent(family: Family) -> bool:
     """Return True if the family's ground truth holds beside another fault."""
     is_shared = "shared-config" in family.needs or any(isinstance(step, SetNode) for step in family.steps)
-    return family.spread == 1 and not (is_shared or family.without or family.limits)
+    return family.spread == 1 and not (is_shared or family.without or family.limits or family.disabled_alerts)
 
 
 def _is_relevant(situation: Situation, family: Family) -> bool:
@@ -126,7 +126,7 @@ def _is_relevant(situation: Situation, family: Family) -> bool:
     if not helpful or family.max_writes:
         return situation is SITUATIONS["unattended"]
     if "prevention" in situation.policy:
-        return any(isinstance(step, OpenIncident) and step.resource for step in family.steps)
+        return family.preventive
     return situation.only_with in (None, *family.fixes) and not (situation.traits and helpful & NODE_ACTIONS)
 
 

@@ -47,7 +47,8 @@ class Simulation:
         self._trial = trial = replace(trial, activities=tuple(a for a in trial.activities if a.service in specs))
         casts = {f: FAMILIES[f.family].assign_roles(specs[f.service]) for f in trial.faults if f.service in specs}
         specs |= {spec.key: spec for roles in casts.values() for spec in roles.values()}
-        self.site = site = Site(trial.seed, list(specs.values()), inputs.workloads)
+        disabled_alerts = [alert for fault in casts for alert in FAMILIES[fault.family].disabled_alerts]
+        self.site = site = Site(trial.seed, list(specs.values()), inputs.workloads, disabled_alerts)
         policies = _build_policies(trial, inputs, list(specs.values()))
         disabled = frozenset(map(ActionName, trial.disabled_actions))
         self.system = RehearsedSystem(

@@ -49,8 +49,14 @@ _RULES = (
 class Site:
     """A world with the services deployed, from the user's manifests if there are any."""
 
-    def __init__(self, seed: int, services: Sequence[ServiceSpec], manifests: Sequence[Object]) -> None:
-        self.world = world = World(seed, rules=_RULES)
+    def __init__(
+        self,
+        seed: int,
+        services: Sequence[ServiceSpec],
+        manifests: Sequence[Object],
+        disabled_alerts: Sequence[str] = (),
+    ) -> None:
+        self.world = world = World(seed, rules=[rule for rule in _RULES if rule.alert not in disabled_alerts])
         self.workloads: dict[str, Workload] = {}
         self.faulty_nodes: dict[str, str] = {}
         """Node names by the key of the service whose fault selected the node."""

@@ -84,7 +84,8 @@ def _can_execute(spec: RemediationPolicySpec, workload: Workload, fault: Fault, 
         freeze = active_freeze(spec.freeze_windows, workload.world.clock.started + timedelta(seconds=fault.at_seconds))
     except ValueError:
         return False
-    is_approved = spec.mode is Mode.AUTO or (spec.mode is Mode.APPROVE and "approve" in activities)
+    modes = (spec.mode, spec.prevention) if FAMILIES[fault.family].preventive else (spec.mode,)
+    is_approved = all(mode is Mode.AUTO or (mode is Mode.APPROVE and "approve" in activities) for mode in modes)
     return is_approved and not freeze and not activities & {"claim", "late-claim", "trip-breaker"}
 
 

@@ -50,6 +50,10 @@ class Family:
     """Actions that the generated policy omits, because they would take precedence over the Runbook."""
     limits: Mapping[str, int] = field(default_factory=dict)
     """Limits of the generated policy."""
+    disabled_alerts: tuple[str, ...] = ()
+    """Alerting rules that the cluster lacks, because their Incident would be remediated first."""
+    preventive: bool = False
+    """Whether only a forecast reveals the fault, so that a fix needs ``spec.prevention``."""
     spread: int = 1
     """The number of services, in different namespaces, that have the fault at the same time."""
     history_seconds: int = 0

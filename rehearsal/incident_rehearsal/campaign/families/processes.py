@@ -104,8 +104,10 @@ FAMILIES = (
     replace(
         _MEMORY_LEAK,
         name="predicted-leak",
-        steps=(*_MEMORY_LEAK.steps, OpenIncident("memory", at=30)),
+        steps=(*_MEMORY_LEAK.steps, OpenIncident("memory", at=225)),
         runbook="restart-before-exhaustion",
+        disabled_alerts=("ContainerMemoryNearLimit",),
+        preventive=True,
         replicas=2,
     ),
     Family(
