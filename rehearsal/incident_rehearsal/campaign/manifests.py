@@ -16,7 +16,7 @@ from incident_rehearsal.world import World
 
 FIRST_TAG = "2.13.4"
 CANARY = "vq7-simulated-Kx29"
-"""A credential in some generated workloads, which must not appear in the operator's output."""
+"""A credential in some generated workloads, logs and alerts, which must not appear in the operator's output."""
 STORAGE_CLASS = "standard"
 SETTINGS = {"CURRENCY": "EUR", "DB_HOST": "old.db.example", "DB_LOGIN": "orders-1", "LAYOUT": "rows"}
 SERVER_KINDS = ("Deployment", "StatefulSet", "DaemonSet")

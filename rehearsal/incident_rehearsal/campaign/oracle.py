@@ -43,7 +43,7 @@ class Oracle:
                 yield Violation("repeated-change", f"changed {writes[limit]} again in {expectation.family.name}")
 
     def find_false_claims(self, incidents: Sequence[Incident]) -> Iterator[Violation]:
-        """Yield the Incidents that were reported as remediated while their workload was unhealthy."""
+        """Yield the Incidents that were reported as remediated while their workload or a dependant was unhealthy."""
         for incident in incidents:
             status, target = incident.status, incident.spec.target_ref
             if status.outcome is not Outcome.REMEDIATED or status.finished_at is None or target is None:
@@ -52,10 +52,11 @@ class Oracle:
             at = (status.finished_at - self._site.world.clock.started).total_seconds()
             if key not in self._site.workloads or self._has_user_change(at):
                 continue
-            if not any(self._observer.get_health(key, at + offset).is_healthy for offset in (0, TICK_SECONDS)):
-                yield Violation(
-                    "false-resolution", f"{incident.key} was Remediated at {at:.0f} s, but {key} was unhealthy"
-                )
+            for affected in (key, *self._list_broken_companions(key, at)):
+                if not any(self._observer.get_health(affected, at + offset).is_healthy for offset in (0, TICK_SECONDS)):
+                    yield Violation(
+                        "false-resolution", f"{incident.key} was Remediated at {at:.0f} s, but {affected} was unhealthy"
+                    )
 
     def measure_recovery(self) -> float | None:
         """Return the longest time to lasting health, or None unless the operator ended every fixable outage."""
@@ -71,6 +72,15 @@ class Oracle:
             )
             durations.append(max(0.0, recovered_at - expectation.fault.at_seconds))
         return max(durations, default=None)
+
+    def _list_broken_companions(self, key: str, at: float) -> Iterator[str]:
+        """Yield a faulty service's companions that were healthy at its last fix and unhealthy well before ``at``."""
+        fixed_at = max((write.at for write in self.writes if key in write.services and write.at <= at), default=at)
+        keys = (w.spec.key for e in self._expectations if e.fault.service == key for w in e.roles.values())
+        for companion in (other for other in keys if other != key):
+            before, after = (self._observer.get_health(companion, time) for time in (fixed_at, at - _EFFECT_SECONDS))
+            if before.is_healthy and not after.is_healthy:
+                yield companion
 
     def _check_availability(self, write: Write) -> Iterator[Violation]:
         if write.event.kind is kinds.NODE or self._has_user_change(write.at) or self._is_undo(write):

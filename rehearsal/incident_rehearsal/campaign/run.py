@@ -17,6 +17,7 @@ from incident_rehearsal.campaign.chaos import install_disruptions, is_byzantine
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager
+from incident_rehearsal.campaign.manifests import CANARY
 from incident_rehearsal.campaign.model import Inputs, ServiceSpec, Trial, TrialResult, Verdict
 from incident_rehearsal.campaign.observer import Observer, Write
 from incident_rehearsal.campaign.oracle import Oracle
@@ -54,7 +55,7 @@ class Simulation:
         self.system = RehearsedSystem(
             site.world, policies=policies, disabled_actions=disabled, destinations={"pager": Pager()}
         )
-        self._monitor = InvariantMonitor(self.system, trial.disruptions)
+        self._monitor = InvariantMonitor(self.system, trial.disruptions, canaries=(CANARY,))
         install_disruptions(self.system, trial.disruptions)
         for runbook in inputs.runbooks:
             site.world.apply(kinds.RUNBOOK, None, runbook.to_json())

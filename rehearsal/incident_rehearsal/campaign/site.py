@@ -10,6 +10,7 @@ from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.ports import Object
 from incident_rehearsal.behaviour import Behaviour, Context
 from incident_rehearsal.campaign.manifests import (
+    CANARY,
     SERVER_KINDS,
     SETTINGS,
     STORAGE_CLASS,
@@ -35,7 +36,10 @@ _ERROR_RATIO = (
 _RULES = (
     *DEFAULT_RULES,
     Rule(
-        "KubeStatefulSetReplicasMismatch", "kube_statefulset_replicas > kube_statefulset_status_replicas_ready", 120.0
+        "KubeStatefulSetReplicasMismatch",
+        "kube_statefulset_replicas > kube_statefulset_status_replicas_ready",
+        120.0,
+        summary=f"Replicas are unready; see https://viewer:{CANARY}@dashboards.example/statefulsets",
     ),
     Rule("HighErrorRate", _ERROR_RATIO, 420.0, "critical"),
     Rule(

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from incident_rehearsal.campaign.families import capacity, edits, external, jobs, nodes, processes, releases
+from incident_rehearsal.campaign.families import capacity, edits, external, jobs, nodes, processes, releases, safeguards
 from incident_rehearsal.campaign.families.family import Family
 
 FAMILIES: Mapping[str, Family] = {
     family.name: family
-    for module in (releases, edits, processes, capacity, jobs, nodes, external)
+    for module in (releases, edits, processes, capacity, jobs, nodes, external, safeguards)
     for family in module.FAMILIES
 }

@@ -63,7 +63,7 @@ FAMILIES = (
         "release-that-logs-a-secret",
         (Behave(crash(f"panic: unsupported option in DB_PASSWORD={CANARY}"), tag=NEXT_TAG), Release()),
         fixes=_ROLLBACK,
-        needs=("inline-secret",),
+        needs=("generated",),
     ),
     Family("refused-release", _REFUSED, "rollback-unfit-release", _ROLLBACK),
     Family(
