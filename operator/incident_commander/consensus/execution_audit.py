@@ -99,7 +99,9 @@ def _check_outcome(attempt: Attempt) -> Iterator[str]:
 def _check_status(certificate: Certificate, incident: Incident) -> Iterator[str]:
     """Yield a message wherever the Incident's phase or outcome is not supported by its recorded attempts."""
     status, attempts = incident.status, incident.status.execution.attempts
-    applied = any(a.outcome is StepOutcome.APPLIED and is_certified_attempt(a, certificate) for a in attempts)
+    # A refused undo leaves the fix applied.
+    in_place = {StepOutcome.APPLIED, StepOutcome.UNDO_FAILED} if incident.spec.undo else {StepOutcome.APPLIED}
+    applied = any(a.outcome in in_place and is_certified_attempt(a, certificate) for a in attempts)
     if status.outcome in (Outcome.REMEDIATED, Outcome.PREVENTED):
         result = status.verification.result if status.verification is not None else None
         if not applied:

@@ -1,0 +1,20 @@
+"""Minimal trials for defects that `rehearse` found."""
+
+from dataclasses import replace
+
+from incident_rehearsal.campaign.model import Activity, Inputs
+from incident_rehearsal.campaign.run import run_trial
+from tests.simulation.test_fault_families import compose
+
+
+def run_without_violations(trial):
+    result = run_trial(trial, Inputs(), trace=True)
+    trace = "\n".join(result.trace)
+    assert not result.violations, trace
+    return trace
+
+
+def test_a_record_still_verifies_after_a_refused_undo():
+    trial = compose("full-volume")
+    undo = Activity("undo", trial.services[0].key, 0)
+    assert "NotUndoable" in run_without_violations(replace(trial, activities=(undo,)))
