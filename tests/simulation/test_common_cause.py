@@ -133,3 +133,20 @@ async def test_simultaneous_bad_releases_are_rolled_back_without_waiting() -> No
     incidents = tenants.system.incidents()
     assert [one.status.outcome for one in incidents] == [Outcome.REMEDIATED] * 3
     assert all(entry.reason != Reason.CORRELATING for one in incidents for entry in one.status.timeline)
+
+
+@pytest.mark.parametrize(("peer_lead_seconds", "restarts"), [(0, False), (200, True)])
+async def test_peers_count_before_their_alerts_arrive(peer_lead_seconds: int, restarts: bool) -> None:
+    tenants = Tenants([""] * 3)
+
+    async def deliver_one_team(payload):
+        if payload["alerts"][0]["labels"]["namespace"] == TEAMS[0]:
+            await tenants.system.receive(payload)
+
+    tenants.system.engine.receiver = deliver_one_team
+    await tenants.run_outage([], 700)
+    await tenants.run_outage(TEAMS[1:], peer_lead_seconds)
+    await tenants.run_outage(TEAMS, 300)
+    (incident,) = tenants.system.incidents()
+    assert bool(incident.status.execution.attempts) == restarts
+    assert ("Suspected shared cause" in incident.status.message) != restarts

@@ -11,13 +11,12 @@ from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import format_time
-from incident_commander.api.onset import FailureMode, Onset
+from incident_commander.api.onset import MIN_HEALTHY_RUN, FailureMode, Onset
 from incident_commander.api.statement import MAX_FACTS, Hypothesis
 from incident_commander.evidence import fields, pods, queries
 from incident_commander.evidence.revisions import in_newest, releases
 from incident_commander.ports import Object
 
-MIN_HEALTHY_RUN = timedelta(minutes=1)
 LONG_HEALTHY_RUN = timedelta(seconds=queries.SERVED_SECONDS)
 MAX_ALERT_DELAY = timedelta(minutes=15)
 """How long a failure is assumed to precede its alert, because of the rule's ``for``."""

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import enum
+from datetime import timedelta
+
+MIN_HEALTHY_RUN = timedelta(minutes=1)
 
 
 class Onset(enum.StrEnum):

@@ -12,8 +12,10 @@ from incident_commander.api import kinds
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.names import NOT_ARCHIVED
+from incident_commander.api.onset import FailureMode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind, Hypothesis, Severity
+from incident_commander.coordinator.unready_workloads import read_unready_workloads
 from incident_commander.evidence import fields
 from incident_commander.evidence.addresses import hosts
 from incident_commander.planning.onset import is_edit_revert
@@ -72,8 +74,9 @@ class FailureIndex:
 
     def __init__(self, cluster: Cluster, clock: Clock, audience: Audience) -> None:
         self._cluster = cluster
+        self._clock = clock
         self._audience = audience
-        self._cache: LoadingCache[None, tuple[list[Failure], set[str]]] = LoadingCache(
+        self._cache: LoadingCache[None, tuple[list[Failure], set[str], set[str]]] = LoadingCache(
             clock, 1, lambda _: _CACHE_SECONDS
         )
 
@@ -85,21 +88,35 @@ class FailureIndex:
         own = self._build_failure(incident, hypotheses[0]) if hypotheses else None
         if own is None:
             return None
-        failures, undiagnosed = await self._cache.get(None, self._list_failures)
+        failures, undiagnosed, diagnosed = await self._cache.get(None, self._list_failures)
         others = [other for other in failures if other.workload != own.workload and other.incident != own.incident]
+        deadline = incident.status.deadline
+        if own.mode == FailureMode.UNREADY and is_waiting(incident) and deadline and self._clock.now() >= deadline:
+            # Alert rules differ in their delays, so peers may have no diagnosed Incident yet.
+            others += [
+                Failure("", workload, began, own.mode, frozenset(), Severity.INFO, frozenset())
+                async for workload, began in read_unready_workloads(
+                    self._cluster, incident.metadata.namespace, {own.workload, *diagnosed}
+                )
+            ]
         return Correlation(own, others, len(undiagnosed - {incident.key}))
 
-    async def _list_failures(self) -> tuple[list[Failure], set[str]]:
-        """Return the failures that may share a cause, and the keys of Incidents that await diagnosis."""
+    async def _list_failures(self) -> tuple[list[Failure], set[str], set[str]]:
+        """Return the failures that may share a cause, the undiagnosed Incidents and the diagnosed targets."""
         failures: list[Failure] = []
         undiagnosed: set[str] = set()
+        diagnosed: set[str] = set()
         async for page in pages(self._cluster, kinds.INCIDENT, NOT_ARCHIVED):
             for obj in page:
                 status = fields.mapping(obj, "status")
                 if fields.text(status, "phase") in ("", Phase.PENDING, Phase.DIAGNOSING):
                     if "cascade" not in status:
                         undiagnosed.add(f"{fields.namespace(obj)}/{fields.name(obj)}")
-                elif fields.text(status, "hypotheses", 0, "facts", "failingSince"):
+                    continue
+                if fields.text(status, "phase") not in (Phase.RESOLVED, Phase.CLOSED):
+                    target = fields.strings(obj, "spec", "targetRef")
+                    diagnosed.add(f"{target.get('kind')}/{fields.namespace(obj)}/{target.get('name')}")
+                if fields.text(status, "hypotheses", 0, "facts", "failingSince"):
                     try:
                         incident = Incident.model_validate(obj)
                     except ValidationError:
@@ -107,7 +124,7 @@ class FailureIndex:
                     failure = self._build_failure(incident, incident.status.hypotheses[0])
                     if failure is not None and not _has_own_cause(incident):
                         failures.append(failure)
-        return failures, undiagnosed
+        return failures, undiagnosed, diagnosed
 
     def _build_failure(self, incident: Incident, top: Hypothesis) -> Failure | None:
         began = fields.parse_moment(top.facts.get("failingSince", ""))

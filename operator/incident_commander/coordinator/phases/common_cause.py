@@ -126,6 +126,5 @@ def _describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:
     return (
         f"Suspected shared cause: {suspect}. This workload and at least {count} more were healthy and began failing "
         f"together at about {failure.began:%H:%M} UTC. No fix was applied, and a rollback is unlikely to help: check "
-        "the "
-        "shared dependency first."
+        "the shared dependency first."
     )

@@ -1,0 +1,51 @@
+"""Find workloads that stopped serving, whether or not their alerts have arrived."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Collection, Sequence
+from datetime import datetime
+
+from incident_commander.actions.rollouts import desired_pods, ready_pods
+from incident_commander.api import kinds
+from incident_commander.api.onset import MIN_HEALTHY_RUN
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.evidence import reference
+from incident_commander.ports import Cluster, Object
+from incident_commander.ports.cluster import pages
+
+_MAX_POD_LISTS = 50
+
+
+async def read_unready_workloads(
+    cluster: Cluster, own_namespace: str | None, excluded: Collection[str]
+) -> AsyncIterator[tuple[str, datetime]]:
+    """Yield each workload that lost all its ready pods, with the time. Raises ``ClusterError``.
+
+    ``own_namespace`` is skipped, because workloads there may merely be callers of the Incident's target.
+    """
+    candidates = [
+        workload
+        for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
+        async for page in pages(cluster, kind)
+        for workload in page
+        if desired_pods(workload) and not ready_pods(workload)
+        if fields.namespace(workload) != own_namespace and reference(workload) not in excluded
+    ]
+    for workload in candidates[:_MAX_POD_LISTS]:
+        labels = fields.strings(workload, "spec", "selector", "matchLabels")
+        if selector := ",".join(f"{key}={value}" for key, value in labels.items()):
+            members = await cluster.list(kinds.POD, fields.namespace(workload), labels=selector)
+            if (lost_at := _find_readiness_loss(members)) is not None:
+                yield reference(workload), lost_at
+
+
+def _find_readiness_loss(members: Sequence[Object]) -> datetime | None:
+    """Return when the first pod became unready, ignoring pods that never served or that crash."""
+    times = []
+    for pod in members:
+        created, changed = fields.created(pod), fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime")
+        if created is None or changed is None or pods.ready(pod) or pods.finished(pod):
+            continue
+        if changed - created >= MIN_HEALTHY_RUN and not pods.restarted_since(pod, changed - MIN_HEALTHY_RUN):
+            times.append(changed)
+    return min(times, default=None)
