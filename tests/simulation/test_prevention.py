@@ -286,3 +286,17 @@ async def test_a_late_outage_reaches_the_monthly_hit_rate() -> None:
     records += [records[0].model_copy(update={"prediction": result}) for result in ("Passed", "Prevented", "Open")]
     figures = month_report(records, month_of(now), "all", [], now).figures
     assert [figure.value for figure in figures if figure.meaning == "forecast hit rate"] == ["50%"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("prevention", "phase"),
+    [(Mode.AUTO, Phase.VERIFYING), (Mode.APPROVE, Phase.AWAITING_APPROVAL), (Mode.OBSERVE, Phase.ESCALATED)],
+)
+async def test_an_early_warning_with_too_few_samples_reopens_under_the_opt_in(prevention: Mode, phase: Phase) -> None:
+    trial = Trial("leak", 1, 900, rules=[Rule("ContainerMemoryTrend", MEMORY_TREND)], prevention=prevention)
+    await trial.system.engine.run(seconds=300)
+    assert (read_status(trial).phase, read_status(trial).cause) == (Phase.ESCALATED, Cause.UNKNOWN)
+    await trial.system.engine.run(seconds=580)
+    assert read_status(trial).phase is phase, "\n".join(entry.message for entry in read_status(trial).timeline)
+    assert len(list_foreign_writes(trial.system)) == (prevention is Mode.AUTO)

@@ -12,6 +12,8 @@ from incident_commander.planning.prevention import size_prevention
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 
 _WARNING_CONFIDENCE, _WATCH_CONFIDENCE = 85, 60
+_FOLLOWED_CAUSES = (Cause.EXHAUSTION_PREDICTED, Cause.UNKNOWN)
+"""The causes of an escalated Incident that a forecast can reopen."""
 _DEFAULT_NEXT_STEP = "Reduce the usage or raise the limit"
 _NEXT_STEPS = {
     "memory": "Look for a memory leak; a restart only buys time",
@@ -27,7 +29,7 @@ def apply_forecast(diagnosis: Diagnosis, incident: Incident, runway: Runway) -> 
     """Replace the diagnosis with the forecast, unless alerts report a failure that has already begun."""
     series, forecast, target = runway.at_risk, runway.to_forecast(), incident.spec.target_ref
     # Further growth must not turn a forecast into an ordinary cause, whose fix would bypass spec.prevention.
-    was_forecast = any(top.cause is Cause.EXHAUSTION_PREDICTED for top in incident.status.hypotheses[:1])
+    was_forecast = any(top.cause in _FOLLOWED_CAUSES for top in incident.status.hypotheses[:1])
     has_cause = not was_forecast and any(
         h.cause is not Cause.UNKNOWN and h.confidence >= MIN_ACTION_CONFIDENCE for h in diagnosis.hypotheses
     )

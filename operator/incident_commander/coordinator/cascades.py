@@ -139,11 +139,11 @@ def _parse_open_member(obj: Object, now: datetime) -> Member | None:
         status.phase is Phase.ESCALATED and finished_at is not None and now - finished_at < MAX_ROOT_WAIT
     )
     inactive = (status.phase.terminal and not recently_escalated) or incident.metadata.deletion_timestamp is not None
-    return None if inactive or _has_only_early_warnings(incident) else _build_member(incident)
+    return None if inactive or has_only_early_warnings(incident) else _build_member(incident)
 
 
-def _has_only_early_warnings(incident: Incident) -> bool:
-    """Return True if no alert reports a failure, so the Incident cannot explain another workload's outage."""
+def has_only_early_warnings(incident: Incident) -> bool:
+    """Return True if every alert predicts a failure and none reports one."""
     return all(parse_early_warning(alert, incident.metadata.namespace or "") for alert in incident.spec.alerts)
 
 

@@ -8,6 +8,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Forecast
+from incident_commander.coordinator.cascades import has_only_early_warnings
 from incident_commander.coordinator.phases.again import reopen_incident
 from incident_commander.coordinator.phases.execution import nothing_written
 from incident_commander.coordinator.transition import Draft, Transition
@@ -29,6 +30,8 @@ def is_forecast_followed(incident: Incident) -> bool:
     if spec.prediction is None or not nothing_written(incident):
         return False
     predicted = spec.is_forecast_only or status.cause == Cause.EXHAUSTION_PREDICTED
+    if status.phase is Phase.ESCALATED and status.cause == Cause.UNKNOWN and has_only_early_warnings(incident):
+        return True  # A trend alert can fire before there are enough samples for a forecast.
     waiting = status.phase in (Phase.PLANNING, Phase.AWAITING_APPROVAL, Phase.ESCALATED)
     return status.phase is Phase.DIAGNOSING or (predicted and waiting)
 
