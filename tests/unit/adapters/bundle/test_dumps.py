@@ -202,3 +202,10 @@ def test_only_healthy_pods_logs_are_shortened(tmp_path: Path, subject: Any, is_w
     )
     bundle = open_bundle(tmp_path / "dump", limits=DumpLimits(healthy_log_bytes=0))
     assert bundle.log_end(bundle.log_places()[0], 10_000).startswith("first") is is_whole
+
+
+def test_a_truncated_zip_is_reported_as_truncated(tmp_path: Path) -> None:
+    path = pack(tmp_path, PODS, "zip")
+    path.write_bytes(path.read_bytes()[:-30])
+    with pytest.raises(BundleError, match=r"zip archive is truncated.*download it again"):
+        open_bundle(path)

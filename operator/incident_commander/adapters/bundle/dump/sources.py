@@ -143,6 +143,10 @@ class Source:
     def _add_zip(self, content: Extent) -> None:
         with content.open() as file:  # ZipFile loads all entries before they can be counted
             self._check_entries(sum(chunk.count(_ZIP_ENTRY_MAGIC) for chunk in read_chunks(file)))
+            if not zipfile.is_zipfile(file):
+                raise BundleError(
+                    f"{self.name}: the zip archive is truncated (no central directory); download it again"
+                )
         spool = Spool()
         with content.open() as file, zipfile.ZipFile(file) as archive:
             for member in archive.infolist():
