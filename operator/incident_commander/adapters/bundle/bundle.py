@@ -166,7 +166,17 @@ class Bundle:
     @property
     def cut_off(self) -> tuple[str, ...]:
         """The kinds that may be incomplete, because their file is truncated or the manifest marks them partial."""
-        return (*self._objects.cut_off, *fields.get_strings(self._manifest, "partial"))
+        return (*self._objects.cut_off, *self._list_partial_resources())
+
+    def _list_partial_resources(self) -> list[str]:
+        """Return the manifest's ``partial``. Older bundles name incomplete lists only in their gaps."""
+        if "partial" in self._manifest:
+            return fields.get_strings(self._manifest, "partial")
+        gaps = fields.get_strings(self._manifest, "gaps")
+        sources = (source.partition(" in ") for gap in gaps for source in gap.partition(": ")[0].split(", "))
+        namespaces = {"", *self.captured_namespaces}
+        named = {resource for resource, _, namespace in sources if namespace in namespaces}
+        return [kind.resource for kind in kinds.ALL if kind.resource in named]
 
     def asked(self, kind: Kind) -> bool:
         """Return True if the kind was captured, even with no objects."""

@@ -211,3 +211,19 @@ async def test_healthy_stays_healthy(tmp_path: Path) -> None:
 def test_a_list_that_was_incomplete_at_capture_is_partial_in_the_replay(tmp_path: Path) -> None:
     write_bundle(tmp_path / "bundle", record(objects={kinds.POD: [SICK]}, partial=["pods"]), Redactor(b"k"))
     assert "pods" in read_evidence(tmp_path / "bundle").partial
+
+
+@pytest.mark.parametrize(
+    ("gap", "is_partial"),
+    [
+        ("events, pods: 500 of 900 were looked at; the rest is over the bound", True),
+        (f"events in {NS}, pods in {NS}: timed out", True),
+        ("pods in kube-system: forbidden", False),
+        (f"pods in {NS} (app=proxy): forbidden", False),
+        ("logs: those of 2 pods were not read", False),
+    ],
+)
+def test_a_manifest_without_partial_takes_it_from_the_gaps(tmp_path: Path, gap: str, is_partial: bool) -> None:
+    write_bundle(tmp_path / "bundle", record(objects={kinds.POD: [SICK]}, gaps=[gap]), Redactor(b"k"))
+    assert "partial" not in (tmp_path / "bundle" / "bundle.json").read_text()
+    assert ("pods" in read_evidence(tmp_path / "bundle").partial) is is_partial
