@@ -191,3 +191,13 @@ def test_a_double_quoted_pattern_gets_its_line_and_a_hint(tmp_path: Path) -> Non
     output = CliRunner().invoke(full_app(), ["rules", "test", str(tmp_path)]).stdout
     assert "rule.yaml: line 2: " in output
     assert "single quotes" in output
+
+
+@pytest.mark.parametrize("ignore", [False, True])
+@pytest.mark.parametrize(("namespace", "matches"), [(None, True), (NS, True), ("other", False), ("default", False)])
+def test_a_namespaced_rule_applies_unless_the_paste_names_another_namespace(
+    tmp_path: Path, namespace: str | None, matches: bool, ignore: bool
+) -> None:
+    (log := tmp_path / "app.log").write_text(f"$ kubectl logs -n {namespace} web\n{LINE}" if namespace else LINE)
+    report = json.loads(run(str(log), "--rules", save(tmp_path, rule(ignore=ignore)), "-o", "json").stdout)
+    assert bool(report.get("ruleMatches")) is matches

@@ -123,6 +123,11 @@ class Bundle:
         namespace, uid = fields.text(target, "namespace")[:253] or None, fields.text(target, "uid")[:256] or None
         return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=namespace, name=name, uid=uid)
 
+    @property
+    def assumed_namespace(self) -> str:
+        """The namespace given to pasted text that names none, or an empty string."""
+        return fields.text(self._manifest, "assumedNamespace")
+
     @cached_property
     def implied(self) -> frozenset[str] | None:
         """Objects (``Kind/namespace/name``) inferred from a paste but not shown in it. None unless pasted."""

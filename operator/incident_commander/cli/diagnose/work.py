@@ -67,6 +67,8 @@ def diagnose_bundle(
     if bundle.implied is not None:
         gaps = [gap.replace(NOT_IN_BUNDLE, NOT_PASTED) for gap in evidence.gaps]
         evidence = replace(evidence, gaps=gaps, pasted=True)
+    if rules and bundle.namespaces == {bundle.assumed_namespace}:
+        rules = [replace(compiled, rule=replace(compiled.rule, namespace=None)) for compiled in rules]
     workup = _diagnose_with_rules(evidence, rules)
     return replace(workup, diagnosis=remove_placeholders(workup.diagnosis, bundle))
 

@@ -116,7 +116,8 @@ class _ParsedObjects:
 def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle:
     """Build a bundle from named texts. Raises ``BundleError`` if none of the input is recognised."""
     sections = [piece for _, content in contents for piece in pieces(plain_lines(content))]
-    namespace = _infer_namespace(sections)
+    named_namespace = _infer_namespace(sections)
+    namespace = named_namespace or _DEFAULT_NAMESPACE
     at = _estimate_capture_time(sections, namespace, now)
     parsed = _parse_objects(sections, namespace, at)
     texts = [piece for piece in sections if piece.form is Form.TEXT]
@@ -146,7 +147,8 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     note_files = {
         name: "\n".join(map(normalise_punctuation, lines)).encode("utf-8", "replace") for name, lines in notes.items()
     }
-    return Bundle(MemoryFolder(_build_files(parsed, logs, at, guessed) | note_files, []))
+    files = _build_files(parsed, logs, at, guessed, "" if named_namespace else namespace)
+    return Bundle(MemoryFolder(files | note_files, []))
 
 
 def _collect_logs(
@@ -248,7 +250,7 @@ def _first_line(piece: Piece) -> str:
     return next(line.strip() for line in piece.lines if line.strip())[:_MAX_EXCERPT_LENGTH]
 
 
-def _infer_namespace(sections: Sequence[Piece]) -> str:
+def _infer_namespace(sections: Sequence[Piece]) -> str | None:
     """Infer the default namespace from commands, else from objects. Tables and logs do not show it."""
     commands = [piece.command for piece in sections if piece.command is not None]
     # If only some commands name kube-system, the others target a different namespace.
@@ -258,7 +260,7 @@ def _infer_namespace(sections: Sequence[Piece]) -> str:
     from_output = (_NAMESPACE_LINE.match(line) for piece in sections if piece.form in _ORDER for line in piece.lines)
     return next(
         (name for name in (*from_commands, *(line[1] for line in from_output if line is not None)) if name),
-        _DEFAULT_NAMESPACE,
+        None,
     )
 
 
@@ -414,13 +416,18 @@ def _add_manifests(piece: Piece, parsed: _ParsedObjects, namespace: str) -> None
 
 
 def _build_files(
-    parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], at: datetime, guessed: Sequence[str]
+    parsed: _ParsedObjects,
+    logs: Mapping[LogRef, Sequence[str]],
+    at: datetime,
+    guessed: Sequence[str],
+    assumed_namespace: str,
 ) -> dict[str, bytes]:
     """Serialise pasted objects and logs, with a manifest, as bundle file contents by path."""
     manifest = {
         "version": VERSION,
         "capturedAt": stamp(at),
         "partial": [kind.resource for kind, whole in parsed.asked.items() if not whole],
+        "assumedNamespace": assumed_namespace,
         "implied": [*guessed, *parsed.inferred],
         "gaps": list(parsed.gaps),
     }
