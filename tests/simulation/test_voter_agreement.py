@@ -4,9 +4,12 @@ import copy
 
 import pytest
 
+from incident_agents.agent import Ballot
 from incident_agents.log_evidence import has_log_approval
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
+from incident_commander.api.reasons import VoteReason
+from incident_commander.api.statement import Decision
 from incident_rehearsal.behaviour import Behaviour, Exit, Image
 from incident_rehearsal.campaign.run import run_trial
 from tests.simulation.test_blast_radius import Shop
@@ -79,3 +82,12 @@ async def test_voters_reject_a_proposer_that_hides_its_reliance_on_logs(monkeypa
     monkeypatch.setattr("incident_agents.resolution.agent.require_log_approval", lambda plan: plan)
     status = await break_new_cron_job(Shop())
     assert [(past.runbook, past.decision) for past in status.consensus.history] == [("revert-cron-job", "Rejected")]
+
+
+@pytest.mark.slow
+def test_a_plan_that_rests_on_logs_fails_once_the_logs_no_longer_support_it(monkeypatch):
+    ballot = Ballot(Decision.REJECT, VoteReason.CAUSE_NOT_SUPPORTED, "newer log lines show another cause")
+    monkeypatch.setattr("incident_agents.diagnosis.agent.vote", lambda *_: ballot)
+    result = run_trial(compose("flooding-client", "attended"), GENERATED, trace=True)
+    assert "limit-flooding-client" not in result.runbooks
+    assert any("missing approval from diagnosis" in line for line in result.trace), "\n".join(result.trace)

@@ -20,6 +20,8 @@ from incident_commander.api.meta import LongText, Message, Model, ShortText, Tar
 MAX_STEPS = 28
 """Maximum steps in a plan: four from the Runbook, plus one per pod of a drained node."""
 
+LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
+
 
 class ActionName(enum.StrEnum):
     """The action catalogue. No other action can be executed."""
@@ -203,6 +205,11 @@ class Plan(Model):
     blast_radius: BlastRadius | None = None
     summary: LongText = ""
     """Human-readable summary. Not included in the digest."""
+
+    @property
+    def rests_on_logs(self) -> bool:
+        """Whether the plan needs approval because only the diagnosis agent can check its evidence."""
+        return (self.approval_reason or "").startswith(LOG_APPROVAL_REASON)
 
     @property
     def only_asks(self) -> bool:

@@ -46,7 +46,9 @@ def tally(
         message = f"{counts}; {len(missing)} may still vote, the quorum of {quorum} cannot be reached"
     elif unobtainable_roles:
         decision = RoundDecision.REJECTED
-        message = f"{counts}; missing approval from {', '.join(unobtainable_roles)}, which the policy requires"
+        message = (
+            f"{counts}; missing approval from {', '.join(unobtainable_roles)}, which the policy or the plan requires"
+        )
     else:
         decision = RoundDecision.OPEN
         waiting = ", ".join(m.agent for m in missing)

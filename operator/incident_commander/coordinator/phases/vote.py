@@ -23,6 +23,7 @@ from incident_commander.api.names import vote_annotation
 from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import ConsensusPolicy, Mode
 from incident_commander.api.reasons import Reason
+from incident_commander.api.role import Role
 from incident_commander.api.statement import Account, Assessment, Decision, Forecast
 from incident_commander.consensus import certificate
 from incident_commander.consensus.ballot import accept_vote
@@ -96,7 +97,7 @@ def count(view: View) -> Transition:
     consensus = status.consensus
     draft = Draft(view.incident, view.now)
     votes, invalid = _collect_votes(view, draft)
-    result = tally(votes, consensus.members, consensus.quorum, _get_consensus_policy(view).required_roles)
+    result = tally(votes, consensus.members, consensus.quorum, _list_required_roles(view))
     waiting = {m.agent for m in consensus.members} - {v.agent for v in votes}
     if result.decision is RoundDecision.CERTIFIED and waiting and not view.overdue:
         settings, latest = view.settings, max(vote.at for vote in votes)
@@ -177,7 +178,7 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
         status.consensus.quorum,
         votes,
         view.now,
-        required_roles=[role.value for role in _get_consensus_policy(view).required_roles],
+        required_roles=[role.value for role in _list_required_roles(view)],
     )
     draft.set(
         consensus=status.consensus.model_copy(
@@ -332,6 +333,12 @@ def execute(view: View, draft: Draft, reason: Reason, message: str) -> Transitio
     draft.set(phase=Phase.EXECUTING, deadline=view.after(view.settings.execution_seconds), message=message[:1024])
     draft.tell(reason, message)
     return draft.done(float(view.settings.execution_seconds))
+
+
+def _list_required_roles(view: View) -> list[Role]:
+    """Return the policy's required roles, plus diagnosis if the other voters rely on its earlier reading of logs."""
+    roles, plan = _get_consensus_policy(view).required_roles, view.incident.status.plan
+    return list(dict.fromkeys([*roles, Role.DIAGNOSIS])) if plan is not None and plan.rests_on_logs else roles
 
 
 def _get_consensus_policy(view: View) -> ConsensusPolicy:
