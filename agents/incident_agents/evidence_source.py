@@ -8,10 +8,12 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
 
+from incident_agents.alert_series import AlertSeries
 from incident_agents.diagnosis.certainty import MIN_CERTAIN_CONFIDENCE, confirm_cause, get_required_kinds
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.predicted import apply_forecast
 from incident_agents.pacing import Pacer
+from incident_agents.remote_calls import add_shared_health
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentSpec
 from incident_commander.api.names import OPERATOR_NAMESPACE
@@ -124,10 +126,14 @@ class EvidenceSource:
     async def _diagnose(self, incident: Incident, *, changes: bool) -> tuple[Evidence, Diagnosis]:
         snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes)
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
+            series = AlertSeries(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
+            evidence = await add_shared_health(self._cluster, self._clock, await series.infer_target(snapshot.evidence))
             async with self.pacer.take_turn():
                 if snapshot.diagnosed is not None and snapshot.diagnosed[0] == incident.spec:
                     return snapshot.evidence, snapshot.diagnosed[1]  # computed while this task waited
-                diagnosis = diagnose(snapshot.evidence, incident, self._clock.now())
+                diagnosis = diagnose(evidence, incident, self._clock.now())
+            if self._full_scope.logs:  # Voters do not publish their diagnosis.
+                diagnosis = await series.annotate(diagnosis)
             runway = await read_runway(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             if runway is not None:
                 diagnosis = apply_forecast(diagnosis, incident, runway)

@@ -9,7 +9,7 @@ from datetime import datetime
 from incident_agents.diagnosis.advice import add_advice, filter_advice
 from incident_agents.diagnosis.analysers import ALL
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.complaints.lead import find_lead
+from incident_agents.diagnosis.complaints.lead import find_lead, is_unrelated_node
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.mentions import link_findings
 from incident_agents.diagnosis.onset import add_onset
@@ -208,7 +208,7 @@ def _collect_clues(case: Case) -> list[Citation]:
     for event in sorted(newest, key=lambda e: fields.text(e, "involvedObject", "kind") == "Node"):
         involved = fields.mapping(event, "involvedObject")
         ref = "/".join(p for p in (fields.text(involved, k) for k in ("kind", "namespace", "name")) if p)
-        if not case.target_refs or ref in case.target_refs:
+        if (not case.target_refs or ref in case.target_refs) and not is_unrelated_node(case, ref):
             citations.append(citing.of_event(event))
         if len(citations) >= 6:
             break

@@ -130,6 +130,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Pod {{ $labels.namespace }}/{{ $labels.pod }} reports that it is unhealthy.
+      - alert: BacklogGrows
+        expr: sum by (namespace) (kube_deployment_status_replicas_available{deployment=~"backlog.*"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: The backlog grows.
       - alert: WebIsWrong
         # A deliberate false positive: the expression is unrelated to the workload that it names.
         expr: |

@@ -54,6 +54,14 @@ class Note:
 
 
 @dataclass(frozen=True, slots=True)
+class SharedHealth:
+    """All that another namespace shares about one of its Services."""
+
+    is_down: bool
+    description: str
+
+
+@dataclass(frozen=True, slots=True)
 class Evidence:
     """A snapshot of one target, namespace or cluster.
 
@@ -86,6 +94,8 @@ class Evidence:
     """True if a user pasted the input from a terminal, which implies that something is failing."""
     coverage: Mapping[str, frozenset[str]] = field(default_factory=dict)
     """For a dump, the only namespaces in which each resource was listed."""
+    shared_health: Mapping[tuple[str, str], SharedHealth] = field(default_factory=dict)
+    """The health of called Services in other namespaces, by namespace and name."""
 
     def of(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

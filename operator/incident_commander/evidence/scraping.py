@@ -76,14 +76,14 @@ def _build_input_queries(alert: Alert, target: TargetRef | None) -> Iterator[tup
     for selector in dict.fromkeys(parsed[:_MAX_SELECTORS]):
         name = selector.metric or "the alert's input series"
         if not name.startswith("ALERTS"):
-            wanted = ",".join([*_matchers(selector), *_object_matchers(alert, target)])
+            wanted = ",".join([*format_matchers(selector), *_object_matchers(alert, target)])
             yield (
                 name,
                 Query("scraped_for", f"count by ({', '.join(_LABELS)}) ({{{wanted}}})", {"metric": name}, "series"),
             )
 
 
-def _matchers(selector: Selector) -> Iterator[str]:
+def format_matchers(selector: Selector) -> Iterator[str]:
     """Yield a selector's label matchers in PromQL syntax."""
     for matcher in selector.matchers:
         label = matcher.label if re.fullmatch(r"\w+", matcher.label, re.ASCII) else f'"{queries.escape(matcher.label)}"'

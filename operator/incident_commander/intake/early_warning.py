@@ -4,15 +4,14 @@ from __future__ import annotations
 
 import math
 import re
-from urllib.parse import parse_qs
 
 from incident_commander.api.incident import Alert
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import QueryRefused
+from incident_commander.evidence.alert_expression import get_expression
 from incident_commander.evidence.promql import inject_label_matchers
 from incident_commander.forecasting.catalogue import load_catalogue
 
-_MAX_EXPRESSION_LENGTH = 2048
 _MAX_HORIZON_SECONDS = 7776000
 _NUMBER = r"\d+(?:\.\d+)?(?:e\+?\d+)?"
 _PRODUCT = rf"{_NUMBER}(?: ?\* ?{_NUMBER})*"
@@ -40,9 +39,9 @@ def parse_early_warning(alert: Alert, namespace: str) -> PredictedSeries | None:
     """Return the alert's series, confined to the Incident's namespace, or None for any other kind of alert."""
     if "predict_linear" not in alert.generator_url and "time" not in alert.generator_url:
         return None
-    expression = parse_qs(alert.generator_url.partition("?")[2]).get("g0.expr", [""])[0].strip()
+    expression = get_expression(alert.generator_url)
     # Expanding $scope inside a string would change the expression after it was confined.
-    if len(expression) > _MAX_EXPRESSION_LENGTH or "$scope" in expression:
+    if "$scope" in expression:
         return None
     match = _TREND.search(expression) or _EXPIRY.match(expression)
     try:

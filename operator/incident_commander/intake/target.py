@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import lru_cache
 
 from incident_commander.api import kinds
@@ -16,6 +16,7 @@ from incident_commander.api.evaluation import is_data_source_alert, is_measured
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence.alert_expression import list_selectors
 from incident_commander.intake.spelling import Layer, parse_label_name
 
 _WORKLOADS = {
@@ -116,8 +117,27 @@ def find_alert_targets(alert: Alert) -> Candidates:
     An alert that resolves for lack of data keeps its targets, so that it reaches its Incident.
     """
     targets = candidates(alert.labels)
+    if not (targets.refs or targets.guesses or targets.address):
+        targets = _infer_from_expression(alert, targets)
     is_unevaluated = is_data_source_alert(alert) or (alert.status is AlertStatus.FIRING and not is_measured(alert))
     return Candidates(targets.namespace, ()) if is_unevaluated else targets
+
+
+def _infer_from_expression(alert: Alert, labelled: Candidates) -> Candidates:
+    """Recover labels that an aggregation dropped from the equality matchers, if all selectors agree.
+
+    The expression never moves an alert out of the namespace in its labels.
+    """
+    inferred = {
+        candidates(alert.labels | {m.label: m.value for m in selector.matchers if m.operator == "="})
+        for selector in list_selectors(alert)
+    }
+    namespaces = {entry.namespace for entry in inferred}
+    if len(namespaces) != 1 or labelled.namespace not in (None, *namespaces):
+        return labelled
+    first, *others = inferred
+    guesses = tuple(ref for ref in (*first.refs, *first.guesses) if ref.namespace == first.namespace)
+    return replace(labelled, namespace=first.namespace, guesses=() if others else guesses)
 
 
 def _iter_namespaced_refs(labels: Mapping[str, str], namespace: str) -> Iterator[TargetRef]:

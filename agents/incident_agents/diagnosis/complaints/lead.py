@@ -13,6 +13,7 @@ from incident_agents.diagnosis.complaints.signs import signs, weigh
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
+from incident_commander.evidence import fields
 from incident_commander.evidence.logs.gist import gist
 
 _FAILURE_FEATURES = frozenset(("outdated", "taken", "excess", "mismatch", "refusal", "absent", "requirement", "left"))
@@ -58,10 +59,19 @@ def find_lead(case: Case) -> Lead | None:
         if case.evidence.pasted
         else _MIN_SCORE_DEFAULT
     )
-    errors = (message for message in collect_error_messages(case) if _indicates_problem(signs(case, message)))
+    related = (message for message in collect_error_messages(case) if not is_unrelated_node(case, message.cited.ref))
+    errors = (message for message in related if _indicates_problem(signs(case, message)))
     return _select_best(
         case, [message for message in errors if not _is_routine_database_error(case, message)], min_score
     )
+
+
+def is_unrelated_node(case: Case, ref: str) -> bool:
+    """Return True for a node that is not the Incident's target and runs none of its unhealthy pods."""
+    if case.incident is None or not ref.startswith("Node/") or ref == str(case.evidence.target):
+        return False
+    affected = (pod for workload, pod in case.sick if workload.ref in case.target_refs)
+    return all(ref != f"Node/{fields.text(pod, 'spec', 'nodeName')}" for pod in affected)
 
 
 def find_lead_for(case: Case, about: frozenset[str], least: float) -> Lead | None:

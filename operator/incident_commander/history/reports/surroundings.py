@@ -12,9 +12,11 @@ from datetime import datetime, timedelta
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import kind_of
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.errors import ClusterError, MetricsUnavailable
 from incident_commander.evidence import namespace_queries, queries
+from incident_commander.evidence.alert_expression import ALERT_SERIES, is_confined
 from incident_commander.evidence.edited import ObjectChange, edits
 from incident_commander.evidence.query_selection import select_queries
 from incident_commander.history.audience import select_visible_edits
@@ -120,7 +122,13 @@ def _iter_metric_citations(incident: Incident) -> Iterator[Citation]:
     status = incident.status
     citations = [citation for hypothesis in status.hypotheses[:1] for citation in hypothesis.evidence]
     citations += status.forecast.evidence if status.forecast is not None else []
-    yield from (citation for citation in citations if citation.kind is CitationKind.METRIC)
+    namespace = incident.metadata.namespace or ""
+    visible = (namespace, "") if namespace == OPERATOR_NAMESPACE else (namespace,)
+    for citation in citations:
+        # Redaction can alter an alert's expression after it was confined.
+        is_safe = citation.path != ALERT_SERIES or any(is_confined(citation.ref, scope) for scope in visible)
+        if citation.kind is CitationKind.METRIC and is_safe:
+            yield citation
 
 
 async def changed_before(history: ChangeHistory, incident: Incident) -> list[ObjectChange]:

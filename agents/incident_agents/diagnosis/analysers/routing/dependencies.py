@@ -30,6 +30,7 @@ from incident_commander.evidence.logs.heads import level_in
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
+from incident_commander.evidence.remote_services import resolve_remote_service
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -181,6 +182,9 @@ def _assess_dependency(
     # If the previous revision is healthy with the same dependency, the dependency is unlikely to be the cause.
     exonerated = workload.recent_rollout and workload.only_newest(unhealthy) and workload.previous_healthy == "true"
     penalty = 30 if exonerated else 0
+    if error_count and (remote := resolve_remote_service(case.evidence, dependency.errors[-1].address.host)):
+        confidence, reason = _assess_remote_service(case, workload, dependency, remote)
+        return max(0, confidence - penalty), reason
     if service is None:
         if not error_count or not unhealthy:
             return 0, ""
@@ -212,6 +216,20 @@ def _assess_dependency(
     if error_count and unhealthy:
         return max(0, 38 - penalty), "it logs connection errors, but that Service has ready endpoints now"
     return 0, ""
+
+
+def _assess_remote_service(
+    case: Case, workload: Workload, dependency: _Dependency, remote: tuple[str, str]
+) -> tuple[int, str]:
+    """Rate a Service in another namespace by its shared health, or else by the caller's errors alone."""
+    service, health = f"Service {remote[1]} in namespace {remote[0]}", case.evidence.shared_health.get(remote)
+    reason = f"{service} {health.description}" if health else f"check the endpoints of {service}, which was not read"
+    if health is not None and health.is_down:
+        return (86 if len(dependency.errors) >= 2 else 80), reason
+    is_severe = len(dependency.errors) >= _MIN_ERRORS or any(is_fatal_line(c.line) for c in dependency.errors)
+    if case.sick_of(workload):
+        return (54 if is_severe else 40), reason
+    return (48 if is_severe and case.incident is not None and workload.ref in case.target_refs else 0), reason
 
 
 def _resolve_target(

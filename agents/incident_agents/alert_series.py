@@ -1,0 +1,138 @@
+"""The series behind a custom alert, and the workloads that they come from.
+
+Values are read only from the Incident's namespace. An Incident in the operator's namespace also sees series without a
+namespace, and the names of other namespaces' workloads. ``spec.targetRef`` is never set, so no policy allows a write.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from datetime import timedelta
+from functools import partial
+
+from incident_agents.diagnosis.symptoms.alerts import is_status_or_scrape_alert
+from incident_commander.api import kinds
+from incident_commander.api.evaluation import is_measured
+from incident_commander.api.incident import Alert, Incident
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.statement import MIN_CONFIDENCE, Citation, Diagnosis
+from incident_commander.evidence import citing, queries
+from incident_commander.evidence.alert_expression import build_series_query, list_selectors
+from incident_commander.evidence.evidence import Evidence, target_of
+from incident_commander.evidence.gaps import Gaps
+from incident_commander.evidence.gatherer import gather
+from incident_commander.evidence.listing import SELECTING_KINDS
+from incident_commander.evidence.owners import chain
+from incident_commander.evidence.request_budget import RequestBudget
+from incident_commander.evidence.scope import Limits, Scope
+from incident_commander.evidence.scraping import format_matchers
+from incident_commander.intake.target import TARGET_LABELS, Candidates, candidates
+from incident_commander.ports import Clock, Cluster, Metrics, Query, Series
+
+_LIMITS = Limits(seconds=3.0)
+_OWNER_SCOPE = Scope((*SELECTING_KINDS, kinds.POD, kinds.CRON_JOB, kinds.SERVICE), logs=False, metrics=False)
+_SOURCE_LABELS = (*TARGET_LABELS, *(f"exported_{label}" for label in TARGET_LABELS), "job", "app", "uid")
+_LABEL_NAME = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
+_LOOKBACK, _STEP_SECONDS = timedelta(minutes=30), 30
+_MAX_LISTED, _MAX_SOURCE_SERIES = 3, 200
+
+
+class AlertSeries:
+    """The lookups for one diagnosis. A failed query becomes a gap."""
+
+    def __init__(
+        self, cluster: Cluster, metrics: Metrics | None, clock: Clock, incident: Incident, operator_namespace: str
+    ) -> None:
+        self._cluster, self._metrics, self._clock = cluster, metrics, clock
+        self._namespace = incident.metadata.namespace or operator_namespace
+        self._is_cluster_level = self._namespace == operator_namespace
+        spec = incident.spec
+        custom = (alert for alert in spec.alerts if is_measured(alert) and not is_status_or_scrape_alert(alert))
+        self._alert = None if spec.storm or spec.prediction else next(custom, None)
+        self._gaps = Gaps()
+        self._sources: list[TargetRef] = []
+
+    async def infer_target(self, evidence: Evidence) -> Evidence:
+        """Focus evidence that has no target on the workload that all of the alert's series come from."""
+        if evidence.target is not None or self._alert is None or self._metrics is None:
+            return evidence
+        named = await self._query_sources(self._metrics, self._alert)
+        namespaces, owners = {entry.namespace for entry in named}, evidence
+        if self._is_cluster_level and len(namespaces) == 1 and (namespace := namespaces.pop()):
+            owners = await gather(
+                None,
+                cluster=self._cluster,
+                metrics=None,
+                clock=self._clock,
+                namespace=namespace,
+                scope=_OWNER_SCOPE,
+                limits=_LIMITS,
+            )
+        sources = {_find_owner(owners, entry) for entry in named}
+        self._sources = sorted(filter(None, sources), key=str)
+        if len(sources) == 1 and self._sources and self._sources[0].namespace == self._namespace:
+            return replace(evidence, target=self._sources[0])
+        return evidence
+
+    async def annotate(self, diagnosis: Diagnosis) -> Diagnosis:
+        """Add the series and their sources to the top hypothesis if the cause or the target is uncertain."""
+        if self._alert is None or self._metrics is None or not diagnosis.hypotheses:
+            return diagnosis
+        top, *others = diagnosis.hypotheses
+        if top.confidence >= MIN_CONFIDENCE and not self._sources:
+            return diagnosis
+        cited = await self._cite_series(self._metrics, self._alert)
+        notes = [f"{citation.ref[:200]} is {citation.value}" for citation in cited[:1]]
+        if self._sources:
+            more = f" and {len(self._sources) - _MAX_LISTED} more" if self._sources[_MAX_LISTED:] else ""
+            notes.append(f"the alert's series come from {', '.join(map(str, self._sources[:_MAX_LISTED]))}{more}")
+        summary = citing.redact_and_truncate("; ".join((top.summary, *notes)), 1024)
+        top = top.model_copy(update={"summary": summary, "evidence": [*cited, *top.evidence][:12]})
+        gaps = [*diagnosis.gaps, *map(citing.redact_and_truncate, self._gaps.listed(_MAX_LISTED))]
+        return diagnosis.model_copy(update={"hypotheses": [top, *others], "gaps": gaps[:16]})
+
+    async def _query_sources(self, metrics: Metrics, alert: Alert) -> set[Candidates]:
+        """Return the objects that the input series name, or none if the result is incomplete."""
+        budget, named = RequestBudget(self._clock, _LIMITS, self._gaps), set[Candidates]()
+        labels = ", ".join(sorted({*_SOURCE_LABELS, *filter(_LABEL_NAME.fullmatch, alert.labels)}))
+        scope = [] if self._is_cluster_level else [queries.equals("namespace", self._namespace)]
+        for selector in list_selectors(alert):
+            matchers = ",".join([*format_matchers(selector), *scope])
+            query = Query("alert_sources", f"count by ({labels}) ({{{matchers}}})")
+            result = await budget.ask("the alert's series", partial(metrics.query, query, budget.started))
+            matching = [series for series in result or () if _matches_alert(series, alert)]
+            if result is None or len(matching) > _MAX_SOURCE_SERIES:
+                return set()
+            named |= {candidates(series.labels) for series in matching}
+        return named
+
+    async def _cite_series(self, metrics: Metrics, alert: Alert) -> list[Citation]:
+        budget = RequestBudget(self._clock, _LIMITS, self._gaps)
+        now = budget.started
+        for namespace in (self._namespace, "") if self._is_cluster_level else (self._namespace,):
+            if (query := build_series_query(alert, namespace)) is None:
+                break
+            request = partial(metrics.query_range, query, now - _LOOKBACK, now, _STEP_SECONDS)
+            result = await budget.ask("the alert's series", request) or ()
+            if matching := [series for series in result if series.points and _matches_alert(series, alert)]:
+                return [citing.of_metric(query, _describe_values(series)) for series in matching[:_MAX_LISTED]]
+        return []
+
+
+def _matches_alert(series: Series, alert: Alert) -> bool:
+    return all(alert.labels.get(name, value) == value for name, value in series.labels.items())
+
+
+def _find_owner(evidence: Evidence, named: Candidates) -> TargetRef | None:
+    """Return the top controller of the first candidate that exists in the evidence's namespace."""
+    for ref in (*named.refs, *named.guesses):
+        kind = kinds.kind_of(ref.api_version, ref.kind)
+        if kind and ref.namespace == evidence.namespace and (obj := evidence.find(kind, ref.namespace, ref.name)):
+            return target_of(chain(obj, evidence.objects)[-1])
+    return None
+
+
+def _describe_values(series: Series) -> str:
+    (start, first), (end, last) = series.points[0], series.points[-1]
+    return f"{last:g}" + (f" ({(end - start) / 60:.0f} min earlier it was {first:g})" if end - start >= 60 else "")

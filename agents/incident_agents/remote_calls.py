@@ -1,0 +1,62 @@
+"""Follow failing calls one hop into consenting namespaces.
+
+The other namespace's objects never enter the caller's evidence, so no hypothesis or plan can target them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+
+from incident_agents.diagnosis.absence import is_fully_listed
+from incident_agents.diagnosis.engine import case_of, diagnose
+from incident_agents.diagnosis.topology import endpoints
+from incident_commander.api import kinds
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.statement import MIN_CONFIDENCE
+from incident_commander.evidence import fields
+from incident_commander.evidence.evidence import Evidence, SharedHealth
+from incident_commander.evidence.gatherer import gather
+from incident_commander.evidence.remote_services import list_followed_namespaces, resolve_remote_service
+from incident_commander.evidence.scope import VOTER_SCOPE, Limits, Scope
+from incident_commander.ports import Clock, Cluster
+
+_MAX_SERVICES = 2
+_SCOPE = Scope(VOTER_SCOPE.kinds, logs=False, metrics=False)
+_LIMITS = Limits(seconds=3.0)
+
+
+async def add_shared_health(cluster: Cluster, clock: Clock, evidence: Evidence) -> Evidence:
+    """Add the health of the Services in logged connection errors, the target's first."""
+    if not evidence.logs or not (followed := list_followed_namespaces(evidence)):
+        return evidence
+    case = case_of(evidence, None, clock.now())
+    callers = sorted(case.complaints, key=lambda ref: ref not in case.target_refs)
+    hosts = dict.fromkeys(error.address.host for ref in callers for error in reversed(case.complaints[ref]))
+    called = dict.fromkeys(resolve_remote_service(evidence, host) for host in hosts)
+    services = [service for service in called if service and service[0] in followed][:_MAX_SERVICES]
+    results = await asyncio.gather(*(_read_health(cluster, clock, *service) for service in services))
+    return replace(evidence, shared_health=dict(zip(services, results, strict=True)))
+
+
+async def _read_health(cluster: Cluster, clock: Clock, namespace: str, name: str) -> SharedHealth:
+    """Diagnose a Service. The description holds a cause and an object name, but no free text."""
+    target = TargetRef(api_version="v1", kind=kinds.SERVICE.kind, namespace=namespace, name=name)
+    evidence = await gather(
+        target, cluster=cluster, metrics=None, clock=clock, namespace=namespace, scope=_SCOPE, limits=_LIMITS
+    )
+    service = evidence.find(kinds.SERVICE, namespace, name)
+    if service is None and is_fully_listed(evidence, kinds.SERVICE, namespace):
+        return SharedHealth(False, "does not exist; check the address")
+    if fields.text(service, "spec", "type") == "ExternalName":
+        return SharedHealth(False, "is an alias for another host")
+    if service is None or (ready := endpoints.ready(case_of(evidence, None, clock.now()), service)) is None:
+        return SharedHealth(False, "could not be read; check its endpoints")
+    if ready:
+        return SharedHealth(False, "has ready endpoints; check the port and NetworkPolicies")
+    causes = (
+        f" ({top.cause} in {top.object.short})"
+        for top in diagnose(evidence, None, clock.now()).hypotheses[:1]
+        if top.confidence >= MIN_CONFIDENCE and top.object is not None and top.object.namespace == namespace
+    )
+    return SharedHealth(True, f"has no ready endpoint{next(causes, '')}")

@@ -1,0 +1,41 @@
+"""Services that a namespace calls in other namespaces, and the consent to inspect them. Pure."""
+
+from __future__ import annotations
+
+import re
+
+from incident_commander.api import kinds
+from incident_commander.api.names import ANNOTATION_FOLLOW_CALLS_TO, ANNOTATION_SHARE_HEALTH_WITH
+from incident_commander.evidence import fields
+from incident_commander.evidence.evidence import Evidence
+
+_SERVICE_HOST = re.compile(r"(?:[-a-z0-9]+\.)?([-a-z0-9]+)\.([-a-z0-9]+)\.svc(?:\..*)?")
+_SHORT_HOST = re.compile(r"([-a-z0-9]+)\.([-a-z0-9]+)")
+
+
+def resolve_remote_service(evidence: Evidence, host: str) -> tuple[str, str] | None:
+    """Return the namespace and name of the Service behind a host or ExternalName alias, if it was not collected."""
+    alias = evidence.find(kinds.SERVICE, evidence.namespace, host)
+    host = fields.text(alias, "spec", "externalName") or host
+    match = _SERVICE_HOST.fullmatch(host) or _SHORT_HOST.fullmatch(host)
+    if match is None or evidence.namespace in (None, match[2]) or evidence.find(kinds.SERVICE, match[2], match[1]):
+        return None
+    is_internal = match.re is _SERVICE_HOST or evidence.find(kinds.NAMESPACE, None, match[2]) is not None
+    return (match[2], match[1]) if is_internal else None
+
+
+def list_followed_namespaces(evidence: Evidence) -> set[str]:
+    """Return the namespaces that the evidence's namespace follows calls to and that share their health with it."""
+    caller = evidence.namespace or ""
+    annotations = {
+        fields.name(obj): fields.strings(obj, "metadata", "annotations") for obj in evidence.of(kinds.NAMESPACE)
+    }
+
+    def allows(owner: str, annotation: str, other: str) -> bool:
+        return any(name.strip() in ("*", other) for name in annotations.get(owner, {}).get(annotation, "").split(","))
+
+    return {
+        callee
+        for callee in annotations
+        if allows(caller, ANNOTATION_FOLLOW_CALLS_TO, callee) and allows(callee, ANNOTATION_SHARE_HEALTH_WITH, caller)
+    }
