@@ -36,6 +36,7 @@ nav:
       - secrets.md
   - How-to guides:
       - operations.md
+      - sizing.md
       - console.md
       - console-reports.md
       - deciding.md
