@@ -15,6 +15,7 @@ from tests.unit.diagnosis.builders import (
     ago,
     container,
     deployment,
+    ended,
     evidence,
     incident,
     log,
@@ -139,3 +140,13 @@ def test_a_burst_that_ceased_before_the_alert_counts_for_less_than_one_that_goes
     ceased = first(*start, *lines(8, _PENDING), *well, ready=False)
     assert ceased.cause is Cause.APPLICATION_ERROR
     assert ceased.confidence < first(*start, *lines(1.5, _PENDING), *well, ready=False).confidence
+
+
+@pytest.mark.parametrize(("age", "reported"), [(1, False), (120, True)])
+def test_a_container_between_two_crashes_is_not_described_as_running(age: int, reported: bool) -> None:
+    web = deployment(ready=0)
+    rs = replica_set(web, "6d4b75cb6d", ready=0)
+    status = running(ready=False, restarts=3, age=age, lastState=ended(1, "Error", lived=1, since=age + 20))
+    member = pod(rs, "abcde", status)
+    case = Case(evidence(None, web, rs, member, logs=[log(member, _PENDING)]), incident(), NOW)
+    assert bool(list(analyse(case))) == reported

@@ -222,7 +222,7 @@ def _find_logged_errors(case: Case, workload: Workload, *, affected: bool) -> It
         (fields.name(pod), container.name)
         for pod in workload.living
         for container in pods.containers(pod)
-        if not container.running and not _has_completed_unexpectedly(workload)
+        if (not container.running or _is_between_crashes(case, container)) and not _has_completed_unexpectedly(workload)
     }
     for parsed_log in case.listen_to(workload):
         log = parsed_log.log
@@ -243,6 +243,19 @@ def _find_logged_errors(case: Case, workload: Workload, *, affected: bool) -> It
                 (affected or signature.error.unnoticed) and signature.error.for_good
             ):
                 yield _LoggedError(signature, log, remark)
+
+
+_MAX_CRASHING_RUN = timedelta(seconds=10)
+
+
+def _is_between_crashes(case: Case, container: pods.Container) -> bool:
+    """Return True for a container just restarted after a short, failed run. It may exit before its log is read."""
+    last = fields.mapping(container.status, "lastState", "terminated")
+    started, finished = fields.moment(last, "startedAt"), fields.moment(last, "finishedAt")
+    restarted = fields.moment(container.status, "state", "running", "startedAt")
+    if not fields.integer(last, "exitCode") or started is None or finished is None or restarted is None:
+        return False
+    return max(finished - started, case.evidence.captured_at - restarted) <= _MAX_CRASHING_RUN
 
 
 def _has_completed_unexpectedly(workload: Workload) -> bool:
