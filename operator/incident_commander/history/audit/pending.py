@@ -93,6 +93,7 @@ def _get_snapshot_due_time(incident: Object, mark: AuditSinkStatus) -> datetime 
         return None
     if mark.state and mark.state == _fingerprint(snapshot(incident)):
         return None
-    return (
-        max(ended + SNAPSHOT_DELAY, mark.at + MIN_SNAPSHOT_INTERVAL) if mark.at is not None else ended + SNAPSHOT_DELAY
-    )
+    # An undo or a recurrence invalidates the last snapshot, and the Incident cannot be restored until the next one.
+    if mark.at is None or mark.at <= ended:
+        return ended + SNAPSHOT_DELAY
+    return mark.at + MIN_SNAPSHOT_INTERVAL

@@ -44,6 +44,14 @@ def test_the_whole_incident_follows_a_moment_after_its_end_and_again_when_it_cha
     assert "recorded" not in whole["status"]
 
 
+def test_an_incident_that_finishes_again_is_recorded_without_the_rate_limit() -> None:
+    story = Story().tell().end().deliver()
+    story.now += timedelta(seconds=1)
+    finished_again = story.end().now
+    story.deliver()
+    assert (types(story)[-1], story.now - finished_again) == (RECORD, SNAPSHOT_DELAY)
+
+
 def test_the_same_event_is_made_when_it_is_not_known_whether_the_sink_took_it() -> None:
     story = Story().tell().tell()
     again = [next_audit_step(story.body(), story.mark, "s", story.now + timedelta(hours=hours)) for hours in (0, 5)]
