@@ -105,7 +105,7 @@ def similar(
 ) -> Work:
     """List similar past Incidents and their fixes.
 
-    Searches up to a year of records in all namespaces, including deleted Incidents and those from `memory import`. The
+    Searches up to a year of records in this namespace, including deleted Incidents and those from `memory import`. The
     closest matches come first.
     """
     from incident_commander.cli.work import memory, similar
