@@ -28,6 +28,7 @@ STEPS: dict[str, Callable[[Context], Awaitable[None]]] = {
     "rollback": upgrade.check_rollback,
     "upgrade": upgrade.check_upgrade,
     "resume": upgrade.check_incidents_resume,
+    "history": upgrade.check_history,
     "evidence": recovery.collect_evidence,
     "backup": recovery.back_up,
     "restore": recovery.check_restore,

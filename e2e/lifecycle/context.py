@@ -84,7 +84,8 @@ class Context:
         async def poll() -> None:
             complete_lines = AUDIT_LOG.read_text().split("\n")[:-1] if AUDIT_LOG.exists() else []
             records = [event for event in map(json.loads, complete_lines) if event["type"].endswith(".Record")]
-            if not any(incident["metadata"]["uid"] in event["id"] for event in records):
+            uid, finished_at = incident["metadata"]["uid"], incident["status"]["finishedAt"]
+            if not any(uid in event["id"] and event["time"] == finished_at for event in records):
                 raise NotYet(f"{len(records)} other records")
 
         await wait_for("the Incident's audit record", poll, seconds=90, say=self.log)

@@ -11,7 +11,7 @@ from e2e.harness.cluster import MARK
 from e2e.harness.commands import run
 from e2e.harness.manifests import ROOT
 from e2e.lifecycle.context import AUDIT_LOG, SETTINGS, STATE, Context
-from e2e.lifecycle.outage import AWAITING, FINISHED, UPGRADED
+from e2e.lifecycle.outage import FINISHED, UPGRADED
 from incident_commander.api.names import OPERATOR_NAMESPACE
 
 _BACKUP = STATE / "backup"
@@ -19,16 +19,20 @@ _EXPECTED = STATE / "configuration.json"
 _SAMPLES = ("diagnosisrule", "serviceprofile", "notificationpolicy")
 
 
-async def check_history(context: Context) -> None:
-    """Check that the previous version's certificates, journal, records and audit chains are readable."""
+async def check_stored_state(context: Context) -> None:
+    """Check that the previous version's change journal and records are readable."""
+    changes = await context.run_cli("changes", "deployment/web", "-n", FINISHED.namespace, "-o", "json")
+    context.check(FINISHED.missing_config_map in changes, "the journal has the first broken rollout", changes)
+    records = map(json.loads, (await context.run_cli("memory", "export")).splitlines())
+    namespaces = [record["namespace"] for record in records]
+    context.check(FINISHED.namespace in namespaces, "the records have the first Incident", namespaces)
+
+
+async def check_audit_trail(context: Context) -> None:
+    """Check that the previous version's certificates and audit chains verify."""
     for outage in UPGRADED:
         await outage.run_cli(context, "verify")
     context.log("✓ all certificates verify")
-    changes = await context.run_cli("changes", "deployment/web", "-n", FINISHED.namespace, "-o", "json")
-    context.check(FINISHED.missing_config_map in changes, "the journal has the first broken rollout", changes)
-    records = json.loads(await AWAITING.run_cli(context, "similar", "-o", "json"))["similar"]
-    namespaces = [record["namespace"] for record in records]
-    context.check(FINISHED.namespace in namespaces, "the records have the first Incident", namespaces)
     verify = ("incident-commander", "audit", "verify", "--with-cluster", "-o", "json")
     report = json.loads(
         (await run("kubectl", "exec", "-n", OPERATOR_NAMESPACE, "deploy/coordinator", "--", *verify)).out
@@ -74,8 +78,9 @@ async def check_restore(context: Context) -> None:
     restored = await _read_configuration(context)
     for resource, expected in json.loads(_EXPECTED.read_text()).items():
         context.check(restored[resource] == expected, f"the {resource} are restored", sorted(restored[resource]))
+    await check_stored_state(context)
     await context.run_cli("audit", "restore", str(AUDIT_LOG))
-    await check_history(context)
+    await check_audit_trail(context)
 
 
 async def _read_configuration(context: Context) -> Json:

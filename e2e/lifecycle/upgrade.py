@@ -19,7 +19,7 @@ from e2e.harness.operator import PROGRAMS
 from e2e.harness.waiting import NotYet, wait_for
 from e2e.lifecycle.context import SETTINGS, STATE, Context
 from e2e.lifecycle.outage import AWAITING, FINISHED, VERIFYING
-from e2e.lifecycle.recovery import check_history
+from e2e.lifecycle.recovery import check_audit_trail, check_stored_state
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from release.source import export_commit
 
@@ -94,14 +94,21 @@ async def check_upgrade(context: Context) -> None:
 
 
 async def check_incidents_resume(context: Context) -> None:
-    """Check that the current version finishes, reads and undoes the previous version's work."""
+    """Check that the current version finishes the previous version's Incidents."""
     await AWAITING.run_cli(context, "approve", "--yes")
     for outage in (AWAITING, VERIFYING):
         await context.wait_for_audit_record(await outage.check_remediated(context))
-    await check_history(context)
+
+
+async def check_history(context: Context) -> None:
+    """Check that the current version reads and undoes the previous version's work."""
+    await check_stored_state(context)
+    await check_audit_trail(context)
     await FINISHED.run_cli(context, "undo", "--yes")
-    outcome = (await FINISHED.wait_for_phase(context, "Closed"))["status"]["outcome"]
+    undone = await FINISHED.wait_for_phase(context, "Closed")
+    outcome = undone["status"]["outcome"]
     context.check(outcome == "RolledBack", "a fix by the previous version can be undone", outcome)
+    await context.wait_for_audit_record(undone)
 
 
 async def _write_values(context: Context, overrides: Json) -> None:
