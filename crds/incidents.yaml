@@ -1975,14 +1975,13 @@ spec:
                       x-kubernetes-list-type: atomic
                       items: {type: string, maxLength: 1024}
                 explanation:
-                  description: >-
-                    Language model output, generated after the Incident finishes. It never affects decisions or actions.
+                  description: Language model output. It never affects decisions or actions.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [at, cost, inputTokens, milliseconds, model, outputTokens, prompt]
                   properties:
                     claims:
-                      description: Up to two sentences about a cause that the rules do not recognise.
+                      description: Up to two sentences that explain the evidence.
                       type: array
                       maxItems: 2
                       x-kubernetes-list-type: atomic
@@ -2106,6 +2105,18 @@ spec:
                             description: The model that made the suggestion.
                             type: string
                             maxLength: 256
+                    guidance:
+                      description: Advice from the team's documents. Its sources are in answers.
+                      type: array
+                      maxItems: 2
+                      x-kubernetes-list-type: atomic
+                      items: {type: string, maxLength: 1024}
+                    recall:
+                      description: Earlier incidents of the namespace, from an agent's memory.
+                      type: array
+                      maxItems: 2
+                      x-kubernetes-list-type: atomic
+                      items: {type: string, maxLength: 1024}
                     guess:
                       description: A suggested target for an Incident that has none. It does not change spec.targetRef.
                       type: object
@@ -2376,6 +2387,136 @@ spec:
                       description: Time of the first response.
                       type: string
                       format: date-time
+                memory:
+                  description: The result of searching the configured memory store. It is only displayed.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  required: [at]
+                  properties:
+                    at:
+                      description: Time of the search.
+                      type: string
+                      format: date-time
+                    matches:
+                      description: Matches, most similar first.
+                      type: array
+                      maxItems: 3
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        x-kubernetes-map-type: atomic
+                        required: [percent, record]
+                        properties:
+                          record:
+                            description: The record in the store.
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [began, name, namespace, uid]
+                            properties:
+                              uid:
+                                description: Unique ID of the record.
+                                type: string
+                                maxLength: 256
+                              namespace:
+                                description: >-
+                                  Namespace of the Incident. Empty for a post-mortem that all namespaces may see.
+                                type: string
+                                maxLength: 256
+                              name:
+                                description: Name of the Incident or document.
+                                type: string
+                                maxLength: 256
+                              began:
+                                description: Time of the first alert.
+                                type: string
+                                format: date-time
+                              alerts:
+                                description: Names of the alerts.
+                                type: array
+                                maxItems: 5
+                                x-kubernetes-list-type: atomic
+                                items: {type: string, maxLength: 256}
+                              target:
+                                description: Kind/name.
+                                type: string
+                                maxLength: 256
+                              around:
+                                description: Other objects cited in the diagnosis.
+                                type: array
+                                maxItems: 5
+                                x-kubernetes-list-type: atomic
+                                items: {type: string, maxLength: 256}
+                              cause:
+                                description: Category of the cause.
+                                type: string
+                                maxLength: 256
+                              confidence:
+                                description: Confidence in the cause.
+                                type: integer
+                                minimum: 0
+                                maximum: 100
+                              says:
+                                description: One-sentence summary of the cause, or the application's error message.
+                                type: string
+                                maxLength: 256
+                              tried:
+                                description: Attempted fixes.
+                                type: array
+                                maxItems: 3
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                  required: [action]
+                                  properties:
+                                    action:
+                                      description: Name of the action.
+                                      type: string
+                                      maxLength: 256
+                                    change:
+                                      description: Description of the change.
+                                      type: string
+                                      maxLength: 256
+                                    helped:
+                                      description: None if the result is unknown or a user undid the change.
+                                      type: boolean
+                                    takenBack:
+                                      description: True if a user requested an undo, regardless of the result.
+                                      type: boolean
+                                    runbook:
+                                      description: Name of the Runbook. Empty for a manual fix.
+                                      type: string
+                                      maxLength: 256
+                              outcome:
+                                description: Empty while the Incident is open.
+                                type: string
+                                maxLength: 256
+                              reason:
+                                description: The reason that a user gave for their decision.
+                                type: string
+                                maxLength: 256
+                              story:
+                                description: Summary of the post-mortem.
+                                type: string
+                                maxLength: 1024
+                              links:
+                                description: Links to further details.
+                                type: array
+                                maxItems: 3
+                                x-kubernetes-list-type: atomic
+                                items: {type: string, maxLength: 256}
+                              source:
+                                description: Origin of an imported record. Empty for this cluster's Incidents.
+                                type: string
+                                maxLength: 256
+                          percent:
+                            description: Similarity in percent.
+                            type: integer
+                            minimum: 0
+                            maximum: 100
+                    failed:
+                      description: True if the store was unavailable. The coordinator logs the error.
+                      type: boolean
                 problem:
                   description: >-
                     The observed state of the underlying problem, which can outlast the Incident. Pages follow it.
@@ -2433,6 +2574,11 @@ spec:
                         type: integer
                       reported:
                         description: Time the destination accepted or rejected the report.
+                        type: string
+                        format: date-time
+                      insightsAt:
+                        description: >-
+                          Time of the newest model output or memory search that the destination accepted or rejected.
                         type: string
                         format: date-time
                       page:

@@ -144,6 +144,11 @@ spec:
                           Acknowledge and resolve its pages, and report the end of every Incident that it was notified of.
                         type: boolean
                         default: true
+                      insights:
+                        description: >-
+                          Follow up with model output and similar incidents. By default only Slack apps and email receive
+                          them.
+                        type: boolean
                       report:
                         description: >-
                           Attach the report when an Incident finishes, if the destination supports files (Slack apps and email).

@@ -7,19 +7,20 @@ from collections.abc import Mapping
 from typing import Any
 
 from charts.helm import CHART
-from incident_commander.adapters import destinations, event_sinks, llm
+from incident_commander.adapters import destinations, event_sinks, llm, memory
 from incident_commander.ports import Driver
 
 FILE = CHART / "values.schema.json"
 
 
 def with_products(schema: dict[str, Any]) -> dict[str, Any]:
-    """Return the schema with definitions for all destination, sink, model and guardrail types."""
+    """Return the schema with definitions for all destination, sink, model, guardrail and memory store types."""
     definitions = {
         "destination": _build_drivers_schema(destinations.DRIVERS),
         "eventSink": _build_drivers_schema(event_sinks.DRIVERS),
         "languageModel": _build_drivers_schema(llm.DRIVERS),
         "guardrail": _build_drivers_schema(llm.GUARDRAILS),
+        "memoryStore": _build_drivers_schema(memory.DRIVERS),
     }
     return {**schema, "$defs": {**schema["$defs"], **definitions}}
 

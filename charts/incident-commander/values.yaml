@@ -297,9 +297,9 @@ audit:
   volumeClaim: ""
 
 languageModels:
-  # -- Language models that explain finished Incidents, as NAME: {type: bedrock, ...}; see docs/language-models.md. If empty, no data is sent to any model. Options ending in File accept a Secret reference.
+  # -- Language models that explain Incidents, as NAME: {type: bedrock, ...}; see docs/language-models.md. If empty, no data is sent to any model. Options ending in File accept a Secret reference.
   models: {}
-  # -- Models per task in order of preference, as explain: [NAME, NAME]. Defaults to all models, sorted by name; [] disables a task. Tasks: explain, hypotheses, classify, summary, translate and compare (embedding models only).
+  # -- Models per task in order of preference, as explain: [NAME, NAME]. Defaults to all models, sorted by name; [] disables a task. Tasks: explain, hypotheses, guidance, recall, classify, summary, translate and compare (embedding models only).
   tasks: {}
   # -- Language to translate notifications about finished Incidents into, as a tag such as de or pt-BR.
   language: ""
@@ -307,6 +307,12 @@ languageModels:
   limits: {}
   # -- Guardrail that screens all prompts and responses, as {type: bedrock, region: ...}; see docs/language-models.md.
   guardrail: {}
+
+memory:
+  # -- Store that is searched for incidents similar to each new one, as {type: opensearch, url: ...}; see docs/memory.md. Options ending in File accept a Secret reference.
+  store: {}
+  # -- Existing PersistentVolumeClaim with a local store named memory.db, as an alternative to memory.store.
+  volumeClaim: ""
 
 keys:
   # -- Validity of a new signing key in days. Rotate keys before they expire: `incident-commander keys rotate ROLE`.
@@ -418,6 +424,8 @@ networkPolicies:
   languageModelsTo: []
   # -- Ports of language model endpoints.
   languageModelPorts: [443]
+  # -- NetworkPolicyPeers for egress to the memory store, on port 443 and the port of its URL. Empty allows all destinations.
+  memoryTo: []
   # -- NetworkPolicyPeers for egress to audit sinks. Empty allows all destinations.
   auditTo: []
   # -- Ports of audit sinks.

@@ -5,6 +5,13 @@ locals {
     for id, model in local.model_ids :
     id => "arn:${local.partition}:bedrock:${local.region}:${local.account}:inference-profile/${id}" if id != model
   }
+  knowledge_actions = {
+    application    = ["qbusiness:ChatSync"]
+    agent-alias    = ["bedrock:InvokeAgent"]
+    knowledge-base = ["bedrock:Retrieve"]
+    memory         = ["bedrock-agentcore:RetrieveMemoryRecords"]
+    bucket         = ["s3vectors:QueryVectors", "s3vectors:GetVectors"]
+  }
 }
 
 resource "aws_bedrock_guardrail" "this" {

@@ -27,6 +27,7 @@ locals {
     [for stream in aws_kinesis_stream.audit : { Action = ["kinesis:PutRecord"], Resource = stream.arn }],
     [for topic in aws_sns_topic.notifications : { Action = ["sns:Publish"], Resource = topic.arn }],
     [for guardrail in aws_bedrock_guardrail.this : { Action = ["bedrock:ApplyGuardrail"], Resource = guardrail.guardrail_arn }],
+    [for arn in var.knowledge_arns : { Action = local.knowledge_actions[regex(":([a-z-]+)/", arn)[0]], Resource = arn }],
     [for id in keys(local.model_ids) : {
       Action   = ["bedrock:InvokeModel"]
       Resource = lookup(local.profile_arns, id, "arn:${local.partition}:bedrock:${local.region}::foundation-model/${id}")

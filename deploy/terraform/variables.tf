@@ -71,6 +71,20 @@ variable "replica_region" {
   }
 }
 
+variable "knowledge_arns" {
+  description = "Existing Q Business applications, Bedrock agent aliases and memory stores that the coordinator may query."
+  type        = list(string)
+  default     = []
+
+  validation {
+    condition = alltrue([
+      for arn in var.knowledge_arns :
+      can(regex("^arn:[a-z-]+:[a-z0-9-]+:[a-z0-9-]+:[0-9]{12}:(application|agent-alias|knowledge-base|memory|bucket)/[^*?]+$", arn))
+    ])
+    error_message = "knowledge_arns must be ARNs of an application, agent alias, knowledge base, memory or vector index, without wildcards."
+  }
+}
+
 variable "bedrock_models" {
   description = "Bedrock model or inference profile IDs, by their name in the chart's languageModels.models."
   type        = map(string)

@@ -153,6 +153,9 @@ class Settings:
     alertmanager_url: str | None = field(default=None, kw_only=True, repr=False)
     """ALERTMANAGER_URL: The Alertmanager from which the coordinator reads silences. Without it, silences do not pause
     paging."""
+    memory_store: Path | None = None
+    """MEMORY_STORE: A local store of past incidents, or a YAML file that describes a service. The coordinator searches
+    it for each Incident."""
     language_models_file: Path | None = None
     """LANGUAGE_MODELS_FILE: YAML file of language models and their budgets.
 

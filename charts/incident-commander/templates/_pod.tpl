@@ -325,6 +325,11 @@ mounts: []
 {{- include "incident-commander.products" (dict "folder" "/var/run/incident-commander/audit-sinks" "products" .Values.audit.sinks) -}}
 {{- end }}
 
+{{/* Content of the memory store file. */}}
+{{- define "incident-commander.memoryStore" -}}
+{{- (include "incident-commander.products" (dict "folder" "/var/run/incident-commander/memory" "products" (dict "store" .Values.memory.store)) | fromYaml).store | toYaml -}}
+{{- end }}
+
 {{/* Content of the language models file. */}}
 {{- define "incident-commander.languageModels" -}}
 {{- $all := include "incident-commander.languageModelProducts" . | fromYaml -}}
@@ -359,6 +364,20 @@ mounts: []
 {{- $_ := set $found "mounts" (append $found.mounts (dict "name" "audit" "mountPath" "/var/lib/incident-commander/audit")) -}}
 {{- end -}}
 {{- $_ := set $found.annotations "incidentcommander.io/audit-sinks" (include "incident-commander.auditSinks" $ | sha256sum) -}}
+{{- end -}}
+{{- with (.Values.memory).store -}}
+{{- $folder := "/var/run/incident-commander/memory" -}}
+{{- $sources := (include "incident-commander.productSources" (dict "configMap" "memory-store" "products" (dict "store" .)) | fromYaml).sources -}}
+{{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_MEMORY_STORE" "value" (printf "%s/store.yaml" $folder))) -}}
+{{- $_ := set $found "volumes" (append $found.volumes (dict "name" "memory" "projected" (dict "defaultMode" 0440 "sources" $sources))) -}}
+{{- $_ := set $found "mounts" (append $found.mounts (dict "name" "memory" "mountPath" $folder "readOnly" true)) -}}
+{{- $_ := set $found.annotations "incidentcommander.io/memory-store" (include "incident-commander.memoryStore" $ | sha256sum) -}}
+{{- end -}}
+{{- with (.Values.memory).volumeClaim -}}
+{{- $folder := "/var/lib/incident-commander/memory" -}}
+{{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_MEMORY_STORE" "value" (printf "%s/memory.db" $folder))) -}}
+{{- $_ := set $found "volumes" (append $found.volumes (dict "name" "memory" "persistentVolumeClaim" (dict "claimName" .))) -}}
+{{- $_ := set $found "mounts" (append $found.mounts (dict "name" "memory" "mountPath" $folder)) -}}
 {{- end -}}
 {{- with .Values.languageModels.models -}}
 {{- $folder := "/var/run/incident-commander/language-models" -}}

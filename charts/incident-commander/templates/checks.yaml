@@ -15,6 +15,7 @@ Rejects invalid combinations of values that values.schema.json accepts individua
   "INCIDENT_COMMANDER_KEYS_DIR" "allInOne.enabled"
   "INCIDENT_COMMANDER_KEY_FILE" "the Secret agent-ROLE-key"
   "INCIDENT_COMMANDER_LANGUAGE_MODELS_FILE" "languageModels.models"
+  "INCIDENT_COMMANDER_MEMORY_STORE" "memory.store"
   "INCIDENT_COMMANDER_LOG_LEVEL" "logLevel"
   "INCIDENT_COMMANDER_NAMESPACE" "helm's --namespace"
   "INCIDENT_COMMANDER_NOTIFY_DESTINATIONS_FILE" "notifications.destinations"
@@ -73,6 +74,9 @@ Rejects invalid combinations of values that values.schema.json accepts individua
 {{- if and (eq $sink.type "file") (not $.Values.audit.volumeClaim) -}}
 {{- fail (printf "audit.sinks.%s has type file, so its events would be lost with the pod; set audit.volumeClaim" $name) -}}
 {{- end -}}
+{{- end -}}
+{{- if and (.Values.memory).store (.Values.memory).volumeClaim -}}
+{{- fail "memory.store and memory.volumeClaim are both set; choose one" -}}
 {{- end -}}
 {{- range $task, $names := .Values.languageModels.tasks -}}
 {{- range $name := $names -}}

@@ -223,10 +223,11 @@ spec:
 {{- $models := dict "used" $.Values.languageModels.models "ports" .languageModelPorts "to" .languageModelsTo "products" (include "incident-commander.languageModelProducts" $ | fromYaml) }}
 {{- $people := dict "used" (or $.Values.notifications.urlSecret.name $.Values.notifications.destinations) "ports" .notificationPorts "to" .notificationsTo "products" $.Values.notifications.destinations }}
 {{- $sinks := dict "used" $.Values.audit.sinks "ports" .auditPorts "to" .auditTo "products" $.Values.audit.sinks }}
-{{- range $name, $outside := dict "audit" $sinks "language-models" $models "notifications" $people }}
+{{- $memory := dict "used" ($.Values.memory).store "ports" (list 443) "to" .memoryTo "products" (list ($.Values.memory).store) }}
+{{- range $name, $outside := dict "memory" $memory "audit" $sinks "language-models" $models "notifications" $people }}
 {{- if $outside.used }}
 ---
-# Coordinator egress to notification destinations, audit sinks and language models. The chart cannot read URLs in Secrets.
+# Coordinator egress to notification destinations, audit sinks, language models and the memory store. The chart cannot read URLs in Secrets.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -263,7 +264,7 @@ spec:
       {{- end }}
     {{- $role := dict }}
     {{- range $outside.products }}
-    {{- if and (has .type (list "bedrock" "bedrock-agent" "bedrock-embeddings" "dynamodb" "kinesis" "q-business" "s3" "ses" "sns")) (not .credentialsFile) }}{{ $_ := set $role "needed" true }}{{ end }}
+    {{- if and (has .type (list "agentcore-memory" "bedrock-knowledge-base" "s3-vectors" "bedrock" "bedrock-agent" "bedrock-embeddings" "dynamodb" "kinesis" "q-business" "s3" "ses" "sns")) (not .credentialsFile) }}{{ $_ := set $role "needed" true }}{{ end }}
     {{- end }}
     {{- if $role.needed }}
     {{- include "incident-commander.podIdentityEgress" . | nindent 4 }}

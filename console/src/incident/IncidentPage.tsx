@@ -14,6 +14,7 @@ import { EvidenceCard } from "./EvidenceCard";
 import { ExecutionCard } from "./ExecutionCard";
 import { ForecastCard } from "./ForecastCard";
 import { ImpactCard } from "./ImpactCard";
+import { InsightsCard } from "./InsightsCard";
 import { PlanCard } from "./PlanCard";
 import { SimilarCard } from "./SimilarCard";
 import { TimelineCard } from "./TimelineCard";
@@ -61,6 +62,7 @@ export default function IncidentPage() {
                     isRunning={incident.summary.phase === "Verifying"}
                   />
                 )}
+                {incident.insights && <InsightsCard insights={incident.insights} />}
                 <EvidenceCard incident={incident.summary} />
               </div>
               <div className="stack">

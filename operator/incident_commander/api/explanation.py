@@ -17,6 +17,7 @@ _Count = Annotated[int, Field(ge=0)]
 MAX_SUGGESTION_CONFIDENCE = 40
 """Maximum confidence of a model's suggestion, in percent. Below every threshold in ``planning.stakes``."""
 MAX_CHOICES = 40
+MAX_KNOWLEDGE_SENTENCES = 2
 MAX_COMPARED = 10
 """Maximum number of past records compared with an Incident. Comparing more found one extra match in 367 cases."""
 MAX_UNANSWERED = 20
@@ -139,10 +140,10 @@ class Unanswered(Model):
 
 
 class Explanation(Model):
-    """Language model output, generated after the Incident finishes. It never affects decisions or actions."""
+    """Language model output. It never affects decisions or actions."""
 
     claims: Annotated[list[Claim], Field(max_length=2)] = []
-    """Up to two sentences about a cause that the rules do not recognise.
+    """Up to two sentences that explain the evidence.
 
     Only sentences that cite evidence are kept.
     """
@@ -150,6 +151,10 @@ class Explanation(Model):
     """Number of discarded sentences; see ``answers`` for the reasons."""
     hypotheses: Annotated[list[Suggestion], Field(max_length=3)] = []
     """Causes that a model suggests when the rules find none."""
+    guidance: Annotated[list[Text], Field(max_length=MAX_KNOWLEDGE_SENTENCES)] | None = None
+    """Advice from the team's documents. Its sources are in ``answers``."""
+    recall: Annotated[list[Text], Field(max_length=MAX_KNOWLEDGE_SENTENCES)] | None = None
+    """Earlier incidents of the namespace, from an agent's memory."""
     guess: Guess | None = None
     summary: Annotated[list[Passage], Field(max_length=8)] = []
     """Draft post-incident summary."""

@@ -30,6 +30,7 @@ from incident_commander.api.meta import (
 )
 from incident_commander.api.names import API_VERSION, LABEL_RESTORED
 from incident_commander.api.paging import PageState, Problem
+from incident_commander.api.pattern import MemorySearch
 from incident_commander.api.plan import MAX_STEPS, ActionName, FieldValue, Operation, Plan, Verb
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.api.statement import (
@@ -556,6 +557,8 @@ class DestinationStatus(Model):
     """Serial number of a timeline entry that could not be delivered, if any."""
     reported: Timestamp | None = None
     """Time the destination accepted or rejected the report."""
+    insights_at: Timestamp | None = None
+    """Time of the newest model output or memory search that the destination accepted or rejected."""
     page: PageState | None = None
     severity: Severity | None = None
     """Severity of its last page."""
@@ -652,6 +655,7 @@ class IncidentStatus(Model):
     """Events in chronological order."""
     impact: Impact | None = None
     explanation: Explanation | None = None
+    memory: MemorySearch | None = None
     problem: Problem | None = None
     delivered: Annotated[dict[str, int], Field(max_length=16)] = {}
     """Per notification destination, the timeline serial number up to which delivery is complete."""

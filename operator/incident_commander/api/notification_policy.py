@@ -86,6 +86,8 @@ class Notify(Model):
     """
     follow_up: bool = True
     """Acknowledge and resolve its pages, and report the end of every Incident that it was notified of."""
+    insights: bool | None = None
+    """Follow up with model output and similar incidents. By default only Slack apps and email receive them."""
     report: bool = True
     """Attach the report when an Incident finishes, if the destination supports files (Slack apps and email)."""
     remind_every: DurationText | None = None

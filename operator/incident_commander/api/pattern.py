@@ -13,6 +13,7 @@ MAX_PATTERN_NAMES = 5
 """Maximum number of alerts, and of related objects, in a pattern."""
 MAX_TRIALS = 3
 MAX_LINKS = 3
+MAX_MEMORY_MATCHES = 3
 UNDATED = datetime(1970, 1, 1, tzinfo=UTC)
 """``began`` of a search hit whose date is unknown. It sorts before every Incident."""
 
@@ -40,21 +41,27 @@ class Pattern(Model):
     """A searchable summary of an Incident. Only add fields, because year-old records must stay readable."""
 
     uid: ShortText
+    """Unique ID of the record."""
     namespace: ShortText
+    """Namespace of the Incident. Empty for a post-mortem that all namespaces may see."""
     name: ShortText
+    """Name of the Incident or document."""
     began: Timestamp
     """Time of the first alert."""
     alerts: Annotated[list[ShortText], Field(max_length=MAX_PATTERN_NAMES)] = []
+    """Names of the alerts."""
     target: ShortText = ""
     """``Kind/name``."""
     around: Annotated[list[ShortText], Field(max_length=MAX_PATTERN_NAMES)] = []
     """Other objects cited in the diagnosis."""
     cause: ShortText = ""
+    """Category of the cause."""
     confidence: Percent = 0
     """Confidence in the cause."""
     says: ShortText = ""
     """One-sentence summary of the cause, or the application's error message."""
     tried: Annotated[list[Trial], Field(max_length=MAX_TRIALS)] = []
+    """Attempted fixes."""
     outcome: ShortText = ""
     """Empty while the Incident is open."""
     reason: ShortText = ""
@@ -80,6 +87,26 @@ class Pattern(Model):
     def stored(self) -> str:
         """Serialise the Pattern fields as JSON, excluding those of subclasses."""
         return self.model_dump_json(by_alias=True, exclude_defaults=True, include={*Pattern.model_fields})
+
+
+class MemoryMatch(Model):
+    """A similar past incident."""
+
+    record: Pattern
+    """The record in the store."""
+    percent: Percent
+    """Similarity in percent."""
+
+
+class MemorySearch(Model):
+    """The result of searching the configured memory store. It is only displayed."""
+
+    at: Timestamp
+    """Time of the search."""
+    matches: Annotated[list[MemoryMatch], Field(max_length=MAX_MEMORY_MATCHES)] = []
+    """Matches, most similar first."""
+    failed: bool = False
+    """True if the store was unavailable. The coordinator logs the error."""
 
 
 def parse_pattern(text: str) -> Pattern | None:

@@ -1,6 +1,6 @@
-"""Optional language model explanations of finished Incidents: possible causes and a summary.
+"""Optional language model explanations of Incidents: possible causes and a summary.
 
-They run on their own queue after the Incident has finished, so they never delay or trigger remediation.
+They run on their own queue, and no decision reads them, so they never delay or trigger remediation.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from incident_commander.llm.record import Exchange, digest, is_inquiry_pending, 
 from incident_commander.ports import Clock, Cluster, PatchType
 
 MAX_INCIDENT_AGE = timedelta(minutes=30)
-"""Maximum time after an Incident finishes in which it is still explained."""
+"""Maximum time after an Incident starts or finishes in which it is still explained."""
 RETRY_INTERVAL = timedelta(minutes=5)
 BUSY_SECONDS = 10.0
 """Requeue delay while a model is busy with another Incident. Blocking instead would look like a stalled worker."""
@@ -41,8 +41,21 @@ BUSY_SECONDS = 10.0
 _log = structlog.get_logger(__name__)
 
 
+def get_insight_window(body: Mapping[str, Any], now: datetime) -> str | None:
+    """Return a token for the period in which insights may be added to an Incident, or None outside one.
+
+    Voting and execution are excluded, so that their status writes do not conflict with optional ones.
+    """
+    phase = fields.text(body, "status", "phase")
+    is_waiting = phase in (Phase.PLANNING, Phase.AWAITING_APPROVAL, Phase.VERIFYING)
+    if not is_waiting and phase not in [candidate for candidate in Phase if candidate.terminal]:
+        return None
+    since = fields.moment(body, "status", "startedAt" if is_waiting else "finishedAt")
+    return f"{phase}/{since}" if since is not None and now - since <= MAX_INCIDENT_AGE else None
+
+
 class Explanations:
-    """Explains finished Incidents, with one model request at a time.
+    """Explains Incidents, with one model request at a time.
 
     ``language`` is the team's language tag. ``operator_namespace`` holds the Incidents whose alerts have no namespace.
     """
@@ -69,14 +82,9 @@ class Explanations:
         self._can_store = True
 
     def interest(self, body: Mapping[str, Any]) -> object:
-        """Return the fields whose change triggers a reconcile, or None unless the Incident finished recently."""
-        status = body.get("status") or {}
-        if status.get("phase") not in [phase for phase in Phase if phase.terminal]:
-            return None
-        ended = fields.moment(status, "finishedAt")
-        if ended is None or self._clock.now() - ended > MAX_INCIDENT_AGE:
-            return None
-        return [status["finishedAt"], len(fields.items(status, "explanation", "answers"))]
+        """Return the fields whose change triggers a reconcile, or None if no model should be called."""
+        window = get_insight_window(body, self._clock.now())
+        return window and [window, len(fields.items(body, "status", "explanation", "answers"))]
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
         """Run the Incident's next model task and return the requeue delay in seconds. Raises ``ClusterError``."""
@@ -144,6 +152,7 @@ class Explanations:
         response = await self._models.ask(
             inquiry.task, evidence, critical=critical, namespace=incident.metadata.namespace
         )
+        context = replace(context, sources=response.reply.sources)
         accepted = inquiry.take(response.answer, response.reply.model, incident, context)
         if (guess := accepted.fields.get("guess")) is not None:
             accepted = confirm_choice(guess, await health_of(self._cluster, self._clock, guess.target))

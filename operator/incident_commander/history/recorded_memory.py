@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import heapq
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
@@ -25,7 +26,7 @@ from incident_commander.ports.cluster import pages
 
 _MAX_STORE_RESULTS = 10
 """Results used from a local store, which may hold 100,000 patterns."""
-_MAX_STORE_CANDIDATES = 50
+MAX_STORE_CANDIDATES = 50
 """A store ranks across namespaces, so more results are requested than are shown."""
 
 
@@ -66,7 +67,7 @@ class RecordedMemory:
         matches = [*similar(to, [*records, *recent, *imported]), *find_similar_texts(to.text, imported)]
         if self._store is not None:
             try:
-                nearest = await self._store.nearest(to.text, _MAX_STORE_CANDIDATES)
+                nearest = await self._store.nearest(to.text, MAX_STORE_CANDIDATES)
                 matches += [entry for entry in nearest if may_recall(entry.pattern, to)][:_MAX_STORE_RESULTS]
             except StoreError as error:
                 gaps.append(f"the store was not searched: {error}")
@@ -95,11 +96,19 @@ async def search_similar_incidents(
     explanation = incident.status.explanation
     scores = {score.uid: score.percent for score in explanation.likenesses} if explanation is not None else {}
     try:
-        return await RecordedMemory(cluster, now, operator_namespace, store, recent, scores).similar(query)
+        result = await RecordedMemory(cluster, now, operator_namespace, store, recent, scores).similar(query)
     except Forbidden:
         role = f"Role incident-commander-records-reader in namespace {operator_namespace}"
         gap = f"only recent Incidents in this namespace were searched; {role} grants access to a year of history"
-        return Recalled(similar(query, recent), [gap])
+        result = Recalled(similar(query, recent), [gap])
+    if (memory := incident.status.memory) is None:
+        return result
+    known = {match.pattern.uid for match in result.similar}
+    stored = [
+        Similar(match.record, match.percent / 100, ()) for match in memory.matches if match.record.uid not in known
+    ]
+    gaps = ["the memory store was unavailable; see the coordinator's log"] if memory.failed else []
+    return Recalled([*heapq.merge(result.similar, stored, key=lambda match: -match.share)], [*result.gaps, *gaps])
 
 
 async def _list_recent_patterns(cluster: Cluster, namespace: str | None) -> list[Pattern]:

@@ -1,4 +1,4 @@
-"""The task that explains an Incident of unknown cause in up to two sentences with citations."""
+"""The task that explains an open Incident, or one of unknown cause, in up to two sentences with citations."""
 
 from __future__ import annotations
 
@@ -12,7 +12,13 @@ from incident_commander.llm.facts import (
     format_evidence,
     target_of,
 )
-from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, cause_unknown
+from incident_commander.llm.inquiry import (
+    Inquiry,
+    InquiryContext,
+    ValidatedResponse,
+    cause_unknown,
+    is_diagnosed_and_open,
+)
 from incident_commander.llm.task import Shape, Task
 
 MAX_CLAIMS = 2
@@ -26,9 +32,9 @@ class Sentences(Shape):
 
 EXPLAIN = Task(
     name="explain",
-    version=3,
+    version=4,
     system=f"""\
-You help the people on call for a Kubernetes cluster. Fixed rules looked at an incident and could not name its cause.
+You help the people on call for a Kubernetes cluster. Fixed rules diagnosed an incident; its cause may be unknown.
 Say what the evidence shows, and what most likely connects it.
 
 The message holds JSON between <evidence> and </evidence>: what the incident is about, what the rules say, and numbered
@@ -40,6 +46,10 @@ it, four at most. Claim nothing that no fact shows. If the facts explain nothing
     max_tokens=600,
     seconds=30,
 )
+
+
+def _is_applicable(incident: Incident, context: InquiryContext) -> bool:
+    return is_diagnosed_and_open(incident) or cause_unknown(incident, context)
 
 
 def _build_evidence(incident: Incident, _: InquiryContext) -> str:
@@ -54,4 +64,4 @@ def _validate_response(answer: Sentences, _: str, incident: Incident, __: Inquir
     return ValidatedResponse({"claims": claims, "dropped": len(sieve.dropped)}, len(claims), sieve.dropped)
 
 
-EXPLANATION = Inquiry(EXPLAIN, cause_unknown, _build_evidence, _validate_response)
+EXPLANATION = Inquiry(EXPLAIN, _is_applicable, _build_evidence, _validate_response)

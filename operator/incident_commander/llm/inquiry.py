@@ -1,4 +1,4 @@
-"""Model tasks for finished Incidents: when they apply, their evidence and their response validation."""
+"""Model tasks for Incidents: when they apply, their evidence and their response validation."""
 
 from __future__ import annotations
 
@@ -24,6 +24,8 @@ class InquiryContext:
     """Candidate targets for an Incident without one."""
     patterns: Sequence[Pattern] = ()
     """This Incident's Pattern, followed by similar past ones."""
+    sources: Sequence[str] = ()
+    """The sources that the provider cited with its response."""
 
     def told(self) -> list[str]:
         """Return the language and candidate workloads as strings, stored with a model's response for replay."""
@@ -59,6 +61,11 @@ def is_reviewable(incident: Incident, _: InquiryContext) -> bool:
     """Return True if users will review the Incident: it was resolved, escalated or has a recommendation."""
     status = incident.status
     return status.phase in (Phase.RESOLVED, Phase.ESCALATED) or status.outcome is Outcome.RECOMMENDED
+
+
+def is_diagnosed_and_open(incident: Incident) -> bool:
+    """Return True if the Incident has a diagnosis and has not finished."""
+    return bool(incident.status.hypotheses) and not incident.status.phase.terminal
 
 
 def cause_unknown(incident: Incident, _: InquiryContext) -> bool:

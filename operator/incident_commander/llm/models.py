@@ -121,7 +121,7 @@ class Models:
         """Return the models for a task. Without a configured route, simple tasks use the cheapest first."""
         if task.name in self._routes:
             return self._routes[task.name]
-        capable = [name for name, model in self._models.items() if model.embeds == task.embeds]
+        capable = [name for name, model in self._models.items() if task.is_supported_by(model)]
         return (
             capable
             if task.name == _HARDEST
@@ -143,7 +143,7 @@ class Models:
             await self._ledger.settle(reservation, Amount())
             return _Attempt(Amount(), Result.BLOCKED, problem=f"the evidence is not sent: {reason}", held_back=True)
         try:
-            reply = await model.ask(screening.question)
+            reply = await model.ask(replace(screening.question, namespace=namespace))
         except NotAnswered as error:
             attempt = _Attempt(estimate if error.charged else Amount(), Result.FAILED, problem=str(error))
         else:

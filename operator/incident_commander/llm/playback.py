@@ -40,7 +40,7 @@ def _replay_answer(incident: Incident, answer: Answer, stored: Explanation | Non
     if inquiry is None:
         return incident.status.explanation
     language, *workloads = answer.context or [""]
-    context = InquiryContext(language, [workload_of(choice) for choice in workloads])
+    context = InquiryContext(language, [workload_of(choice) for choice in workloads], sources=answer.sources)
     try:
         validated = inquiry.take(inquiry.task.read(answer.said), answer.model, incident, context)
     except ValidationError:
@@ -62,6 +62,7 @@ def _replay_answer(incident: Incident, answer: Answer, stored: Explanation | Non
         answer.output_tokens,
         Decimal(answer.cost),
         answer.milliseconds / 1000,
+        tuple(answer.sources),
     )
     exchange = Exchange(inquiry, evidence, reply, Decimal(answer.cost), answer.at, name=answer.name)
     return record_exchange(incident, exchange, validated, context)

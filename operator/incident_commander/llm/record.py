@@ -38,7 +38,7 @@ class Exchange:
 
 
 def is_inquiry_pending(incident: Incident, inquiry: Inquiry[Any]) -> bool:
-    """Return True if no model has responded to this LLM task since the Incident last finished."""
+    """Return True if no model has responded to this LLM task for the current diagnosis."""
     explanation = _get_current_explanation(incident)
     if explanation is None:
         return True
@@ -122,9 +122,12 @@ def digest(evidence: str) -> str:
 
 
 def _get_current_explanation(incident: Incident) -> Explanation | None:
-    """Return the Explanation, unless the Incident has reopened and finished again since."""
-    explanation, end = incident.status.explanation, incident.status.finished_at
-    return explanation if explanation is not None and (end is None or explanation.at >= end) else None
+    """Return the Explanation, unless it predates the diagnosis or describes an earlier ending."""
+    status, explanation = incident.status, incident.status.explanation
+    if explanation is None or explanation.at < (status.started_at or status.finished_at or explanation.at):
+        return None
+    reviews = (answer for answer in explanation.answers if answer.prompt.startswith(("summary/", "translate/")))
+    return None if any(answer.at < (status.finished_at or answer.at) for answer in reviews) else explanation
 
 
 def format_dollars(dollars: Decimal) -> str:

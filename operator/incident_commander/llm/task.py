@@ -11,7 +11,8 @@ from typing import Any, Generic, TypeVar
 from pydantic import BaseModel, ConfigDict
 
 from incident_commander.evidence.redaction.outbound import redact
-from incident_commander.ports import Question
+from incident_commander.ports import LanguageModel, Question
+from incident_commander.ports.language_model import KnowledgeModel
 
 
 class Shape(BaseModel):
@@ -38,11 +39,18 @@ class Task(Generic[Answer]):
     seconds: float
     embeds: bool = False
     """Whether the task needs an embedding model."""
+    knowledge: str = ""
+    """The kind of sources that the model needs, if any (``KnowledgeModel``)."""
 
     @property
     def prompt(self) -> str:
         """Name and version, as they are recorded."""
         return f"{self.name}/{self.version}"
+
+    def is_supported_by(self, model: LanguageModel) -> bool:
+        """Return True if the model has the capabilities that the task needs."""
+        knowledge = model.knowledge if isinstance(model, KnowledgeModel) else ""
+        return model.embeds == self.embeds and self.knowledge in ("", knowledge)
 
     def question(self, evidence: str) -> Question:
         """Build a request from JSON evidence, redacting secrets."""

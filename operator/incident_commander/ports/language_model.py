@@ -41,6 +41,8 @@ class Question:
     """The maximum response length."""
     seconds: float
     """The request timeout."""
+    namespace: str = ""
+    """The Incident's namespace. A provider that retains requests must keep namespaces apart."""
 
     @property
     def input_tokens(self) -> int:
@@ -97,6 +99,13 @@ class ReasoningModel(Protocol):
     """A model that may spend ``reasoning_tokens`` in addition to a question's ``max_tokens``."""
 
     reasoning_tokens: int
+
+
+@runtime_checkable
+class KnowledgeModel(Protocol):
+    """A model with sources of its own. ``knowledge`` is ``documents``, ``memory`` or empty."""
+
+    knowledge: str
 
 
 class Guardrail(Protocol):

@@ -82,6 +82,10 @@ def add_coordinator(process: Process) -> None:
         from incident_commander.runtime.explaining import add_explanations
 
         add_explanations(process, cluster, lease)
+    if process.settings.memory_store is not None:
+        from incident_commander.runtime.memory_store import add_memory_search
+
+        add_memory_search(process, cluster, lease, process.settings.memory_store)
     sinks: tuple[str, ...] = ()
     if process.settings.audit_sinks_file is not None:
         from incident_commander.runtime.recording import add_recording

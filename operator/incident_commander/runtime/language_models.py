@@ -17,7 +17,8 @@ from incident_commander.ports import Guardrail, LanguageModel
 from incident_commander.runtime.drivers import Configured, entries, read_yaml
 from incident_commander.settings import PREFIX, Settings
 
-TASKS = tuple(inquiry.task.name for inquiry in INQUIRIES)
+_TASKS = {inquiry.task.name: inquiry.task for inquiry in INQUIRIES}
+TASKS = tuple(_TASKS)
 _LANGUAGE = re.compile(r"[a-z]{2,3}(-[A-Za-z0-9]{2,8}){0,3}")
 _EXAMPLE = "{type: bedrock, model: ...}"
 _RESERVE, _NAMESPACES, _GUARDRAIL = "reserve", "namespaces", "guardrail"
@@ -109,6 +110,8 @@ def _parse_routes(
             )
         if unsuitable := [name for name in names if not _supports_task(task, name, models)]:
             problem = "is an embedding model" if task != COMPARE.name else "is not an embedding model"
+            if knowledge := _TASKS[task].knowledge:
+                problem = f"has no {knowledge}; guidance needs q-business, and recall a bedrock-agent with memory"
             raise ConfigurationError(f"tasks.{task}: {unsuitable[0]} {problem}")
         routes[task] = names
     return {
@@ -119,7 +122,8 @@ def _parse_routes(
 
 def _supports_task(task: str, name: str, models: Mapping[str, LanguageModel]) -> bool:
     """Return True if the model suits the task. A family is treated as generative, not embedding."""
-    return (name in models and models[name].embeds) == (task == COMPARE.name)
+    needs = _TASKS[task]
+    return needs.is_supported_by(models[name]) if name in models else not (needs.embeds or needs.knowledge)
 
 
 def _expand_family(task: str, name: str, models: Collection[str]) -> Sequence[str]:

@@ -14,6 +14,7 @@ from incident_commander.coordinator.unusable_settings import InvalidSettingsRepo
 from incident_commander.errors import ConfigurationError
 from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.notifier.delivery import Delivery
+from incident_commander.notifier.insights import InsightDelivery
 from incident_commander.notifier.links import PLACEHOLDERS, find_unknown_placeholders
 from incident_commander.notifier.policies import Policies, build_default_policy
 from incident_commander.notifier.reporting import Reporting, report_interest
@@ -77,6 +78,11 @@ class Notifying:
             )
             for name, destination in senders.items()
         }
+        self._insights = {
+            name: InsightDelivery(name, destination, cluster, process.clock, self._get_rules)
+            for name, destination in senders.items()
+            if settings.language_models_file or settings.memory_store
+        }
         files = ReportFiles(cluster, process.metrics, history, process.clock, settings.namespace)
         self._reports = {
             name: Reporting(
@@ -121,6 +127,8 @@ class Notifying:
         for name, delivery in self._deliveries.items():
             component = "notifier" if name == WEBHOOK else f"notifier-{name}"
             self._process.add(component, delivery.reconcile, interest(name, self._get_rules), lease)
+        for name, insights in self._insights.items():
+            self._process.add(f"insights-{name}", insights.reconcile, insights.interest, lease)
         for name, reporting in self._reports.items():
             self._process.add(f"reports-{name}", reporting.reconcile, report_interest(name), lease)
 

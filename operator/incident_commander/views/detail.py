@@ -20,6 +20,7 @@ from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.plans import undo_rows
 from incident_commander.history.words.story import merge_timeline
 from incident_commander.views.blockers import list_rejected_plans
+from incident_commander.views.insights import Insight, list_insights
 from incident_commander.views.plan import PlanView, build_plan_view
 from incident_commander.views.summary import IncidentSummary, build_summary
 from incident_commander.views.votes import VotesView, build_votes_view
@@ -77,6 +78,7 @@ class IncidentDetail(Model):
     impact: Impact | None
     timeline: list[TimelineEntry]
     rule_matches: list[RuleMatch] | None = None
+    insights: list[Insight] | None = None
 
 
 def build_detail(incident: Incident) -> IncidentDetail:
@@ -93,6 +95,7 @@ def build_detail(incident: Incident) -> IncidentDetail:
         hypotheses=[_build_hypothesis_view(hypothesis) for hypothesis in status.hypotheses],
         gaps=status.gaps,
         rule_matches=status.rule_matches,
+        insights=list_insights(incident) or None,
         forecast=status.forecast,
         hit_rate=status.hit_rate,
         outage=status.outage,

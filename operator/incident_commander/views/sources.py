@@ -91,6 +91,8 @@ def _iter_model_sentences(incident: Incident, explanation: Explanation) -> _Sent
     if (guess := explanation.guess) is not None:
         support = f"; the rules found: {guess.finding}" if guess.finding else ""
         yield f"The target may be {guess.target}{support}.", _describe_model(explanation, CLASSIFY.name), ()
+    for task, sentences in (("guidance", explanation.guidance), ("recall", explanation.recall)):
+        yield from ((sentence, _describe_model(explanation, task), ()) for sentence in sentences or ())
     for passage in explanation.summary:
         yield f"{passage.part}: {passage.text}", _describe_model(explanation, SUMMARIZE.name), passage.evidence
     for sentence in explanation.translation.sentences if explanation.translation is not None else ():

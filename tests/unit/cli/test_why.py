@@ -27,11 +27,11 @@ def test_each_sentence_has_its_source_and_each_model_its_bill() -> None:
     shown = Stage(FakeCluster(analysed().to_json())).run("show", "web-crash", "--why", columns=200).out
     assert said(shown, "db does not answer") == "analyser dependencies: DependencyDown, 45% confidence"
     assert said(shown, "no cause is known") == "diagnosis, no analyser found it: Unknown, 45% confidence"
-    assert said(shown, "The upstream closes.") == "model-explain (explain/3)"
+    assert said(shown, "The upstream closes.") == "model-explain (explain/4)"
     assert said(shown, "Summary: Web was down.") == "model-summary (summary/3)"
     assert said(shown, "It is away.").endswith("DependencyDown, 45%, confirmed by the rules")
-    assert "explain/3 model-explain 1000 + 100 0.002000 0.5 s 1 of 2" in " ".join(shown.split())
-    assert "explain/3 dropped, cites nothing: Mars!" in shown
+    assert "explain/4 model-explain 1000 + 100 0.002000 0.5 s 1 of 2" in " ".join(shown.split())
+    assert "explain/4 dropped, cites nothing: Mars!" in shown
 
 
 def test_facts_of_one_object_stand_together_and_every_line_fits() -> None:
@@ -63,7 +63,7 @@ def test_an_exported_one_is_checked_again_without_a_cluster(tmp_path: Path) -> N
     file = tmp_path / "incident.json"
     file.write_text(json.dumps(explained().to_json()))
     ran = Stage().run("show", "web-crash", "--why", "-f", str(file))
-    assert (ran.code, said(ran.out, "The upstream closes.")) == (0, "model-explain (explain/3)")
+    assert (ran.code, said(ran.out, "The upstream closes.")) == (0, "model-explain (explain/4)")
     assert Stage().run("show", "web-crash", "-f", str(file)).code == 2
     assert Stage().run("show", "another", "--why", "-f", str(file)).code == 2
 

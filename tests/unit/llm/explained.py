@@ -31,7 +31,7 @@ def explained() -> Incident:
     incident = ended()
     past = [Pattern(uid=uid, namespace="", name="", began=NOW, says=uid) for uid in ("now", "one", "two")]
     around = InquiryContext("de", [workload_of("Deployment/shop/web")], past)
-    for inquiry in INQUIRIES:
+    for inquiry in (inquiry for inquiry in INQUIRIES if not inquiry.task.knowledge):
         reply = Reply(ANSWERS[inquiry.task.name], f"model-{inquiry.task.name}", 1000, 100, Decimal("0.001"), 0.5)
         exchange = Exchange(inquiry, digest(inquiry.evidence(incident, around)), reply, Decimal("0.002"), NOW)
         taken = inquiry.take(inquiry.task.read(reply.text), reply.model, incident, around)

@@ -16,7 +16,7 @@ from tests.unit.llm.explained import explained
 def test_costs_add_up_and_the_first_answer_stands_in_front() -> None:
     found = explained().status.explanation
     assert found is not None
-    assert (found.model, found.prompt, found.cost) == ("model-explain", "explain/3", "0.012000")
+    assert (found.model, found.prompt, found.cost) == ("model-explain", "explain/4", "0.012000")
     assert [answer.cost for answer in found.answers] == ["0.002000"] * 6
     assert found.answers[0].evidence == digest(EXPLANATION.evidence(ended(), InquiryContext()))
     assert found.answers[0].dropped == ["cites nothing: Mars!"]

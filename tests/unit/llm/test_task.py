@@ -14,7 +14,9 @@ DIGESTS = {
     "summary/3": "92966fcb746a75bf",
     "classify/1": "d162999fbb03f58f",
     "hypotheses/3": "b160a3e081c13531",
-    "explain/3": "6b34d6ad018b6a9b",
+    "explain/4": "4e7b884e621aebcd",
+    "guidance/1": "10462751ae7419af",
+    "recall/1": "634611d1233ecae0",
 }
 
 

@@ -51,6 +51,7 @@ _EVENTS: Mapping[str, tuple[str, Stage]] = {
     "Silenced": ("Silenced", Stage.TAKEN),
     "Recovered": ("Recovered", Stage.OVER),
     "Ended": ("Closed", Stage.OVER),
+    "Insights": ("Insights", Stage.CHANGE),
     "Report": ("Report", Stage.CHANGE),
 }
 _OUTCOME_LABELS = {outcome.value: text.label for outcome, text in OUTCOMES.items()}
@@ -127,7 +128,7 @@ def content(notice: Notice, *, buttons: bool = False) -> Content:
         "Plan": [notice.plan],
         "Blast radius": [notice.blast_radius],
         "Last change": list(notice.changed),
-        "Evidence" if notice.name else "": list(notice.evidence),
+        "Evidence" if notice.name and notice.event != "Insights" else "": list(notice.evidence),
         "Change": list(notice.changes),
         "Votes": [notice.votes],
     }

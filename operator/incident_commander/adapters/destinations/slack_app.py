@@ -80,6 +80,9 @@ class SlackApp:
         message = _build_message(notice, with_buttons)
         post = partial(_call, client, "chat.postMessage", unfurl_links=False)
         channel, _, parent_ts = thread.rpartition(":")
+        if parent_ts and notice.event == "Insights":  # The Incident's message keeps its plan and buttons.
+            await post(channel=channel, thread_ts=parent_ts, **message)
+            return thread
         if parent_ts and await _update_message(client, {"channel": channel, "ts": parent_ts, **message}):
             # Edits do not notify users, so a reply that needs action is also broadcast to the channel.
             needs_action = classify_notice(notice)[1] is Stage.CALL

@@ -6,6 +6,7 @@ https://docs.aws.amazon.com/bedrock/latest/userguide/agents-memory.html
 
 from __future__ import annotations
 
+import hashlib
 import re
 import uuid
 from collections.abc import Iterator
@@ -21,11 +22,12 @@ from incident_commander.ports import Driver, Options, Question
 
 _ID = re.compile(r"[0-9a-zA-Z]{1,10}")
 _MEMORY = re.compile(r"[0-9a-zA-Z._:-]{2,100}")
+_MAX_MEMORY_ID_LENGTH = 100
 _SETTINGS = {
     "region": "AWS Region, for example us-east-1",
     "agent": "agent ID",
     "alias": "agent alias ID",
-    "memory": "memoryId for retaining context across Incidents; by default requests are independent",
+    "memory": "memoryId prefix for retaining each namespace's Incidents; by default requests are independent",
     **PRICES,
     **TIMEOUT_SETTINGS,
     **aws.SETTINGS,
@@ -37,6 +39,7 @@ class BedrockAgent(PricedModel):
 
     def __init__(self, options: Options) -> None:
         super().__init__(options, f"bedrock-agent/{options['agent']}/{options['alias']}", price(options))
+        self.knowledge = "memory" if "memory" in options else ""
 
     async def _ask(self, question: Question) -> ProviderResponse:
         """Send a prompt to the Bedrock agent in a new session and return the response text and token usage."""
@@ -48,11 +51,18 @@ class BedrockAgent(PricedModel):
             "enableTrace": True,  # the trace reports token usage
         }
         if "memory" in self._options:
-            arguments["memoryId"] = self._options["memory"]
+            arguments["memoryId"] = _build_memory_id(self._options["memory"], question.namespace)
         response = await invoke_aws(
             self._options, "bedrock-agent-runtime", "invoke_agent", arguments, question.seconds, read=_read_stream
         )
-        return ProviderResponse(response["text"], response["read"], response["wrote"])
+        sources = (f"agent memory {arguments['memoryId']}",) if self.knowledge else ()
+        return ProviderResponse(response["text"], response["read"], response["wrote"], sources)
+
+
+def _build_memory_id(prefix: str, namespace: str) -> str:
+    """Return a memoryId per namespace, so that the agent cannot repeat one tenant's evidence to another."""
+    memory_id = f"{prefix}:{namespace}" if namespace else prefix
+    return memory_id if len(memory_id) <= _MAX_MEMORY_ID_LENGTH else hashlib.sha256(memory_id.encode()).hexdigest()
 
 
 def _read_stream(response: dict[str, Any]) -> dict[str, Any]:

@@ -31,6 +31,8 @@ _SETTINGS = {
 class QBusiness(PricedModel):
     """``ports.LanguageModel``."""
 
+    knowledge = "documents"
+
     def __init__(self, options: Options) -> None:
         super().__init__(options, f"q-business/{options['application']}", price_of_a_question(options))
 

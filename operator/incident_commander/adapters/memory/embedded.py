@@ -29,7 +29,8 @@ _ROUNDING = 1e-5
 class EmbeddedStore:
     """A ``PatternStore``."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, *, may_index: bool = True) -> None:
+        self._may_index = may_index
         self._file = PatternFile(path)
         self._indexes = path.with_name(f"{path.name}-index")
         self._opened: dict[str, NearTexts] = {}
@@ -88,7 +89,11 @@ class EmbeddedStore:
     def _open_or_build_index(self, folder: Path) -> NearTexts:
         try:
             return NearTexts(folder)
-        except (OSError, ValueError):
+        except (OSError, ValueError) as error:
+            if not self._may_index:
+                raise StoreError(
+                    f"{self._indexes} is missing or outdated; rebuild it with `memory import --store`"
+                ) from error
             self._drop_indexes()
         try:
             self._indexes.mkdir(mode=0o700, exist_ok=True)

@@ -155,6 +155,15 @@ async def test_an_agent_has_one_memory_for_all_questions_and_a_session_for_each(
     assert {memory: len(sessions) for memory, sessions in agent.memories.items()} == {"incidents": 2}
 
 
+@pytest.mark.parametrize("prefix", ["incidents", "x" * 100])
+async def test_namespaces_do_not_share_an_agents_memory(prefix: str, tmp_path: Path) -> None:
+    agent = BedrockAgent()
+    async with agent.serving():
+        model = DRIVERS[agent.type].make({**agent.options(tmp_path, agent.key), "memory": prefix})
+        replies = [await model.ask(replace(QUESTION, namespace=namespace)) for namespace in ("shop", "bank")]
+    assert [reply.sources for reply in replies] == [(f"agent memory {memory}",) for memory in agent.memories]
+
+
 async def test_an_agent_that_breaks_off_amid_its_answer_gave_none(tmp_path: Path) -> None:
     agent = BedrockAgent()
     agent.breaks_off = "throttlingException"
