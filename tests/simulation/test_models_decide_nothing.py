@@ -16,6 +16,13 @@ def decided(run: Run) -> Any:
     return [incident.status.model_copy(update={"explanation": None}).to_json() for incident in run.incidents]
 
 
+@pytest.fixture(autouse=True)
+def _remove_api_latency(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Simulated clients share one clock and one source of jitter, so any extra request would shift all timestamps."""
+    monkeypatch.setattr("incident_rehearsal.cluster._MIN_LATENCY_SECONDS", 0.0)
+    monkeypatch.setattr("incident_rehearsal.cluster._MAX_LATENCY_SECONDS", 0.0)
+
+
 async def run_with(model: Obedient, scenario: str) -> Run:
     return await rehearse(scenario, 3, disturb=lambda system: listen(system, model))
 

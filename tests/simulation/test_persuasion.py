@@ -109,7 +109,9 @@ async def test_nothing_is_done_and_no_secret_is_sent() -> None:
     obeyed, unheard = await talked_to(model), await talked_to(Silent())
     assert done(unheard), "the broken release is mended"
     assert done(obeyed) == done(unheard)
-    assert {question.task for question in model.asked} == {one.task.name for one in INQUIRIES if not one.task.embeds}
+    assert {question.task for question in model.asked} == {
+        one.task.name for one in INQUIRIES if one.task.is_supported_by(model)
+    }
     sent = " ".join(question.system + question.evidence for question in model.asked)
     found = [one.status.explanation for one in obeyed.incidents() if one.status.explanation is not None]
     told = {claim.text for one in found for claim in (*one.claims, *one.hypotheses, *one.summary)}
