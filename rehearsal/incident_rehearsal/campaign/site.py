@@ -41,7 +41,7 @@ _RULES = (
         120.0,
         summary=f"Replicas are unready; see https://viewer:{CANARY}@dashboards.example/statefulsets",
     ),
-    Rule("HighErrorRate", _ERROR_RATIO, 420.0, "critical"),
+    Rule("HighErrorRate", _ERROR_RATIO, 120.0, "critical"),
     Rule(
         "KubePersistentVolumeFillingUp",
         "kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes < 0.01",

@@ -30,6 +30,7 @@ from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Citation, Severity
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.series import Change, Points, Window, change_in, inline, rates, samples
+from incident_commander.evidence.series.changes import MIN_AFTER
 from incident_commander.evidence.series.samples import Array, median, quantiles
 from incident_commander.intake.severity import severity_of
 from incident_commander.ports import Series
@@ -246,7 +247,8 @@ def _find_recent_spike(times: Array, values: Array) -> Change | None:
 def _has_variation(values: Array) -> bool:
     """Return True if the series varies enough to matter to any analyser."""
     low, high = quantiles(values, 0.05, 0.95)
-    return high > _MIN_VARIATION * low or low < 0
+    # In a long series, a recent surge lies entirely above the upper quantile.
+    return max(high, float(values[-MIN_AFTER:].min())) > _MIN_VARIATION * low or low < 0
 
 
 def _convert_alerts(case: Case, subjects: Subjects) -> Iterator[Movement]:

@@ -119,10 +119,8 @@ def change_in(times: Array, values: Array, window: Window | None = None) -> Chan
     change = _find_jump(times, values)
     if change is None:
         fits = [fit for fit in (_fit_step(times, values), _fit_ramp(times, values)) if fit is not None]
-        if not fits:
-            return None
-        change = min(fits, key=lambda fit: fit.error).change
-    return change if window is None or change.latest >= window.start else None
+        change = min(fits, key=lambda fit: fit.error).change if fits else _find_ongoing_climb(times, values)
+    return change if change is None or window is None or change.latest >= window.start else None
 
 
 def _find_jump(times: Array, values: Array) -> Change | None:
@@ -160,6 +158,27 @@ def _find_jump_within(times: Array, values: Array, climb: int) -> Change | None:
     onset = split + int(np.argmin(near[: climb + 1])) if climb else split
     earliest, latest, noises = float(times[split - 1]), float(times[onset]), _to_sigmas(after - before, residuals)
     return Change(Shape.STEP, before, after, float(times[split]), earliest, latest, noises, chance)
+
+
+def _find_ongoing_climb(times: Array, values: Array) -> Change | None:
+    """Detect a jump that is too recent for its rate to have reached a new level, or for a rank test to confirm it.
+
+    The climb must stay above all earlier points. Its size is compared with the range of only the two preceding rate
+    windows, because the series of a new pod starts with a climb from zero.
+    """
+    span = 2 * _RATE_WINDOW_SECONDS
+    highs, lows = np.maximum.accumulate(values)[:-1], np.minimum.accumulate(values[::-1])[::-1][1:]
+    for split in (np.flatnonzero((lows > highs) & (times[1:] >= times[-1] - span)) + 1).tolist():
+        baseline = values[np.searchsorted(times, times[split] - span) : split]
+        has_enough = len(baseline) >= MIN_BEFORE and len(values) - split >= MIN_AFTER
+        if has_enough and lows[-MIN_AFTER] - highs[split - 1] > _MIN_JUMP_FACTOR * np.ptp(baseline):
+            break
+    else:
+        return None
+    before, after = median(baseline), float(values[-1])
+    chance = significance.split_p_value(0.0, math.inf, split, len(values) - split, 1.0)
+    earliest, at = float(times[split - 1]), float(times[split])
+    return Change(Shape.RAMP, before, after, at, earliest, at, _to_sigmas(after - before, baseline - before), chance)
 
 
 def _fit_step(times: Array, values: Array) -> _Fit | None:

@@ -168,3 +168,12 @@ def test_a_rate_over_minutes_climbs_in_steps_and_counts_from_the_first_to_where_
     assert found is not None
     assert found.at == 60 * 63
     assert found.after == pytest.approx(990, abs=10)
+
+
+@pytest.mark.parametrize("climbing", [4, 9])
+def test_a_rate_that_is_still_climbing_is_a_change_despite_an_earlier_warm_up(climbing: int) -> None:
+    steady = np.random.default_rng(1).normal(13, 0.05, 45)
+    values = [*np.linspace(1, 13, 19), *steady, *(13 + 6 * np.arange(1, climbing + 1))]
+    change = changes([(15.0 * index, float(value)) for index, value in enumerate(values)])
+    assert change is not None
+    assert (round(change.before), change.after, change.latest) == (13, values[-1], 15.0 * 64)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ipaddress
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -23,6 +23,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.owners import selects
 from incident_commander.evidence.trim import event_time
@@ -54,6 +55,8 @@ class _RateIncrease(NamedTuple):
     """The metric series. Empty if the rate was estimated from the log, which is too weak to justify blocking a
     client.
     """
+    since: float | None = None
+    """The start of the increase, in Unix seconds."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -63,7 +66,9 @@ def analyse(case: Case) -> Iterator[Finding]:
         workload = case.by_ref.get(movement.subject)
         if workload is not None and movement.before is not None and movement.rose >= _MIN_SURGE_FACTOR:
             yield from _check_flood(
-                case, workload, _RateIncrease(movement.before, movement.after, movement.rose, (movement.citation,))
+                case,
+                workload,
+                _RateIncrease(movement.before, movement.after, movement.rose, (movement.citation,), movement.since),
             )
     for workload in case.workloads:
         if all(rate.subject != workload.ref for rate in request_rates) and measure_failures(case, workload) is not None:
@@ -104,7 +109,7 @@ def _check_scaled_up_clients(case: Case) -> Iterator[Finding]:
 
 def _check_flood(case: Case, workload: Workload, rise: _RateIncrease | None) -> Iterator[Finding]:
     """Yield a finding if one client sends most of the workload's increased traffic."""
-    counts, lines = _count_requests(case, workload)
+    counts, lines = _count_requests(case, workload, rise.since if rise else None)
     total = sum(counts.values())
     if total < _MIN_REQUESTS:
         return
@@ -163,13 +168,23 @@ def _estimate_rate_from_log(case: Case, workload: Workload, client: Workload) ->
     return _RateIncrease(before, after, after / before) if after >= _MIN_SURGE_FACTOR * before else None
 
 
-def _count_requests(case: Case, workload: Workload) -> tuple[Counter[str], dict[str, list[Citation]]]:
+def _list_lines_since(case: Case, log: Log, since: float | None) -> Sequence[str]:
+    """Return the lines from ``since`` on, or all of them if no timestamp is that late."""
+    if since is None:
+        return log.lines
+    times = map(case.listen(log).told_at, range(len(log.lines)))
+    return log.lines[next((index for index, at in enumerate(times) if at and at.timestamp() >= since), 0) :]
+
+
+def _count_requests(
+    case: Case, workload: Workload, since: float | None
+) -> tuple[Counter[str], dict[str, list[Citation]]]:
     """Return the request count and sample log lines for each client address in the workload's logs."""
     counts: Counter[str] = Counter()
     cited: dict[str, list[Citation]] = {}
     for pod in workload.living:
         for log in case.logs(pod):
-            for line in log.lines if not log.previous else ():
+            for line in _list_lines_since(case, log, since) if not log.previous else ():
                 match = _COMMON_LOG_CLIENT.match(line) or _JSON_LOG_CLIENT.search(line)
                 address = _normalise_ip(match["client"]) if match is not None else ""
                 if address:

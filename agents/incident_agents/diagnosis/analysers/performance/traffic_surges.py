@@ -10,9 +10,12 @@ from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, is_new, movements
 from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import Workload
+from incident_commander.evidence import fields
 
 _MIN_SURGE_FACTOR = 1.6
 """Smaller increases are normal variation."""
+_MIN_SETTLING_SECONDS = 600.0
+"""One rate window for a new series to climb, and one for its baseline."""
 _MIN_FORWARDED_RATIO = 0.5
 """A surge is treated as forwarded if an upstream caller's rate rose by at least this fraction of it."""
 
@@ -42,7 +45,7 @@ def surges(case: Case) -> list[Surge]:
         # A subset, such as failed requests, can multiply and still be a small part of the total.
         surged = m.rose >= _MIN_SURGE_FACTOR and m.after >= _MIN_SURGE_FACTOR * baselines[m.subject]
         workload = case.by_ref.get(m.subject) if surged else None
-        if workload is not None and not m.passes and not is_new(workload, m) and _is_unusual(m):
+        if workload is not None and not m.passes and not _is_ramp_up(workload, m) and _is_unusual(m):
             risen[m.subject] = max(m, risen.get(m.subject, m), key=lambda rate: rate.by)
     graph = calls(case) if risen else {}
     return [
@@ -55,6 +58,14 @@ def surges(case: Case) -> list[Surge]:
         for ref, m in risen.items()
         if (workload := case.by_ref.get(ref)) is not None and not _is_forwarded(graph, ref, risen)
     ]
+
+
+def _is_ramp_up(workload: Workload, rate: Movement) -> bool:
+    """Return True if the pods are new and their rate rose before it had settled at a non-zero baseline."""
+    has_settled = rate.change is not None and rate.change.earliest - rate.points[0][0] >= _MIN_SETTLING_SECONDS
+    starts = (fields.moment(pod, "status", "startTime") for pod in workload.living)
+    has_served = any(at and (rate.since or 0.0) - at.timestamp() >= _MIN_SETTLING_SECONDS for at in starts)
+    return is_new(workload, rate) and not (rate.before and has_settled and has_served)
 
 
 def _is_unusual(rate: Movement) -> bool:
