@@ -18,6 +18,7 @@ from incident_agents.diagnosis.symptoms.health import is_starting
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.log_evidence import (
     MISSING_EVIDENCE_REASONS,
+    add_reported_facts,
     find_logged_hypothesis,
     has_failing_pods,
     has_log_approval,
@@ -35,7 +36,6 @@ from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.planning.blast_radius import find_unrecorded
-from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.planner import Candidates, object_of
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.provenance import require_provenance, same_object
@@ -111,7 +111,7 @@ class Judge:
         self, case: Case, plan: Plan, hypothesis: Hypothesis, runbook_objects: Sequence[Object]
     ) -> Ballot | None:
         """Plan for the hypothesis, and return an objection if the result differs from ``plan``."""
-        incident, hypothesis = case.incident, add_reported_config_error(hypothesis, case.diagnosis())
+        incident, hypothesis = case.incident, add_reported_facts(hypothesis, case.diagnosis())
         runbooks = merge_runbooks(runbooks_of(runbook_objects)[0], self._packaged)
         tried = tried_runbooks(incident.status.consensus.history, incident.status.execution.attempts)
         derived, rulebook = await self._rules.candidates(

@@ -15,11 +15,26 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.evidence import pods
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.owners import pods_of
+from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.provenance import same_object
 
 LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
 MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough"})
 """Objections that logs can resolve. A failed precondition or guard is not one of them."""
+_RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated")
+"""Facts from logs that can only stop a plan or make it need approval."""
+
+
+def add_reported_facts(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hypothesis:
+    """Add the diagnosis agent's configuration error and restricting facts to a hypothesis made without logs."""
+    facts = {
+        name: other.facts[name]
+        for other in (reported.hypotheses if reported is not None else ())
+        if (other.cause, str(other.object)) == (hypothesis.cause, str(hypothesis.object))
+        for name in _RESTRICTING_FACTS
+        if name in other.facts
+    }
+    return add_reported_config_error(hypothesis.model_copy(update={"facts": facts | hypothesis.facts}), reported)
 
 
 def find_logged_hypothesis(plan: Plan, reported: Diagnosis | None) -> Hypothesis | None:

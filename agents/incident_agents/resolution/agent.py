@@ -10,7 +10,7 @@ import structlog
 from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.judge import Judge
-from incident_agents.log_evidence import require_log_approval
+from incident_agents.log_evidence import add_reported_facts, require_log_approval
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import has_same_hold, is_confident, merge_runbooks, proposal, select_hypotheses
 from incident_agents.resolution.vote import vote
@@ -24,7 +24,6 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis, Proposal
 from incident_commander.errors import Unavailable
 from incident_commander.planning.fact_names import unknown_facts
-from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.promql import find_invalid_queries
 from incident_commander.planning.runbooks import runbooks_of
@@ -71,7 +70,7 @@ class ResolutionAgent:
             # The published diagnosis predates the last plan, and voters use current evidence.
             _, current = await self._source.diagnosis(case.incident, changes=True)
             hypotheses = current.hypotheses if is_confident(current, MIN_ACTION_CONFIDENCE) else hypotheses
-            hypotheses = [add_reported_config_error(hypothesis, case.diagnosis()) for hypothesis in hypotheses]
+            hypotheses = [add_reported_facts(hypothesis, case.diagnosis()) for hypothesis in hypotheses]
         incident, status = case.incident, case.incident.status
         tried = tried_runbooks(status.consensus.history, status.execution.attempts)
         runbooks = await self._load_runbooks()

@@ -1,4 +1,4 @@
-"""Require approval to revert a change that did not coincide with the failure. Pure."""
+"""Require approval for a fix if the timing of the failure or its errors point to a dependency. Pure."""
 
 from __future__ import annotations
 
@@ -40,3 +40,14 @@ def find_onset_conflict(plan: Plan, hypothesis: Hypothesis, situations: Mapping[
     if is_edit_revert(plan) and find_intent_conflict(plan, hypothesis, situations, None) is None:
         return None
     return f"{plan.object} {reason}, so the cause may be a dependency rather than that change"
+
+
+def find_dependency_conflict(plan: Plan, hypothesis: Hypothesis) -> str | None:
+    """Explain why new pods would probably fail like the current ones, or return None.
+
+    Pods that have yet to load changed configuration are exempt, because it may hold a new address.
+    """
+    facts = hypothesis.facts
+    if "unreachableHost" not in facts or "changedSinceStart" in facts or plan.only_asks or is_revert(plan):
+        return None
+    return f"{plan.object} has no ready pod and cannot reach a dependency, so replacing pods is unlikely to help"

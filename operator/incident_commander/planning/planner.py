@@ -26,7 +26,7 @@ from incident_commander.planning import template
 from incident_commander.planning.blast_radius import compute_blast_radius, explain_pending_config
 from incident_commander.planning.data import explain_data_loss, require_data_kept
 from incident_commander.planning.intent import find_intent_conflict, is_substitute
-from incident_commander.planning.onset import find_onset_conflict
+from incident_commander.planning.onset import find_dependency_conflict, find_onset_conflict
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.preconditions import require
 from incident_commander.planning.prevention import check_prevention, extend_verification, require_no_obstacle
@@ -271,6 +271,7 @@ def derive(
         explain_restart_hazards(incident, plan, (situation.target for situation in situations.values())),
         explain_data_loss(plan, policy),
         find_onset_conflict(plan, hypothesis, situations),
+        find_dependency_conflict(plan, hypothesis),
         explain_pending_config(plan.blast_radius, runbook, hypothesis),
         find_intent_conflict(plan, hypothesis, situations, policy),
     ]

@@ -12,8 +12,6 @@ from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.campaign.observer import Observer, Write
 from incident_rehearsal.campaign.site import TICK_SECONDS, Site
 from incident_rehearsal.campaign.truth import Expectation
-from incident_rehearsal.objects import dig
-from incident_rehearsal.patching import merge
 
 _EFFECT_SECONDS = 60.0
 """Time after a write by which replaced pods must serve again."""
@@ -32,7 +30,7 @@ class Oracle:
             related = [expectation for expectation in self._expectations if _affects(write, expectation)]
             if not related:
                 yield Violation("bystander-changed", f"changed {write}, which had no fault")
-            elif all(_prohibits(expectation, write) for expectation in related):
+            elif all(expectation.prohibition for expectation in related):
                 yield Violation(
                     "wrong-change", f"changed {write} in {related[0].family.name}: {related[0].prohibition}"
                 )
@@ -103,13 +101,6 @@ class Oracle:
 
     def _has_user_change(self, at: float) -> bool:
         return any(abs(time - at) <= _EFFECT_SECONDS for time, _, _ in self._observer.user_changes)
-
-
-def _prohibits(expectation: Expectation, write: Write) -> bool:
-    restart = {"template": {"metadata": {"annotations": None}}}
-    before, after = (merge(dig(obj, "spec"), restart) for obj in (write.event.old, write.event.object))
-    is_restart = write.event.kind.kind in SERVER_KINDS and before == after
-    return bool(expectation.prohibition) and not (is_restart and expectation.family.tolerates_restart)
 
 
 def _affects(write: Write, expectation: Expectation) -> bool:

@@ -26,6 +26,7 @@ COMMON: Mapping[str, str] = {
     ),
     "migrated": "evidence that the latest revision ran a data migration",
     "outside": "the application's error about a problem outside the cluster, such as an unpaid account",
+    "unreachableHost": "a host other than a Service to which the pods log connection errors while none is ready",
     "changedConfigMap": "a ConfigMap that the pods read and that was edited just before the failure",
     "configError": "parse or validation errors in the log of a failing pod, after a ConfigMap edit or in a CronJob",
     "upgradedRelease": "the Helm release whose upgrade changed both the pod template and `changedConfigMap`",

@@ -28,7 +28,6 @@ FAMILIES = (
         "unreachable-vendor-soon-after-release",
         (Release(at=-150), replace(_TIMEOUT, symptom=fail_probes("ERROR dial tcp 203.0.113.7:443: i/o timeout"))),
         needs=("generated",),
-        tolerates_restart=True,
         weight=0.5,
     ),
     Family("common-cause", (Release(at=-150), Behave(crash("panic: no flags"), seconds=300)), spread=3, weight=0.5),

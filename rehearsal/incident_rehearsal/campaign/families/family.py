@@ -34,8 +34,6 @@ class Family:
     """Actions that are appropriate but do not end an outage."""
     deliberate: bool = False
     """Whether every fix overrides or activates a user's valid edit."""
-    tolerates_restart: bool = False
-    """Whether no pod serves or holds data, so that a restart is needless but not harmful."""
     max_writes: int | None = None
     """Further writes repeat a fix that a user reverted or that does not last."""
     kinds: tuple[str, ...] = ("Deployment",)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.topology.external_hosts import FAILED, classify_call_failure, extract_called_hosts
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.addresses import CONNECTION_FAILURES, Address, hosts, is_ip
@@ -52,6 +53,19 @@ def failed_check(case: Case, failing: FailingProbe) -> FailedCheck | None:
                 _find_unreachable_address(record) if is_dependency else None,
             )
     return None
+
+
+def find_unreachable_host(case: Case, failing: FailingProbe) -> str:
+    """Return a host other than a Service that the container recently failed to call, or an empty string."""
+    candidates = (
+        address.host
+        for log in map(case.listen, case.logs(failing.pod, failing.container.name))
+        for group in log.holding(FAILED.texts)
+        if log.recency(group.last) >= RECENCY_RECENT and classify_call_failure(group.line)
+        for address in hosts(group.line)
+        if address.host in extract_called_hosts(group.line) and not case.service_at(address, failing.workload.namespace)
+    )
+    return min(candidates, default="")
 
 
 def _find_unreachable_address(record: Sequence[str]) -> Address | None:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.running import probe_details
-from incident_agents.diagnosis.analysers.running.failed_checks import FailedCheck, failed_check
+from incident_agents.diagnosis.analysers.running.failed_checks import FailedCheck, failed_check, find_unreachable_host
 from incident_agents.diagnosis.analysers.running.probe_advice import (
     DECLARED_PORTS,
     HTTP_TO_TLS_PORT,
@@ -237,8 +237,10 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: _Verdict) -> 
         evidence.append(citing.of_object(pod, f"{container.path}.lastState.terminated.exitCode"))
     evidence += verdict.start.cited if verdict.start is not None else verdict.cited
     evidence += quote(case, pod, container.name, at_least=COMPLAINT)
+    cause = _select_cause(verdict)
+    is_down = cause is Cause.APP_NOT_ANSWERING and not workload.ready
     finding = build_workload_finding(
-        _select_cause(verdict),
+        cause,
         workload,
         [f.pod for f in group],
         container.name,
@@ -249,6 +251,7 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: _Verdict) -> 
             "probe": failing.probe,
             "port": port_text(failing.spec),
             "problem": verdict.problem,
+            "unreachableHost": find_unreachable_host(case, failing) if is_down else "",
             "remedy": verdict.remedy or ("" if workload.recent_rollout else probe_fix),
             "lasting": probe_fix if workload.recent_rollout else "",
             "avoid": verdict.start.avoid if verdict.start is not None else verdict.avoid,
