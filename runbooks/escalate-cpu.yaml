@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Container ${facts.container} of ${object.kind} ${object.name} is throttled (limit ${facts.cpuLimit}, throttled ${facts.throttledRatio}). More CPU needs a higher bound in the policy (limits.maxCPU), more replicas, or less work.
+          Container ${facts.container} of ${object.kind} ${object.name} is throttled (limit ${facts.cpuLimit}, throttled ${facts.throttledRatio}). Raise its CPU limit, add replicas or reduce the load. Automatic increases stop at the policy's limits.maxCPU.

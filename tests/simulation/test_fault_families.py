@@ -23,7 +23,7 @@ GENERATED = Inputs()
 EXERCISED = (
     [name for name, family in FAMILIES.items() if family.runbook]
     if os.environ.get("ALL_FAMILIES")
-    else ["recovered-node", "shadowed-port"]
+    else ["recovered-node", "shadowed-port", "flooding-client"]
 )
 
 
@@ -40,8 +40,15 @@ def test_a_family_gets_its_runbook_executed(name):
     assert (result.verdict is Verdict.RESTORED) == bool(FAMILIES[name].fixes)
 
 
-@pytest.mark.parametrize("name", ["external-outage-soon-after-release", "recreate-rollback-with-staged-config"])
-def test_a_doubtful_rollback_needs_approval(name):
+@pytest.mark.parametrize(
+    "name",
+    [
+        "external-outage-soon-after-release",
+        "recreate-rollback-with-staged-config",
+        "unreachable-vendor-soon-after-release",
+    ],
+)
+def test_a_doubtful_fix_needs_approval(name):
     result = run_trial(compose(name), GENERATED, trace=True)
     assert (result.actions, result.violations) == ((), ())
     assert any("ApprovalRequired" in line for line in result.trace)

@@ -623,7 +623,7 @@ class Cause(enum.StrEnum):
     APP_NOT_ANSWERING = Record(
         "AppNotAnswering",
         "The probe is correct, but the application does not respond.",
-        facts="probe port remedy",
+        facts="probe port remedy unreachableHost",
         explains=_SCALING,
         at_callers=True,
         next_steps=(
@@ -1091,8 +1091,8 @@ class Cause(enum.StrEnum):
             "cpu",
             "The required CPU exceeds the policy's limit, or a higher limit did not help.",
             "Container ${facts.container} of ${object.kind} ${object.name} is throttled (limit "
-            "${facts.cpuLimit}, throttled ${facts.throttledRatio}). More CPU needs a higher bound in the policy "
-            "(limits.maxCPU), more replicas, or less work.",
+            "${facts.cpuLimit}, throttled ${facts.throttledRatio}). Raise its CPU limit, add replicas or reduce the "
+            "load. Automatic increases stop at the policy's limits.maxCPU.",
         ),
         avoid="a restart: the limit would not change",
     )
