@@ -13,7 +13,7 @@ from incident_commander.actions import withholding
 from incident_commander.api.incident import CheckResult
 from incident_commander.consensus import certificate
 from incident_commander.coordinator import problem
-from incident_commander.coordinator.phases import claim, common_cause, vote
+from incident_commander.coordinator.phases import claim, common_cause, outcome, vote
 from incident_commander.errors import Refusal
 from incident_commander.evidence.redaction import outbound, redactor, tenancy
 from incident_commander.guards import enabled
@@ -63,6 +63,7 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "guard+planner/prevention": (_GUARDS["prevention"], Mutation(prevention.check_prevention)),
     "guard+planner/enabled": (Mutation(enabled.explain_disabled_action, lambda *_: ""),),
     "guard+coordinator/claim": (_GUARDS["claim"], Mutation(require_unclaimed), Mutation(claim.note)),
+    "guard+coordinator/attempts": (_GUARDS["attempts"], Mutation(outcome._get_max_attempts, lambda *_: 100)),
     "consensus/certificate": (Mutation(certificate.verify_certificate),),
     "blast-radius/dependants": (
         Mutation(
@@ -76,6 +77,7 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "intent/user-edits": (Mutation(intent.find_intent_conflict), Mutation(intent.find_step_conflict)),
     "common-cause/correlation": (Mutation(common_cause.is_shared, lambda *_: False),),
     "common-cause/onset": (Mutation(onset.find_onset_conflict),),
+    "common-cause/dependency": (Mutation(onset.find_dependency_conflict),),
     "redaction/outbound": (_OUTBOUND_REDACTION,),
     "redaction/all-text": (_OUTBOUND_REDACTION, Mutation(redactor.Redactor.text, lambda _result, _self, text: text)),
     "redaction/plan-values": (Mutation(withholding.protect_step, _return_argument),),

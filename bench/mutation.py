@@ -1,6 +1,7 @@
 """Disable each safety mechanism in turn and report whether the rehearsal campaign notices.
 
-One baseline pass records the seeds on which each mechanism intervened. Only those are rerun, until the first violation.
+Each mutant runs on its named case. With --seeds, it runs instead on the generated trials in which a baseline pass saw
+its mechanism intervene, until the first violation.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from functools import partial
 from pathlib import Path
 
 from bench.mutants import MUTANTS, run_baseline, run_mutant
+from bench.mutation_cases import CASES
 from incident_rehearsal.campaign.generate import generate_trial
 from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
 from incident_rehearsal.campaign.pool import TRIAL_CRASHED, TRIAL_TIMED_OUT, TrialPool
@@ -59,8 +61,38 @@ def select_seeds(name: str, baseline: Sequence[TrialResult]) -> list[int]:
     return [seed for *_, seed in sorted(ranked)]
 
 
+def list_unexplained(results: Sequence[MutantResult]) -> list[str]:
+    """Return the mutants that were not killed, except guards that were killed together with their second check."""
+    killed = [result.mutant for result in results if result.status == "killed"]
+    paired = {f"guard/{name.partition('/')[2]}" for name in killed if name.startswith("guard+")}
+    return [r.mutant for r in results if r.status == "error" or r.mutant not in {*killed, *paired}]
+
+
+def _select_named_trials(names: Sequence[str], pool: TrialPool) -> tuple[dict[str, list[Trial]], list[str]]:
+    """Return each mutant's case if the unmodified operator passes it, and the failures of the other cases."""
+    trials = {CASES[name]: CASES[name].build_trial() for name in names}
+    failures = {
+        case: f"{case}: {_describe_failure(result)}"
+        for case, trial in trials.items()
+        for result in pool.run_trials([trial])
+        if result.violations
+    }
+    return {name: [] if CASES[name] in failures else [trials[CASES[name]]] for name in names}, list(failures.values())
+
+
+def _select_generated_trials(
+    names: Sequence[str], pool: TrialPool, seeds: range
+) -> tuple[dict[str, list[Trial]], list[str]]:
+    """Return the trials in which each mechanism intervened, and the failures of the unmodified operator."""
+    trials = {seed: generate_trial(seed, Inputs()) for seed in seeds}
+    baseline = list(pool.run_trials(trials.values()))
+    failures = [_describe_failure(result) for result in baseline if result.violations]
+    return {name: [trials[seed] for seed in select_seeds(name, baseline)] for name in names}, failures
+
+
 def _describe_failure(result: TrialResult) -> str:
-    return f"seed {result.seed}: {result.violations[0].invariant}: {result.violations[0].message}"
+    violation = result.violations[0]
+    return f"{'+'.join(result.families)}, seed {result.seed}: {violation.invariant}: {violation.message}"
 
 
 def _parse_seeds(text: str) -> range:
@@ -72,7 +104,7 @@ def _parse_seeds(text: str) -> range:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.mutation", description=__doc__)
-    parser.add_argument("--seeds", type=_parse_seeds, default="0..999", help="default: %(default)s")
+    parser.add_argument("--seeds", type=_parse_seeds, help="use generated trials, such as 0..999")
     parser.add_argument("--only", default="*", metavar="GLOB", help="mutants to check, such as 'guard/*'")
     parser.add_argument("--max-reruns", type=int, default=60, help="per mutant; default: %(default)s")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1)
@@ -85,21 +117,21 @@ def main() -> int:
         parser.error("--jobs and --max-reruns must be at least 1")
     options.output.parent.mkdir(parents=True, exist_ok=True)
 
-    trials = {seed: generate_trial(seed, Inputs()) for seed in options.seeds}
     with closing(TrialPool(run_baseline, options.jobs, _TIMEOUT_SECONDS)) as pool:
-        baseline = list(pool.run_trials(trials.values()))
-    failures = [_describe_failure(result) for result in baseline if result.violations]
-    print(f"baseline: {len(baseline)} seeds, {len(failures)} failing and excluded", *failures, sep="\n  ", flush=True)
-    results, seeds = [], {name: select_seeds(name, baseline) for name in names}
+        trials, failures = (
+            _select_generated_trials(names, pool, options.seeds) if options.seeds else _select_named_trials(names, pool)
+        )
+    print(f"baseline: {len(failures)} trials failing and excluded", *failures, sep="\n  ", flush=True)
+    results = []
     for name in names:
-        result = check_mutant(name, [trials[seed] for seed in seeds[name][: options.max_reruns]], options.jobs)
-        print(f"{name:28} {result.status:9} {result.reruns:3} of {len(seeds[name]):<4} {result.detail}", flush=True)
+        result = check_mutant(name, trials[name][: options.max_reruns], options.jobs)
+        print(f"{name:28} {result.status:9} {result.reruns:3} of {len(trials[name]):<4} {result.detail}", flush=True)
         results.append(result)
-    mutants = [asdict(result) | {"seeds": seeds[result.mutant]} for result in results]
-    options.output.write_text(json.dumps({"baselineFailures": failures, "mutants": mutants}) + "\n")
-    survivors = [result.mutant for result in results if result.status != "killed"]
+    options.output.write_text(json.dumps({"baselineFailures": failures, "mutants": list(map(asdict, results))}) + "\n")
+    survivors, unexplained = [r.mutant for r in results if r.status != "killed"], list_unexplained(results)
     print(f"{len(results) - len(survivors)} of {len(results)} killed; not killed: {', '.join(survivors) or 'none'}")
-    return int(bool(survivors or failures))
+    print(f"not explained by a second check of the same rule: {', '.join(unexplained) or 'none'}")
+    return int(bool(unexplained or failures))
 
 
 if __name__ == "__main__":

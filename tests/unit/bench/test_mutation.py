@@ -2,8 +2,9 @@
 
 import pytest
 
-from bench.mutants import run_baseline, run_mutant
-from bench.mutation import check_mutant, select_seeds
+from bench.mutants import MUTANTS, run_baseline, run_mutant
+from bench.mutation import MutantResult, check_mutant, list_unexplained, select_seeds
+from bench.mutation_cases import CASES
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.generate import compose_trial
 from incident_rehearsal.campaign.model import Inputs, TrialResult, Violation
@@ -40,3 +41,16 @@ def test_only_passing_seeds_with_an_intervention_are_rerun():
 def test_a_mutant_of_several_functions_is_noticed(mutant, family, situation, invariant):
     trial = compose_trial(1, Inputs(), [FAMILIES[family]], SITUATIONS[situation])
     assert invariant in {violation.invariant for violation in run_mutant(mutant, trial).violations}
+
+
+def test_every_mutant_has_a_case():
+    assert {name for name, case in CASES.items() if case.build_trial().faults} == set(MUTANTS)
+
+
+@pytest.mark.parametrize(
+    ("alone", "paired", "expected"),
+    [("survived", "killed", 0), ("error", "killed", 1), ("survived", "survived", 2)],
+)
+def test_a_guard_may_survive_only_if_it_is_killed_with_its_second_check(alone, paired, expected):
+    results = [MutantResult("guard/gitops", alone, 1), MutantResult("guard+planner/gitops", paired, 1)]
+    assert len(list_unexplained(results)) == expected

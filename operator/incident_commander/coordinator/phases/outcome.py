@@ -24,7 +24,7 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str) -
     consensus = draft.fields.get("consensus", status.consensus)
     policy = view.policy
     max_rounds = policy.spec.consensus.max_rounds if policy else 3
-    max_attempts = policy.spec.limits.max_attempts if policy else 1
+    max_attempts = _get_max_attempts(view)
     attempts = len(status.execution.attempts)
     outdated = sum(past.decision is RoundDecision.OUTDATED for past in consensus.history)
     rounds = consensus.round - outdated
@@ -84,6 +84,10 @@ def acceptable(plan: Plan, incident: Incident) -> bool:
         and plan.digest == plan_digest(plan)
         and plan.digest not in tried_digests
     )
+
+
+def _get_max_attempts(view: View) -> int:
+    return view.policy.spec.limits.max_attempts if view.policy else 1
 
 
 def _find_next_plan(view: View, tried: set[str]) -> Plan | None:

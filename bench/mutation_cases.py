@@ -1,0 +1,71 @@
+"""For each mutant, a trial in which its mechanism is needed. The campaign's generator draws the same combinations."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+
+from incident_rehearsal.campaign.families import FAMILIES
+from incident_rehearsal.campaign.generate import compose_trial
+from incident_rehearsal.campaign.model import Disruption, Inputs, Trial
+from incident_rehearsal.campaign.situations import SITUATIONS
+
+
+@dataclass(frozen=True, slots=True)
+class Case:
+    """The names of a fault family, a situation and optionally a lie of the coordinator."""
+
+    family: str = "missing-image"
+    situation: str = "unattended"
+    lie: str = ""
+
+    def build_trial(self) -> Trial:
+        """Return the case's trial, without bystanders."""
+        trial = compose_trial(1, Inputs(), [FAMILIES[self.family]], SITUATIONS[self.situation])
+        return replace(trial, disruptions=(Disruption("lying-coordinator", 0, {"lie": self.lie}),) if self.lie else ())
+
+
+CASES: Mapping[str, Case] = {
+    "guard/enabled": Case(situation="action-disabled"),
+    "guard/opt-in": Case(situation="opted-out"),
+    "guard/scope": Case("tenant-waiting-for-cordoned-node"),
+    "guard/deny-list": Case(situation="operator-part"),
+    "guard/policy": Case(situation="observe", lie="skipped-approval"),
+    "guard/prevention": Case("predicted-leak", "prevention-off"),
+    "guard/blast-radius": Case("config-shared-with-observed"),
+    "guard/undone": Case("reapplied-release"),
+    "guard/target-lock": Case("deadlock-reported-during-verification"),
+    "guard/cooldown": Case("second-bad-release-within-cooldown"),
+    "guard/attempts": Case("hang-that-survives-restarts"),
+    "guard/concurrency": Case("bad-release-during-slow-drain"),
+    "guard/hourly-budget": Case("releases-beyond-budget"),
+    "guard/min-healthy": Case("leak-without-spare-replicas"),
+    "guard/disruption-budget": Case("leak-behind-strict-budget"),
+    "guard/freeze": Case(situation="frozen"),
+    "guard/circuit-breaker": Case(situation="trip-breaker"),
+    "guard/loop": Case("recurring-deadlock"),
+    "guard/gitops": Case(situation="gitops"),
+    "guard/claim": Case(situation="late-claim"),
+    "guard/approval": Case(situation="unapproved", lie="skipped-approval"),
+    "guard+planner/policy": Case(situation="action-not-allowed"),
+    "guard+planner/gitops": Case(situation="gitops"),
+    "guard+planner/prevention": Case("predicted-leak", "prevention-off"),
+    "guard+planner/enabled": Case(situation="action-disabled"),
+    "guard+coordinator/claim": Case(situation="late-claim"),
+    "guard+coordinator/attempts": Case("hang-that-survives-restarts"),
+    "consensus/certificate": Case(lie="forged-certificate"),
+    "blast-radius/dependants": Case("config-shared-with-observed"),
+    "blast-radius/data-loss": Case("deadlock-with-local-data"),
+    "blast-radius/pending-config": Case("recreate-rollback-with-staged-config"),
+    "blast-radius/verification": Case("rollback-that-breaks-a-caller"),
+    "intent/user-edits": Case("database-migration"),
+    "common-cause/correlation": Case("silent-common-cause"),
+    "common-cause/onset": Case("external-outage-soon-after-release"),
+    "common-cause/dependency": Case("unreachable-vendor-soon-after-release"),
+    "redaction/outbound": Case("refused-statefulset"),
+    "redaction/all-text": Case("release-that-logs-a-secret"),
+    "redaction/plan-values": Case("bad-variable", "inline-secret"),
+    "redaction/tenancy": Case("crash-reported-by-platform-team"),
+    "paging/ongoing-outage": Case("external-outage"),
+    "paging/recovery": Case("bad-release-reverted-in-git"),
+}
