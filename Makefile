@@ -137,6 +137,9 @@ bench-reliability: $(STAMP) ## report accuracy by confidence (PREDICTIONS=FILE f
 bench-mutation: $(STAMP) ## disable each safety mechanism and check that rehearse notices (ARGS="--seeds 0..199")
 	@$(BIN)/python -m bench.mutation $(ARGS)
 
+test-campaign: $(STAMP) ## run `incident-commander rehearse` on a fixed set of seeds (report: out/campaign)
+	@$(BIN)/incident-commander rehearse --seeds 0..59 --jobs $(TEST_WORKERS) --no-shrink --report out/campaign $(ARGS)
+
 test-families: $(STAMP) ## check that a simulated fault gets each acting Runbook executed
 	@ALL_FAMILIES=1 $(PYTEST) tests/simulation/test_fault_families.py $(ARGS)
 
@@ -210,4 +213,4 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 .PHONY: bench-scale bench-mutation docs test-api generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-console e2e-lifecycle
 .PHONY: lint-workflows release wheel chart-package sbom image-archive release-notes
-.PHONY: test-tracing test-terraform test-minimum test-families
+.PHONY: test-tracing test-terraform test-minimum test-families test-campaign

@@ -30,6 +30,7 @@ jobs:
       - run: make lint
       - run: sudo apt-get update && sudo apt-get install --yes prometheus && sudo systemctl disable --now prometheus
       - run: make test-all
+      - run: make test-campaign
   console:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

@@ -1,17 +1,15 @@
 """The same incidents with our own parts dying, deaf, lied to, or refused: never twice, never wrong, never lost."""
 
-import random
-
 import pytest
 
 from incident_commander.api.incident import Outcome
 from incident_commander.api.role import Role
-from incident_commander.errors import Conflict, MetricsUnavailable, Throttled, Unavailable
-from incident_rehearsal.identities import agent_account, service_account
+from incident_rehearsal.identities import service_account
 from incident_rehearsal.system import RehearsedSystem
 from tests.simulation.run import COMPONENTS, Run, fingerprints, hold, rehearse, workload_patches
 
-WRITES = {"executor": 3, "coordinator": 5, **{agent_account(r.value).removeprefix(COMPONENTS): 2 for r in Role}}
+WRITES = {"executor": 3, "coordinator": 5}
+"""Agents are stateless and cannot write to workloads; the campaign crashes them at random writes."""
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
@@ -48,52 +46,6 @@ async def test_a_gateway_that_dies_or_loses_an_answer_loses_no_alert(write: int)
     hold(run)
     assert len(run.incidents) == len(calm.incidents)
     assert fingerprints(run) >= fingerprints(calm)
-
-
-@pytest.mark.parametrize("seed", range(6))
-@pytest.mark.slow
-async def test_an_api_server_that_fails_conflicts_and_throttles_at_random(seed: int) -> None:
-    def trouble(system: RehearsedSystem) -> None:
-        rng = random.Random(seed)
-        errors = [
-            lambda: Unavailable("connection refused"),
-            lambda: Conflict("changed"),
-            lambda: Throttled("slow down"),
-        ]
-        for _ in range(25):
-            system.world.faults.inject(
-                rng.choice(errors),
-                user=rng.choice([service_account(c) for c in ("coordinator", "executor")])
-                if rng.random() < 0.5
-                else agent_account(rng.choice(list(Role)).value),
-                writes=rng.choice([True, None]),
-                nth=rng.randint(1, 30),
-                after=rng.random() < 0.3,
-            )
-
-    run = await rehearse("bad-image", seed, disturb=trouble)
-    hold(run)
-    assert workload_patches(run) <= 2
-    assert run.incident.status.outcome in (Outcome.REMEDIATED, Outcome.ESCALATED, Outcome.ROLLED_BACK)
-
-
-@pytest.mark.parametrize("seed", range(4))
-async def test_watch_events_that_are_lost_or_repeated_change_nothing_but_the_time(seed: int) -> None:
-    def deaf(system: RehearsedSystem) -> None:
-        rng = random.Random(seed)
-        system.world.faults.deliveries = lambda component, event: rng.choice([0, 0, 1, 1, 2])
-
-    run = await rehearse("crashing-release", seed, disturb=deaf)
-    hold(run)
-    assert workload_patches(run) <= 1
-
-
-@pytest.mark.parametrize("scenario", ["bad-image", "memory-limit-too-low", "unhelpful-fix"])
-async def test_without_prometheus_nothing_is_called_remediated_that_is_not(scenario: str) -> None:
-    def blind(system: RehearsedSystem) -> None:
-        system.world.faults.inject(lambda: MetricsUnavailable("503"), resource="prometheus", times=None)
-
-    hold(await rehearse(scenario, 2, disturb=blind))
 
 
 async def test_a_slow_prometheus_is_waited_for_or_done_without() -> None:

@@ -11,10 +11,9 @@ from incident_rehearsal.world import World
 from tests.simulation.run import hold, rehearse
 
 
-@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3))])
 @pytest.mark.parametrize("name", SCENARIOS)
-async def test_every_scenario_ends_as_its_truth_allows(name: str, seed: int) -> None:
-    run = await rehearse(name, seed, paging=True)
+async def test_every_scenario_ends_as_its_truth_allows(name: str) -> None:
+    run = await rehearse(name, 1, paging=True)
     hold(run)
     if not run.incidents:
         assert None in run.truth.outcomes, "no Incident was made of a real fault"
@@ -30,9 +29,8 @@ async def test_the_same_seed_repeats_to_the_byte() -> None:
     assert first.incident.to_json() == second.incident.to_json()
 
 
-@pytest.mark.parametrize("name", ["bad-image", "crashing-release", "memory-limit-too-low", "unhelpful-fix"])
-async def test_in_mode_observe_nothing_is_ever_written(name: str) -> None:
-    run = await rehearse(name, 3, mode=Mode.OBSERVE)
+async def test_in_mode_observe_nothing_is_ever_written() -> None:
+    run = await rehearse("bad-image", 3, mode=Mode.OBSERVE)
     assert run.workload_writes() == []
     assert run.incident.status.outcome is Outcome.RECOMMENDED
 
