@@ -50,7 +50,16 @@ def test_ci_script(tmp_path: Path, first: int, retry: int, runs: int, expected: 
 
 def test_ci_runs_each_target_once(tmp_path: Path) -> None:
     targets = [line.split()[1] for line in run_ci(tmp_path).stdout.splitlines() if line.startswith("MAKE")]
-    assert sorted(targets) == ["console-lint", "lint", "test", "test-browser", "test-campaign", "test-rest", "venv"]
+    assert sorted(targets) == [
+        "console-lint",
+        "lint",
+        "lint-workflows",
+        "test",
+        "test-browser",
+        "test-campaign",
+        "test-rest",
+        "venv",
+    ]
 
 
 @pytest.mark.parametrize("target", ["venv", "lint", "test", "test-campaign", "test-rest"])
