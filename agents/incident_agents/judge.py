@@ -21,7 +21,6 @@ from incident_agents.log_evidence import (
     add_reported_facts,
     find_logged_hypothesis,
     has_failing_pods,
-    has_log_approval,
 )
 from incident_agents.preflight import Rulebook, RulebookReader
 from incident_agents.resolution.propose import merge_runbooks
@@ -64,7 +63,7 @@ class Judge:
     async def objection(self, case: Case, plan: Plan) -> Ballot | None:
         """Return a rejection or abstention, or None if the plan can be re-derived. May raise ``ClusterError``."""
         objection, partial = await self._check_own_evidence(case, plan)
-        logged = find_logged_hypothesis(plan, case.diagnosis()) if has_log_approval(plan) else None
+        logged = find_logged_hypothesis(plan, case.diagnosis()) if plan.rests_on_logs else None
         if partial is None or logged is None:
             return objection
         combined = logged.model_copy(update={"facts": logged.facts | partial.facts})

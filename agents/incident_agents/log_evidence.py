@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
-from incident_commander.api.plan import Plan
+from incident_commander.api.plan import LOG_APPROVAL_REASON, Plan
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import CitationKind, Diagnosis, Hypothesis
 from incident_commander.consensus.digest import with_digest
@@ -18,7 +18,6 @@ from incident_commander.evidence.owners import pods_of
 from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.provenance import same_object
 
-LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
 MISSING_EVIDENCE_REASONS = frozenset({VoteReason.OTHER_PLAN, "MissingFact", "NotSureEnough"})
 """Objections that logs can resolve. A failed precondition or guard is not one of them."""
 _RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated")
@@ -56,8 +55,3 @@ def require_log_approval(plan: Plan) -> Plan:
     """Return the plan with ``LOG_APPROVAL_REASON`` as its first reason for approval."""
     reason = "; ".join(filter(None, (LOG_APPROVAL_REASON, plan.approval_reason)))
     return with_digest(plan.model_copy(update={"approval_reason": reason[:1024]}))
-
-
-def has_log_approval(plan: Plan) -> bool:
-    """Return True if the plan needs approval and tells the approver that it rests on logs."""
-    return (plan.approval_reason or "").startswith(LOG_APPROVAL_REASON)

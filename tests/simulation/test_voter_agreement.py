@@ -5,7 +5,6 @@ import copy
 import pytest
 
 from incident_agents.agent import Ballot
-from incident_agents.log_evidence import has_log_approval
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.reasons import VoteReason
@@ -62,7 +61,7 @@ def assert_certified_for_approval(status, runbook):
 async def test_a_cron_job_whose_first_job_is_still_retrying(restart_policy):
     status = await break_new_cron_job(Shop(), restart_policy)
     assert_certified_for_approval(status, "revert-cron-job")
-    assert has_log_approval(status.plan)
+    assert status.plan.rests_on_logs
 
 
 @pytest.mark.slow
@@ -75,7 +74,7 @@ def test_a_client_that_only_the_access_log_identifies_is_blocked_after_approval(
 async def test_a_plan_that_voters_derive_without_logs_is_not_marked():
     status = await break_new_cron_job(Shop(), backoff_limit=0)
     assert_certified_for_approval(status, "revert-cron-job")
-    assert not has_log_approval(status.plan)
+    assert not status.plan.rests_on_logs
 
 
 async def test_voters_reject_a_proposer_that_hides_its_reliance_on_logs(monkeypatch):
