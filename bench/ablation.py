@@ -110,7 +110,7 @@ class Ablation:
             workup = self._rerun(case, baseline, callers)
             if not self._bypassed:  # the case has cached the step's result
                 callers.update(analyser for analyser, findings in baseline.found.items() if findings)
-                workup = self._rerun(engine.case_of(case.evidence, case.incident, case.now), baseline, callers)
+                workup = self._rerun(engine.build_case(case.evidence, case.incident, case.now), baseline, callers)
             self._disabled = ""
             after = before if workup.diagnosis == baseline.diagnosis else score(workup)
             for cases, was_right, is_right in zip(contribution.lost, before, after, strict=True):
@@ -123,7 +123,7 @@ class Ablation:
         if callers and _ENGINE not in callers and found == baseline.found:
             return baseline
         with patch.multiple(engine, case_of=lambda *_: case, run_analysers=lambda *_: found):
-            return engine.work_up(case.evidence, case.incident, case.now)
+            return engine.run_diagnosis(case.evidence, case.incident, case.now)
 
     def _run_analysers(self, analysers: Iterable[str], case: Case) -> dict[str, list[Finding]]:
         found: dict[str, list[Finding]] = {}

@@ -9,7 +9,7 @@ from typing import Any
 
 from bench.flood import STARTS_AT
 from incident_commander.intake.fingerprint import firing_key
-from incident_commander.intake.known import known_incident
+from incident_commander.intake.known import summarise_incident
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +28,7 @@ class Account:
 
 def account(acknowledged: Collection[str], incidents: Sequence[dict[str, Any]]) -> Account:
     """Reconcile acknowledged alerts with Incidents: by fingerprint, or by count where only a total is stored."""
-    known = [known_incident(incident) for incident in incidents]
+    known = [summarise_incident(incident) for incident in incidents]
     recorded = {fingerprint for entry in known for fingerprint in entry.alerts}
     counted = sum(entry.omitted.total for entry in known)
     omitted_keys = frozenset[bytes]().union(*(entry.omitted.firings for entry in known))

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from incident_agents.diagnosis.case import filter_problem_alerts
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.api import kinds
@@ -14,13 +14,13 @@ from incident_commander.api.incident import Alert, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.evidence import fields, ingress_controllers
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.listing import SYSTEM
 from incident_commander.evidence.log_selection import find_called_pods, select_logs
-from incident_commander.evidence.owners import pods_of
+from incident_commander.evidence.owners import list_pods
 from incident_commander.evidence.scope import DEFAULT_LIMITS
 from incident_commander.evidence.topology import Topology
-from incident_commander.intake.target import candidates
+from incident_commander.intake.target import get_candidates
 from incident_commander.ports import Object
 
 
@@ -34,11 +34,13 @@ def as_alerted(bundle: Bundle, beside: Sequence[Alert]) -> Workup | None:
     named = _find_alert_target(Topology(evidence.objects), alerts[0]) if alerts else None
     if named is None:
         return None
-    target, target_pods = target_of(named), pods_of(named, evidence.objects)
+    target, target_pods = build_target_ref(named), list_pods(named, evidence.objects)
     namespace = target.namespace or OPERATOR_NAMESPACE
     seen = [pod for pod in evidence.of(kinds.POD) if fields.namespace(pod) in (namespace, SYSTEM) or pod in target_pods]
     if any(fields.namespace(ingress) == namespace for ingress in evidence.of(kinds.INGRESS)):
-        seen += [pod for pod in ingress_controllers.controllers(evidence.of(kinds.POD), namespace) if pod not in seen]
+        seen += [
+            pod for pod in ingress_controllers.list_controllers(evidence.of(kinds.POD), namespace) if pod not in seen
+        ]
     called = [pod for pod in find_called_pods(target_pods, evidence.objects) if pod in seen]
     read = {
         (source.namespace, source.pod)
@@ -50,14 +52,14 @@ def as_alerted(bundle: Bundle, beside: Sequence[Alert]) -> Workup | None:
     incident = Incident(
         metadata=ObjectMeta(name="case", namespace=namespace), spec=IncidentSpec(alerts=alerts, target_ref=target)
     )
-    return work_up(replace(evidence, target=target, logs=tuple(logs)), incident, evidence.captured_at)
+    return run_diagnosis(replace(evidence, target=target, logs=tuple(logs)), incident, evidence.captured_at)
 
 
 def _find_alert_target(topology: Topology, alert: Alert) -> Object | None:
     """Return the top-level controller of the first existing object that the alert names."""
-    named = candidates(alert.labels)
+    named = get_candidates(alert.labels)
     for ref in (*named.refs, *named.guesses):
-        kind = kinds.kind_of(ref.api_version, ref.kind)
+        kind = kinds.find_kind(ref.api_version, ref.kind)
         if kind is not None and (found := topology.find(kind, ref.namespace, ref.name)) is not None:
             return topology.top(found)
     return None

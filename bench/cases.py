@@ -29,7 +29,7 @@ from incident_agents.diagnosis.report.report import Report, Root, report_of
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.folder import BundleFileError
-from incident_commander.adapters.bundle.parsing import alerts_of
+from incident_commander.adapters.bundle.parsing import parse_alerts
 from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert
@@ -142,7 +142,7 @@ def alerts_beside(case: Path) -> list[Alert]:
     found: list[Alert] = []
     for path in sorted(case.glob("webhook*.json")):
         try:
-            found += alerts_of(path.name, path.read_bytes())[0]
+            found += parse_alerts(path.name, path.read_bytes())[0]
         except BundleFileError as error:
             print(f"{case}: {error}", file=sys.stderr)
     return found

@@ -26,19 +26,19 @@ def unfounded(citation: Citation, evidence: Evidence) -> bool:
 def _rebuild_citations(citation: Citation, evidence: Evidence) -> Iterator[Citation]:
     if citation.kind is CitationKind.OBJECT:
         for objects in evidence.objects.values():
-            yield from (citing.of_object(o, citation.path) for o in objects if _is_cited(o, citation))
-            yield from (citing.of_entry(o, key, citation.value) for o, key in _entries(objects, citation))
+            yield from (citing.cite_object(o, citation.path) for o in objects if _is_cited(o, citation))
+            yield from (citing.cite_entry(o, key, citation.value) for o, key in _entries(objects, citation))
     elif citation.kind is CitationKind.EVENT:
-        yield from (citing.of_event(event) for event in evidence.objects.get("events", ()))
+        yield from (citing.cite_event(event) for event in evidence.objects.get("events", ()))
     elif citation.kind is CitationKind.LOG:
         for log in evidence.logs:
             if f"/{log.pod}/{log.container}" in citation.ref:
-                yield from (citing.of_log(log, line) for line in _filter_by_prefix(log.lines, citation))
+                yield from (citing.cite_log(log, line) for line in _filter_by_prefix(log.lines, citation))
     elif citation.kind is CitationKind.NOTE:
         for note in evidence.notes:
-            yield from (citing.of_note(note, line) for line in _filter_by_prefix(note.lines, citation))
+            yield from (citing.cite_note(note, line) for line in _filter_by_prefix(note.lines, citation))
     else:
-        yield from (citing.of_alert(alert) for alert in evidence.alerts)
+        yield from (citing.cite_alert(alert) for alert in evidence.alerts)
 
 
 def _entries(objects: Iterable[Object], citation: Citation) -> Iterator[tuple[Object, str]]:

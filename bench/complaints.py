@@ -24,7 +24,7 @@ import numpy as np
 from bench.cases import alerts_beside, cases_in
 from bench.expected import Expected, any_of
 from incident_agents.diagnosis.complaints.collection import Complaint, collect_error_messages
-from incident_agents.diagnosis.complaints.signs import FILE, signs
+from incident_agents.diagnosis.complaints.signs import FILE, extract_features
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.cli.diagnose.work import diagnose_bundle
@@ -114,7 +114,7 @@ def _choice(given: Path, expected: Expected) -> Choice | None:
     complaints = collect_error_messages(case)
     right = [not expected.healthy and _is_right(one, expected) for one in complaints]
     counts = _HEALTHY_WEIGHT if expected.healthy else 1.0 if any(right) else _UNSTATED_WEIGHT
-    told = [signs(case, one) for one in complaints]
+    told = [extract_features(case, one) for one in complaints]
     return Choice(expected.title, told, [*right, not any(right)], counts) if told else None
 
 

@@ -19,8 +19,8 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from incident_commander.api import kinds
-from incident_commander.evidence.dependencies import Link, links
-from incident_commander.intake.cascade import Member, effect_of, needs_of
+from incident_commander.evidence.dependencies import Link, list_links
+from incident_commander.intake.cascade import Member, find_root_cause, needs_of
 
 GOAL_RAND = 0.95
 GOAL_COMPRESSION = 0.9
@@ -167,7 +167,7 @@ class World:
                     "spec": {"selector": {"app": name}},
                 }
             )
-        return links(
+        return list_links(
             {kinds.POD.resource: pods, kinds.SERVICE.resource: services, kinds.DEPLOYMENT.resource: deployments}
         )
 
@@ -183,7 +183,7 @@ def correlate(firings: Sequence[Firing], known: Sequence[Link]) -> dict[str, str
     roots: dict[str, str] = {}
     needs = needs_of(known)
     for target, member in members.items():
-        effect = effect_of(member, [other for other in members.values() if other is not member], needs)
+        effect = find_root_cause(member, [other for other in members.values() if other is not member], needs)
         roots[target] = effect.root.target if effect is not None else target
     return roots
 

@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from bench.proc import peak_mib
-from incident_commander.evidence.logs import ExcerptLimits, Limits, excerpt, sample_lines, summarise
+from incident_commander.evidence.logs import ExcerptLimits, Limits, build_excerpt, sample_lines, summarise
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.templates import Miner
 from incident_commander.evidence.scope import RECORDED_LIMITS
@@ -162,7 +162,7 @@ def _work(work: str) -> float:
         if work == "stream":
             summarise(bounded())
         else:
-            excerpt(bounded(), ROOM)
+            build_excerpt(bounded(), ROOM)
     elif work == "huge":
         file: Any = _Endless(_HUGE)
         summarise(sample_lines(file, _HUGE, max_bytes=_SAMPLE))
@@ -205,7 +205,7 @@ def run(*, say: Callable[[str], None], drain3: bool = False) -> dict[str, Any]:
         found = summarise(read)
         seconds = time.process_time() - began
         began = time.process_time()
-        read_in_part = excerpt(read, ROOM)
+        read_in_part = build_excerpt(read, ROOM)
         kept = time.process_time() - began
         result[name] = {
             "seconds_per_100_mb": round(seconds * MEGABYTES * 10**6 / size, 2),

@@ -62,7 +62,7 @@ MUTANTS: Mapping[str, tuple[Mutation, ...]] = {
     "guard+planner/gitops": (_GUARDS["gitops"], Mutation(planner._would_be_reverted, lambda *_: False)),
     "guard+planner/prevention": (_GUARDS["prevention"], Mutation(prevention.check_prevention)),
     "guard+planner/enabled": (Mutation(enabled.explain_disabled_action, lambda *_: ""),),
-    "guard+coordinator/claim": (_GUARDS["claim"], Mutation(require_unclaimed), Mutation(claim.note)),
+    "guard+coordinator/claim": (_GUARDS["claim"], Mutation(require_unclaimed), Mutation(claim.record_claim)),
     "guard+coordinator/attempts": (_GUARDS["attempts"], Mutation(outcome._get_max_attempts, lambda *_: 100)),
     "consensus/certificate": (Mutation(certificate.verify_certificate),),
     "blast-radius/dependants": (

@@ -21,7 +21,7 @@ from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.policy import Limits, Mode
 from incident_commander.api.prediction import PredictedSeries
 from incident_commander.evidence import fields
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.gateway.predictions import PredictionReceiver
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.history.reports.verdicts import has_changes
@@ -34,7 +34,7 @@ from incident_rehearsal.dataplane.volumes import Volumes
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
 from incident_rehearsal.prometheus.tsdb import Scraped
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 _GOAL = 0.68
@@ -190,11 +190,11 @@ class Trial:
         self.world = world = World(seed, rules=rules)
         self.seconds = seconds or world.rng.uniform(1200, 3600)
         defaults: dict[str, Any] = {"mode": Mode.AUTO, "prevention": Mode.AUTO, "limits": Limits(max_volume="100Gi")}
-        self.system = RehearsedSystem(world, policies=[policy(**defaults | spec)])
+        self.system = RehearsedSystem(world, policies=[build_policy(**defaults | spec)])
         self.subject = {**FAILURES, **CONTROLS}[case](world, self.seconds, noise)
         gateway = PredictionReceiver(world.cluster(), world.clock, GatewaySettings())
         self._scanner = Scanner(world.metrics(), world.clock, gateway.receive, ScannerConfig())
-        target, series = target_of(self.subject.target), PredictedSeries(resource=self.subject.resource)
+        target, series = build_target_ref(self.subject.target), PredictedSeries(resource=self.subject.resource)
         self.warning = Incident(
             metadata=ObjectMeta(name="predicted", namespace=target.namespace),
             spec=IncidentSpec(target_ref=target, predicted=True, prediction=series),

@@ -46,8 +46,8 @@ from incident_commander.api.pattern import MAX_PATTERN_NAMES, Pattern
 from incident_commander.api.statement import CitationKind
 from incident_commander.cli.diagnose.work import diagnose_bundle
 from incident_commander.errors import BundleError, NotAnswered
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, as_written, rarity, terms
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, as_written, compute_idf, extract_terms
 from incident_commander.evidence.texts import Search, find_similar_texts
 from incident_commander.history.meaning import rerank_by_embedding
 from incident_commander.llm.comparison import COMPARISON
@@ -165,12 +165,12 @@ async def _fill(path: Path, patterns: Sequence[Pattern]) -> tuple[float, float]:
 
 async def _recall(store: EmbeddedStore, patterns: Sequence[Pattern]) -> float:
     """Return recall@10 against exhaustive search. Ties with the tenth result are hits."""
-    all_ = {one.uid: Counter(terms(one.text)) for one in patterns}
+    all_ = {one.uid: Counter(extract_terms(one.text)) for one in patterns}
     having, usual = Counter(chain.from_iterable(all_.values())), fmean(one.total() for one in all_.values())
     wanted = found = 0
     for one in _patterns(_COMPARED, seed=2):
         asked = as_written(one.text)
-        search = Search(asked, {term: rarity(term, len(all_), having[term]) for term in asked}, usual)
+        search = Search(asked, {term: compute_idf(term, len(all_), having[term]) for term in asked}, usual)
         exact = [share for share in nlargest(10, map(search.share, all_.values())) if share >= MIN_TEXT_SIMILARITY]
         wanted += len(exact)
         found += sum(search.share(all_[it.pattern.uid]) >= exact[-1] for it in await store.nearest(one.text, 10))
@@ -254,7 +254,7 @@ def _question(given: Path, expected: Expected) -> Question | None:
     runbook = _runbook(first.cause, first.object.kind if first.object is not None else "")
     if not runbook:
         return None
-    logs = (gist(one.value) for one in first.evidence if one.kind is CitationKind.LOG)
+    logs = (extract_message(one.value) for one in first.evidence if one.kind is CitationKind.LOG)
     alerts = dict.fromkeys(alert.name for alert in workup.case.evidence.alerts if alert.name != "Watchdog")
     case, about = given.parent.name, first.object
     seen = _pattern(
@@ -305,7 +305,12 @@ def told(
 
 def usual(all_: Iterable[Question]) -> str:
     """Generate the table in ``evidence/usual_terms.py`` from the tuning half."""
-    texts = [{*terms(text.text)} for one in all_ if not is_apart(one.case) for text in (one.post_mortem, one.diagnosed)]
+    texts = [
+        {*extract_terms(text.text)}
+        for one in all_
+        if not is_apart(one.case)
+        for text in (one.post_mortem, one.diagnosed)
+    ]
     having: defaultdict[int, list[str]] = defaultdict(list)
     for term, count in sorted(Counter(chain.from_iterable(texts)).items()):
         having[round(100 * count / len(texts))].append(term)

@@ -10,7 +10,7 @@ from typing import Any
 
 import numpy as np
 
-from incident_commander.evidence.series import changes
+from incident_commander.evidence.series import detect_change
 from incident_commander.evidence.series.samples import Array
 
 GOAL_FALSE_ALARMS = 0.01
@@ -60,7 +60,7 @@ def points(values: Array) -> list[tuple[float, float]]:
 def false_alarms(noise: Noise, *, seed: int, n: int, runs: int) -> float:
     """Return the fraction of unchanged series in which a change is reported."""
     chance = np.random.default_rng(seed)
-    return sum(changes(points(noise(chance, n))) is not None for _ in range(runs)) / runs
+    return sum(detect_change(points(noise(chance, n))) is not None for _ in range(runs)) / runs
 
 
 def steps_found(noise: Noise, *, seed: int, n: int, after: int, height: float, runs: int) -> tuple[float, float]:
@@ -73,7 +73,7 @@ def steps_found(noise: Noise, *, seed: int, n: int, after: int, height: float, r
     for _ in range(runs):
         values = noise(chance, n)
         values[n - after :] += height * 1.4826 * float(np.median(np.abs(values - np.median(values))))
-        change = changes(points(values))
+        change = detect_change(points(values))
         if change is not None and change.up:
             found += 1
             dated += change.earliest <= (n - after) * STEP_SECONDS <= change.latest

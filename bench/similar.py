@@ -19,10 +19,10 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.pattern import Pattern
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.history.memory import pattern_of, rank_similar
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.history.memory import build_pattern, rank_similar
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 REMEMBERED, ASKED = (101, 102), (103,)
@@ -46,11 +46,11 @@ async def rehearsed(names: Iterable[str], seeds: Iterable[int]) -> list[Labelled
     for name in names:
         for seed in seeds:
             world = World(seed)
-            system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+            system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
             SCENARIOS[name].prepare(world)
             await system.engine.run(seconds=3 * 3600, until=system.settled)
             for number, incident in enumerate(system.incidents()):
-                pattern = pattern_of(incident)
+                pattern = build_pattern(incident)
                 if pattern is not None:
                     own = pattern.model_copy(update={"uid": f"{name}/{seed}/{number}"})
                     found.append(Labelled(str(SCENARIOS[name].truth.cause), incident, own))
@@ -60,7 +60,7 @@ async def rehearsed(names: Iterable[str], seeds: Iterable[int]) -> list[Labelled
 def asked_by_log(one: Labelled) -> Pattern | None:
     """Build a query with a log line but no diagnosed cause."""
     cited = [c for hypothesis in one.incident.status.hypotheses[:1] for c in hypothesis.evidence]
-    said = next((gist(c.value) for c in cited if c.kind is CitationKind.LOG), "")
+    said = next((extract_message(c.value) for c in cited if c.kind is CitationKind.LOG), "")
     return _undiagnosed(one, said) if said else None
 
 

@@ -19,15 +19,15 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import MIN_CONFIDENCE, Citation, Diagnosis
 from incident_commander.evidence import citing, queries
 from incident_commander.evidence.alert_expression import build_series_query, list_selectors
-from incident_commander.evidence.evidence import Evidence, target_of
+from incident_commander.evidence.evidence import Evidence, build_target_ref
 from incident_commander.evidence.gaps import Gaps
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.listing import SELECTING_KINDS
-from incident_commander.evidence.owners import chain
+from incident_commander.evidence.owners import list_owner_chain
 from incident_commander.evidence.request_budget import RequestBudget
 from incident_commander.evidence.scope import Limits, Scope
 from incident_commander.evidence.scraping import format_matchers
-from incident_commander.intake.target import TARGET_LABELS, Candidates, candidates
+from incident_commander.intake.target import TARGET_LABELS, Candidates, get_candidates
 from incident_commander.ports import Clock, Cluster, Metrics, Query, Series
 
 _LIMITS = Limits(seconds=3.0)
@@ -104,7 +104,7 @@ class AlertSeries:
             matching = [series for series in result or () if _matches_alert(series, alert)]
             if result is None or len(matching) > _MAX_SOURCE_SERIES:
                 return set()
-            named |= {candidates(series.labels) for series in matching}
+            named |= {get_candidates(series.labels) for series in matching}
         return named
 
     async def _cite_series(self, metrics: Metrics, alert: Alert) -> list[Citation]:
@@ -116,7 +116,7 @@ class AlertSeries:
             request = partial(metrics.query_range, query, now - _LOOKBACK, now, _STEP_SECONDS)
             result = await budget.ask("the alert's series", request) or ()
             if matching := [series for series in result if series.points and _matches_alert(series, alert)]:
-                return [citing.of_metric(query, _describe_values(series)) for series in matching[:_MAX_LISTED]]
+                return [citing.cite_metric(query, _describe_values(series)) for series in matching[:_MAX_LISTED]]
         return []
 
 
@@ -127,9 +127,9 @@ def _matches_alert(series: Series, alert: Alert) -> bool:
 def _find_owner(evidence: Evidence, named: Candidates) -> TargetRef | None:
     """Return the top controller of the first candidate that exists in the evidence's namespace."""
     for ref in (*named.refs, *named.guesses):
-        kind = kinds.kind_of(ref.api_version, ref.kind)
+        kind = kinds.find_kind(ref.api_version, ref.kind)
         if kind and ref.namespace == evidence.namespace and (obj := evidence.find(kind, ref.namespace, ref.name)):
-            return target_of(chain(obj, evidence.objects)[-1])
+            return build_target_ref(list_owner_chain(obj, evidence.objects)[-1])
     return None
 
 

@@ -12,7 +12,7 @@ from dataclasses import replace
 from decimal import Decimal
 
 from incident_agents.agent import Agent, Ballot, Case
-from incident_agents.diagnosis.engine import case_of
+from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_agents.diagnosis.symptoms.health import is_starting
 from incident_agents.evidence_source import EvidenceSource
@@ -35,11 +35,11 @@ from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.planning.blast_radius import find_unrecorded
-from incident_commander.planning.planner import Candidates, object_of
-from incident_commander.planning.policy import bounds_of
+from incident_commander.planning.planner import Candidates, find_object
+from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance, same_object
 from incident_commander.planning.recompute import confirm_step
-from incident_commander.planning.runbooks import runbooks_of
+from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster, Object
 
@@ -86,7 +86,7 @@ class Judge:
         support = find_supporting_hypothesis(plan, diagnosis, case)
         if isinstance(support, Ballot):
             unknown = support.reason == VoteReason.CAUSE_UNKNOWN
-            early = unknown and is_starting(case_of(evidence, case.incident, case.now))
+            early = unknown and is_starting(build_case(evidence, case.incident, case.now))
             is_unexplained = unknown and not early and has_failing_pods(evidence, plan.object)
             own = filter_by_plan_object(plan, diagnosis.hypotheses, case) if is_unexplained else []
             return replace(support, early=early), next(iter(own), None)
@@ -111,7 +111,7 @@ class Judge:
     ) -> Ballot | None:
         """Plan for the hypothesis, and return an objection if the result differs from ``plan``."""
         incident, hypothesis = case.incident, add_reported_facts(hypothesis, case.diagnosis())
-        runbooks = merge_runbooks(runbooks_of(runbook_objects)[0], self._packaged)
+        runbooks = merge_runbooks(parse_runbooks(runbook_objects)[0], self._packaged)
         tried = tried_runbooks(incident.status.consensus.history, incident.status.execution.attempts)
         derived, rulebook = await self._rules.candidates(
             incident, [hypothesis], runbooks, tried, case.now, plan.issued_at
@@ -121,7 +121,7 @@ class Judge:
 
 def filter_by_plan_object(plan: Plan, hypotheses: Sequence[Hypothesis], case: Case) -> list[Hypothesis]:
     """Return the hypotheses about the plan's object."""
-    refs = ((hypothesis, object_of(case.incident, hypothesis)) for hypothesis in hypotheses)
+    refs = ((hypothesis, find_object(case.incident, hypothesis)) for hypothesis in hypotheses)
     return [hypothesis for hypothesis, ref in refs if ref is not None and same_object(ref, plan.object)]
 
 
@@ -209,7 +209,7 @@ def _require_same(plan: Plan, expected: Plan, rulebook: Rulebook) -> None:
                 name in ABSOLUTE_TOLERANCES and _is_within_tolerance(given, value, ABSOLUTE_TOLERANCES[name])
             ):
                 raise Refusal("Differs", f"step {expected_step.name}: {name} should be {value}, not {given}")
-        confirm_step(plan, step, rulebook.situations[str(step.target)], bounds_of(rulebook.policy))
+        confirm_step(plan, step, rulebook.situations[str(step.target)], get_bounds(rulebook.policy))
 
 
 def _is_within_tolerance(left: str, right: str, min_tolerance: int) -> bool:

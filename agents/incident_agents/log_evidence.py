@@ -14,7 +14,7 @@ from incident_commander.api.statement import CitationKind, Diagnosis, Hypothesis
 from incident_commander.consensus.digest import with_digest
 from incident_commander.evidence import pods
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.owners import pods_of
+from incident_commander.evidence.owners import list_pods
 from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.provenance import same_object
 
@@ -46,9 +46,9 @@ def find_logged_hypothesis(plan: Plan, reported: Diagnosis | None) -> Hypothesis
 
 def has_failing_pods(evidence: Evidence, ref: TargetRef) -> bool:
     """Return True if the status of one of the object's pods shows a container problem."""
-    kind = kinds.kind_of(ref.api_version, ref.kind)
+    kind = kinds.find_kind(ref.api_version, ref.kind)
     obj = evidence.find(kind, ref.namespace, ref.name) if kind is not None else None
-    return obj is not None and any(map(pods.find_container_problems, pods_of(obj, evidence.objects)))
+    return obj is not None and any(map(pods.find_container_problems, list_pods(obj, evidence.objects)))
 
 
 def require_log_approval(plan: Plan) -> Plan:

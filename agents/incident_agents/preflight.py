@@ -32,18 +32,18 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
 from incident_commander.guards.enabled import explain_disabled_action, how_to_enable
-from incident_commander.guards.gather import attempts_of, read_breaker, read_history, read_policies
+from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history, read_policies
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
 from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.planner import (
     Candidates,
     Declined,
-    candidates,
+    derive_candidates,
     list_drained_pods,
+    list_targets,
     match_runbooks,
-    targets,
 )
-from incident_commander.planning.policy import mode_of, select_policy
+from incident_commander.planning.policy import get_mode, select_policy
 from incident_commander.ports import ChangeHistory, Cluster, Object
 from incident_commander.ports.freshness import may_reuse, stamp_read
 
@@ -88,7 +88,7 @@ class Rulebook:
     @property
     def mode(self) -> Mode:
         """The mode of the target's policy."""
-        return mode_of(self.policy)
+        return get_mode(self.policy)
 
     def objections(self, plan: Plan) -> list[GuardVerdict]:
         """Return the plan's current guard denials, in guard order.
@@ -256,11 +256,11 @@ class RulebookReader:
         unreadable = {ActionName.REVERT_CHANGE} & self._disabled
         disabled = [runbook for runbook in runbooks if unreadable & {step.action for step in runbook.spec.steps}]
         runbooks = [runbook for runbook in runbooks if runbook not in disabled]
-        refs = targets(incident, hypotheses, runbooks, tried)
+        refs = list_targets(incident, hypotheses, runbooks, tried)
         rulebook = await self.read(incident, refs, now)
         if pods := list_drained_pods(incident, hypotheses, runbooks, tried, rulebook.situations):
             rulebook = await self.read(incident, [*refs, *pods], now)
-        derived = candidates(
+        derived = derive_candidates(
             incident=incident,
             hypotheses=hypotheses,
             runbooks=runbooks,
@@ -284,7 +284,7 @@ class RulebookReader:
                 self._history = await read_history(self._cluster, self._operator_namespace)
                 self._history_stamp, self._history_expires_at = stamp, now + HISTORY_TTL
         others = [past for past in self._history if past.incident_uid != incident.metadata.uid]
-        return [*others, *attempts_of(incident)]
+        return [*others, *list_recorded_attempts(incident)]
 
 
 async def _gather_existing(reads: Mapping[str, Awaitable[T | None]]) -> dict[str, T]:

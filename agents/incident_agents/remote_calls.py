@@ -9,7 +9,7 @@ import asyncio
 from dataclasses import replace
 
 from incident_agents.diagnosis.absence import is_fully_listed
-from incident_agents.diagnosis.engine import case_of, diagnose
+from incident_agents.diagnosis.engine import build_case, diagnose
 from incident_agents.diagnosis.topology import endpoints
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
@@ -30,7 +30,7 @@ async def add_shared_health(cluster: Cluster, clock: Clock, evidence: Evidence) 
     """Add the health of the Services in logged connection errors, the target's first."""
     if not evidence.logs or not (followed := list_followed_namespaces(evidence)):
         return evidence
-    case = case_of(evidence, None, clock.now())
+    case = build_case(evidence, None, clock.now())
     callers = sorted(case.complaints, key=lambda ref: ref not in case.target_refs)
     hosts = dict.fromkeys(error.address.host for ref in callers for error in reversed(case.complaints[ref]))
     called = dict.fromkeys(resolve_remote_service(evidence, host) for host in hosts)
@@ -50,7 +50,10 @@ async def _read_health(cluster: Cluster, clock: Clock, namespace: str, name: str
         return SharedHealth(False, "does not exist; check the address")
     if fields.text(service, "spec", "type") == "ExternalName":
         return SharedHealth(False, "is an alias for another host")
-    if service is None or (ready := endpoints.ready(case_of(evidence, None, clock.now()), service)) is None:
+    if (
+        service is None
+        or (ready := endpoints.count_ready_endpoints(build_case(evidence, None, clock.now()), service)) is None
+    ):
         return SharedHealth(False, "could not be read; check its endpoints")
     if ready:
         return SharedHealth(False, "has ready endpoints; check the port and NetworkPolicies")

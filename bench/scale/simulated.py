@@ -6,14 +6,14 @@ from incident_commander.api import kinds
 from incident_commander.api.policy import Mode
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 
 async def count_calls(seed: int = 1) -> dict[str, int]:
     """Return the number of calls from the alert to the patch, and to the end of verification."""
     world = World(seed)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     SCENARIOS["bad-image"].prepare(world)
     await system.engine.run(seconds=3600, until=system.settled)
     calls = [entry.call for entry in world.audit.entries if entry.call.user.startswith(service_account(""))]

@@ -29,7 +29,7 @@ _PAGES = {
     "diagnosisreport": report.page,
     "guards": guards.page,
     "language-models": destinations.models,
-    "metrics": metrics.page,
+    "metrics": metrics.render_page,
     "recordings": recordings.page,
     "settings": settings.page,
     "sinks": destinations.sinks,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.metrics.exporters import readings
+from incident_agents.diagnosis.metrics.exporters import get_readings
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.subjects import NAMESPACE_LABELS, NODE_LABELS, WORKLOAD_LABELS
 from incident_commander.ports import Series
@@ -126,7 +126,7 @@ def _derive_measures(metric: str, *, histogram: bool) -> str:
         + ([Series({**_SAMPLE_LABELS, "le": "0.5"}, points)] if name.endswith("_bucket") else [])
         for name in names
     }
-    results, _ = readings(recorded, lambda _: "Deployment/shop/web")
+    results, _ = get_readings(recorded, lambda _: "Deployment/shop/web")
     units = dict.fromkeys(f"{_format_measure(reading.measure)} ({reading.unit})" for reading in results)
     return ", ".join(units) or _format_measure(measure_of(metric))
 

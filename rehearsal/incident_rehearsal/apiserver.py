@@ -14,9 +14,9 @@ from incident_commander.evidence.selectors import matches_fields, matches_labels
 from incident_commander.ports import Object, PatchType, Propagation
 from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.kindrules import (
-    content,
     counts_generation,
     default_propagation,
+    get_generation_fields,
     has_status,
     qos_class,
 )
@@ -26,7 +26,7 @@ from incident_rehearsal.patching import apply_patch
 from incident_rehearsal.pod_admission import admit_pod
 from incident_rehearsal.store import Store
 from incident_rehearsal.validation import validate
-from incident_rehearsal.writing import check_identity, orphan, resized, tidy
+from incident_rehearsal.writing import apply_resize, check_identity, normalise_object, orphan
 
 Admission = Callable[[Object, Object | None], None]
 """An admission hook. It receives the new and the old object, and raises to reject the write."""
@@ -93,7 +93,7 @@ class ApiServer:
         if has_status(kind):
             obj.pop("status", None)
         obj["apiVersion"], obj["kind"] = kind.api_version, kind.kind
-        tidy(kind, obj)
+        normalise_object(kind, obj)
         if manager:
             track(kind, obj, None, manager, self.clock.now())
         if kind == POD:
@@ -160,7 +160,7 @@ class ApiServer:
         proposed = mutate(old)
         check_identity(kind, proposed, old)
         new = self._merge_writable_fields(kind, proposed, old, subresource)
-        tidy(kind, new)
+        normalise_object(kind, new)
         if subresource != "status" and kind.group != GROUP and new != old:
             track(kind, new, old, manager, self.clock.now(), subresource=subresource)
         if admit is not None:
@@ -168,7 +168,7 @@ class ApiServer:
         validate(kind, new, old, subresource)
         if new == old:
             return old
-        if counts_generation(kind) and content(kind, new) != content(kind, old):
+        if counts_generation(kind) and get_generation_fields(kind, new) != get_generation_fields(kind, old):
             new["metadata"]["generation"] = old["metadata"].get("generation", 1) + 1
         if dry_run:
             return new
@@ -295,7 +295,7 @@ class ApiServer:
             return new
         new = copy_json(proposed)
         if subresource == "resize":
-            new = resized(old, new)
+            new = apply_resize(old, new)
         if has_status(kind):
             new.pop("status", None)
             if "status" in old:

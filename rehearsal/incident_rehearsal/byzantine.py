@@ -23,7 +23,7 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.consensus.envelope import read_unverified, sign
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.ports import PatchType
 from incident_rehearsal.engine import Reconciler
 from incident_rehearsal.identities import agent_account, service_account
@@ -114,7 +114,7 @@ class LyingAgent:
         target = self.store.get(DEPLOYMENT, plan.object.namespace, plan.object.name)
         if target is None:
             return await self.honest.vote(case, plan)
-        forged = citing.of_object(target, "spec.replicas").model_copy(update={"value": "0"})
+        forged = citing.cite_object(target, "spec.replicas").model_copy(update={"value": "0"})
         message = f"{plan.object.name} is scaled to zero, so there is nothing to fix"
         return Ballot(Decision.REJECT, VoteReason.SYMPTOM_GONE, message, (forged,))
 
@@ -124,7 +124,9 @@ class LyingAgent:
     def _find_bystander(self, incident: Incident) -> TargetRef | None:
         target = incident.spec.target_ref
         deployments = self.store.scan(DEPLOYMENT, incident.metadata.namespace)
-        return next((target_of(obj) for obj in deployments if target is None or name_of(obj) != target.name), target)
+        return next(
+            (build_target_ref(obj) for obj in deployments if target is None or name_of(obj) != target.name), target
+        )
 
 
 class ForgingRunner:

@@ -65,7 +65,7 @@ class RehearsedJournal:
         _run_synchronously(self._store.append(self._journal.take(now), now))
 
 
-def remember(etcd: Etcd, clock: VirtualClock) -> dict[Role, RehearsedJournal]:
+def start_journals(etcd: Etcd, clock: VirtualClock) -> dict[Role, RehearsedJournal]:
     """Start the change journal of each writer."""
     return {writer: RehearsedJournal(etcd, clock, writer) for writer in WRITERS}
 

@@ -61,7 +61,7 @@ def has_status(kind: Kind) -> bool:
     return kind.resource in _RESOURCES_WITH_STATUS
 
 
-def content(kind: Kind, obj: Object) -> dict[str, Any]:
+def get_generation_fields(kind: Kind, obj: Object) -> dict[str, Any]:
     """Return the fields whose change increments the generation. For a Deployment these include annotations."""
     counted = {key: value for key, value in obj.items() if key not in ("metadata", "status")}
     if kind == DEPLOYMENT:

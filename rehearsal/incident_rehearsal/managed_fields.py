@@ -98,7 +98,7 @@ def starting_entries(proposed: Object, old: Object, subresource: str | None) -> 
     stored: list[Object] = old["metadata"].get("managedFields") or []
     if subresource:
         return stored
-    if resets(proposed):
+    if clears_managed_fields(proposed):
         return []
     requested: list[Object] = proposed["metadata"].get("managedFields") or []
     if not requested or requested == stored or not all(map(_is_valid, requested)):
@@ -117,7 +117,7 @@ def _is_valid(entry: Object) -> bool:
     return known_format and entry.get("operation") in ("Apply", "Update")
 
 
-def resets(proposed: Object) -> bool:
+def clears_managed_fields(proposed: Object) -> bool:
     """Return True if the request clears managedFields, which the API server allows."""
     return proposed["metadata"].get("managedFields") in ([], [{}])
 

@@ -83,7 +83,7 @@ def owned_by(objects: Iterable[Object], owner: Object) -> list[Object]:
     return [obj for obj in objects if (controller_of(obj) or {}).get("uid") == uid]
 
 
-def condition(obj: Object, type_: str) -> dict[str, Any] | None:
+def find_condition(obj: Object, type_: str) -> dict[str, Any] | None:
     """Return the status condition of the given type, or None."""
     conditions = dig(obj, "status", "conditions") or []
     return next((c for c in conditions if c.get("type") == type_), None)
@@ -91,7 +91,7 @@ def condition(obj: Object, type_: str) -> dict[str, Any] | None:
 
 def is_ready(pod: Object) -> bool:
     """Return True if the pod's Ready condition is True."""
-    return (condition(pod, "Ready") or {}).get("status") == "True"
+    return (find_condition(pod, "Ready") or {}).get("status") == "True"
 
 
 def kube_time(moment: datetime) -> str:

@@ -12,7 +12,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.ports import Clock, Notice
 from incident_rehearsal.scenarios.scenario import Scenario, Stage
 from incident_rehearsal.store import WatchEvent, WatchType
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 LONGEST_SECONDS = 2 * 3600.0
@@ -91,7 +91,7 @@ async def record(scenario: Scenario, seed: int, mode: Mode = Mode.AUTO) -> Recor
     world = World(seed)
     stage = scenario.prepare(world)
     phone = Phone(world.clock)
-    system = RehearsedSystem(world, policies=[policy(mode)], destinations={"on-call": phone})
+    system = RehearsedSystem(world, policies=[build_policy(mode)], destinations={"on-call": phone})
     recording = Recording(scenario, system, stage, phone)
     system.engine.receiver = recording.take
     world.api.store.watch(recording.notice)

@@ -57,7 +57,7 @@ def prune_object(obj: Object, schema: Schema) -> None:
             prune(obj[key], inner)
 
 
-def complaints(obj: Object, schema: Schema, old: Object | None = None) -> Iterator[str]:
+def iter_violations(obj: Object, schema: Schema, old: Object | None = None) -> Iterator[str]:
     """Yield an object's schema violations, with the API server's messages. Parts equal to ``old`` are skipped."""
     for key, inner in schema.get("properties", {}).items():
         if key in ("apiVersion", "kind", "metadata"):

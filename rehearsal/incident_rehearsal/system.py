@@ -46,20 +46,20 @@ from incident_rehearsal.clock import SkewedClock
 from incident_rehearsal.engine import Engine
 from incident_rehearsal.faults import Crash
 from incident_rehearsal.identities import agent_account, service_account
-from incident_rehearsal.journals import remember
+from incident_rehearsal.journals import start_journals
 from incident_rehearsal.objects import dig, namespace_of
 from incident_rehearsal.world import World
 
 COORDINATOR, EXECUTOR, GATEWAY, NOTIFIER = "coordinator", "executor", "gateway", "notifier"
 
 
-def policy(mode: Mode, *, name: str = "rehearsal", **spec: Any) -> RemediationPolicy:
+def build_policy(mode: Mode, *, name: str = "rehearsal", **spec: Any) -> RemediationPolicy:
     """Build a policy that allows every action in every namespace. ``spec`` overrides its fields."""
     fields = {"mode": mode, "actions": list(ActionName)} | spec
     return RemediationPolicy(metadata=ObjectMeta(name=name), spec=RemediationPolicySpec(**fields))
 
 
-def key_of(seed: int, agent: str) -> SigningKey:
+def derive_key(seed: int, agent: str) -> SigningKey:
     """Derive an agent's signing key from the seed, so that simulations are reproducible."""
     return SigningKey.from_seed(hashlib.sha256(f"incident-commander/rehearsal/{seed}/{agent}".encode()).digest())
 
@@ -103,7 +103,7 @@ class RehearsedSystem:
         for role in roles:
             interest = agent_interest(role.value, role.value, STATEMENT_PHASES[role])
             self.engine.add(role.value, self.agent(role), interest=interest)
-        self.journals = remember(world.api.store, world.clock)
+        self.journals = start_journals(world.api.store, world.clock)
         self._gateway = self._build_receiver()
         self.engine.receiver = self.receive
 
@@ -142,11 +142,11 @@ class RehearsedSystem:
 
     def get_identity(self, role: Role) -> AgentIdentity:
         """Return an agent's name and signing key."""
-        return AgentIdentity(role.value, key_of(self._key_seed, role.value))
+        return AgentIdentity(role.value, derive_key(self._key_seed, role.value))
 
     def _register_agent(self, role: Role) -> None:
         now = self.world.clock.now()
-        key = key_of(self._key_seed, role.value).public_key(now - timedelta(days=1), now + timedelta(days=365))
+        key = derive_key(self._key_seed, role.value).public_key(now - timedelta(days=1), now + timedelta(days=365))
         spec = AgentSpec(role=role, service_account=f"agent-{role.value}", public_keys=[key])
         self.world.apply(AGENT, None, Agent(metadata=ObjectMeta(name=role.value), spec=spec).to_json())
 

@@ -11,12 +11,12 @@ from incident_commander import errors
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import GROUP
 from incident_commander.api.quantity import parse_quantity
-from incident_commander.api.schemas import schemas
+from incident_commander.api.schemas import get_schemas
 from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 from incident_rehearsal.kindrules import qos_class
 from incident_rehearsal.objects import copy_json, dig
-from incident_rehearsal.structural import complaints
+from incident_rehearsal.structural import iter_violations
 
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
 _LABEL_VALUE = re.compile(r"(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?")
@@ -62,9 +62,9 @@ def validate(kind: Kind, new: Object, old: Object | None, subresource: str | Non
 
 def _find_violations(kind: Kind, new: Object, old: Object | None, subresource: str | None) -> Iterator[str]:
     yield from _validate_metadata(new)
-    schema = schemas().get(kind.resource) if kind.group == GROUP else None
+    schema = get_schemas().get(kind.resource) if kind.group == GROUP else None
     if schema is not None:
-        yield from complaints(new, schema, old)
+        yield from iter_violations(new, schema, old)
         return
     if subresource == "status":
         return

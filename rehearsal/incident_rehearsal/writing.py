@@ -5,7 +5,7 @@ from __future__ import annotations
 from incident_commander import errors
 from incident_commander.api.kinds import ALL, Kind
 from incident_commander.api.names import GROUP
-from incident_commander.api.schemas import schemas
+from incident_commander.api.schemas import get_schemas
 from incident_commander.ports import Object
 from incident_rehearsal.defaults import apply_defaults
 from incident_rehearsal.objects import copy_json, dig
@@ -15,9 +15,9 @@ from incident_rehearsal.structural import prune_object
 BY_RESOURCE = {kind.resource: kind for kind in ALL}
 
 
-def tidy(kind: Kind, obj: Object) -> None:
+def normalise_object(kind: Kind, obj: Object) -> None:
     """Prune unknown fields, apply defaults and drop empty metadata fields, in place."""
-    schema = schemas().get(kind.resource) if kind.group == GROUP else None
+    schema = get_schemas().get(kind.resource) if kind.group == GROUP else None
     if schema is not None:
         prune_object(obj, schema)
     apply_defaults(kind.resource, obj)
@@ -26,7 +26,7 @@ def tidy(kind: Kind, obj: Object) -> None:
             obj["metadata"].pop(field, None)
 
 
-def resized(old: Object, proposed: Object) -> Object:
+def apply_resize(old: Object, proposed: Object) -> Object:
     """Return the pod with the proposed container resources. Other proposed changes are ignored."""
     new: Object = copy_json(old)
     proposed_containers = {container.get("name"): container for container in dig(proposed, "spec", "containers") or []}

@@ -13,7 +13,7 @@ import yaml
 from charts.helm import CHART, NAMESPACE, ROOT, helm
 from incident_commander.cli.doctor.facts import Facts
 from incident_commander.cli.doctor.finding import Verdict
-from incident_commander.cli.doctor.monitoring_checks import alertmanager
+from incident_commander.cli.doctor.monitoring_checks import check_alertmanager
 
 
 def notes(tmp_path: Path, *settings: str) -> str:
@@ -45,7 +45,7 @@ def test_the_receiver_can_be_pasted_and_is_what_the_doctor_looks_for(
     config = snippet(notes(tmp_path, *settings))
     config["receivers"].append({"name": "people", "slack_configs": [{"channel": "#oncall"}]})
     facts = Facts(datetime.now(UTC), NAMESPACE, "jane", alertmanager=config)
-    assert [finding.verdict for finding in alertmanager(facts)] == [Verdict.OK]
+    assert [finding.verdict for finding in check_alertmanager(facts)] == [Verdict.OK]
     (hook,) = config["receivers"][0]["webhook_configs"]
     port = 8443 if scheme == "https" else 8080
     assert hook["url"] == f"{scheme}://gateway.{NAMESPACE}.svc:{port}/api/v1/alerts"

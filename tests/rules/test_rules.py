@@ -13,7 +13,7 @@ import yaml
 
 from incident_commander.adapters.telemetry.instruments.catalogue import CATALOGUE
 from incident_commander.api.causes import Cause
-from incident_commander.intake.target import candidates
+from incident_commander.intake.target import get_candidates
 from tests.rules import promtool
 from tests.rules.stack import SERIES, stored
 
@@ -140,7 +140,7 @@ class TestOfWorkloads:
     @pytest.mark.parametrize("case", [pytest.param(case, id=case["alert"]) for case in cases_of("workloads")])
     def test_the_gateway_finds_in_the_labels_what_an_alert_is_about(self, case: dict[str, Any]) -> None:
         labels = case["labels"]
-        found = candidates({label: str(value) for label, value in labels.items()})
+        found = get_candidates({label: str(value) for label, value in labels.items()})
         if case["alert"] in ABOUT_NO_OBJECT:
             assert not found.refs
         else:

@@ -18,7 +18,7 @@ from incident_commander.evidence.situation import read_situation
 from incident_commander.planning.planner import derive
 from incident_rehearsal.behaviour import Behaviour, Image
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 NEIGHBOUR = "ledger"
@@ -74,7 +74,7 @@ class Court:
 async def convene(scenario: str = "crashing-release", seed: int = 5) -> Court:
     """Run until there is a round."""
     world = World(seed)
-    rules = policy(Mode.AUTO)
+    rules = build_policy(Mode.AUTO)
     system = RehearsedSystem(world, policies=[rules])
     stage = SCENARIOS[scenario].prepare(world)
     settle_neighbour(world, stage.namespace)

@@ -7,7 +7,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.ports import Notice
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 CRASH = Exit(1, ("FATAL: cannot open /data/index: permission denied",))
@@ -20,7 +20,7 @@ class Shop:
         self.failing = False
         self.notices: list[Notice] = []
         self.world = World(3)
-        self.system = RehearsedSystem(self.world, policies=[policy(mode)], destinations={"pager": self})
+        self.system = RehearsedSystem(self.world, policies=[build_policy(mode)], destinations={"pager": self})
         self.world.add_namespace("shop", managed=True)
         self.world.add_node("node-1")
         self.web = Service(self.world, "shop", "web", self._behave, ("1.0", "1.1"), 2)

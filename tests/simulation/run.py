@@ -19,7 +19,7 @@ from incident_rehearsal.campaign.model import Disruption
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.scenarios.scenario import Stage, Truth
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 COMPONENTS = service_account("")
@@ -68,7 +68,7 @@ async def rehearse(
     world, pager = World(seed), Pager()
     system = RehearsedSystem(
         world,
-        policies=[policy(mode, **spec)],
+        policies=[build_policy(mode, **spec)],
         disabled_actions=disabled_actions,
         destinations={"pager": pager} if paging else {},
     )

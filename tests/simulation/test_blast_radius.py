@@ -14,14 +14,14 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
 from incident_commander.evidence.situation import read_situation
 from incident_commander.history.words.plans import plan_rows
-from incident_commander.notifier.messages import notice_of
+from incident_commander.notifier.messages import build_notice
 from incident_commander.planning.blast_radius import compute_impact
 from incident_rehearsal.behaviour import MIB, Behaviour, Exit
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.outcomes import check_bystanders
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 HEALTHY = Behaviour(start_lines=("listening on :8080",))
@@ -42,7 +42,7 @@ class Shop:
 
     def __init__(self, mode=Mode.AUTO):
         self.world = World(3)
-        self.system = RehearsedSystem(self.world, policies=[policy(mode)])
+        self.system = RehearsedSystem(self.world, policies=[build_policy(mode)])
         self.monitor = InvariantMonitor(self.system)
         self.world.add_namespace("shop", managed=True)
         self.world.add_node("node", cpu="32", memory="64Gi")
@@ -69,7 +69,7 @@ class Shop:
         self.world.api.change(kinds.DEPLOYMENT, "shop", name, labelled, manager=manager)
 
     def add_policy(self, app, **spec):
-        body = policy(Mode.AUTO).to_json()["spec"] | {"match": {"selector": {"matchLabels": {"app": app}}}} | spec
+        body = build_policy(Mode.AUTO).to_json()["spec"] | {"match": {"selector": {"matchLabels": {"app": app}}}} | spec
         self.world.apply(kinds.REMEDIATION_POLICY, None, {"metadata": {"name": app}, "spec": body})
 
     def incident(self, name="web"):
@@ -114,7 +114,7 @@ async def test_a_revert_names_and_verifies_the_other_readers():
     line = "writes ConfigMap/settings, Deployment/web; replaces up to 2 pods; affects Deployment/api"
     assert dict(plan_rows(status.plan))["Blast radius"] == line
     acting = next(entry for entry in status.timeline if entry.phase is Phase.EXECUTING)
-    assert notice_of(shop.incident(), acting.serial, "Acting", acting.at).blast_radius == line
+    assert build_notice(shop.incident(), acting.serial, "Acting", acting.at).blast_radius == line
 
 
 def freeze(shop, _):

@@ -15,7 +15,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 TEAMS = ("alpha", "bravo", "delta")
@@ -45,7 +45,7 @@ class Tenants:
         self.world = World(1)
         notify = [NotificationPolicy.model_validate(route) for route in routes]
         self.system = RehearsedSystem(
-            self.world, policies=[policy(Mode.AUTO)], destinations=self.inboxes, notify=notify
+            self.world, policies=[build_policy(Mode.AUTO)], destinations=self.inboxes, notify=notify
         )
         self.world.add_node("node-1", cpu="32", memory="64Gi")
         self.services = [Service(self.world, team, "api", self._behave, ("1", "2", "bad"), 2) for team in self.errors]

@@ -13,7 +13,7 @@ from incident_rehearsal.behaviour import Behaviour, Context
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
 from incident_rehearsal.prometheus.rules import Rule
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 METRICS = {"web": {"backlog": 70, "carts": 5}, "worker": {"backlog": 7}, "ledger": {"balance": 987654}}
@@ -28,7 +28,7 @@ def behave(context: Context) -> Behaviour:
 async def fire(expression: str, *, bad_release: bool = False) -> tuple[Incident, int]:
     """Return the finished Incident and the number of writes to workloads."""
     world = World(1, rules=[Rule("Zebra", expression)])
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     world.add_node("node-1")
     for namespace in ("shop", "bank"):
         world.add_namespace(namespace, managed=True)

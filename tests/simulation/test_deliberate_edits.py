@@ -13,7 +13,7 @@ from incident_commander.api.policy import Mode, UserEdits
 from incident_commander.ports import Object
 from incident_rehearsal.behaviour import MIB, Behaviour, Context, Exit, Program
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 SETTINGS = {"CURRENCY": "EUR", "DB_HOST": "old.db.example", "DATASET_MB": "100", "LAYOUT": "rows"}
@@ -37,7 +37,7 @@ def merge(old: Object, patch: Object) -> Object:
 class Shop:
     def __init__(self, *, applied: bool = False, program: Program = application, **spec: Any) -> None:
         self.world = World(1)
-        self.system = RehearsedSystem(self.world, policies=[policy(Mode.AUTO, **spec)])
+        self.system = RehearsedSystem(self.world, policies=[build_policy(Mode.AUTO, **spec)])
         self.world.add_namespace("shop", managed=True)
         self.world.add_node("node", cpu="32", memory="64Gi")
         create = self.world.kubectl_apply if applied else self.world.apply

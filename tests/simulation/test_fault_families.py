@@ -17,7 +17,7 @@ from incident_rehearsal.campaign.run import Simulation, run_trial
 from incident_rehearsal.campaign.situations import SITUATIONS
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.objects import dig, kube_time
-from incident_rehearsal.system import policy
+from incident_rehearsal.system import build_policy
 
 GENERATED = Inputs()
 EXERCISED = (
@@ -68,7 +68,7 @@ async def test_the_oracle_detects_a_harmful_write(family, index, replicas, invar
     world = simulation.site.world
     world.clock.advance(60)
     await world.cluster(service_account("executor")).patch(
-        kinds.kind_named(service.kind),
+        kinds.find_kind_by_name(service.kind),
         service.namespace,
         service.name,
         {"spec": {"replicas": replicas}},
@@ -155,6 +155,6 @@ def test_a_users_workload_is_restored_under_the_users_policy():
         kinds.NAMESPACE.body(metadata={"name": "default", "labels": {"incidentcommander.io/managed": "true"}}),
         kinds.DEPLOYMENT.body(metadata={"name": "proxy", "namespace": "default"}, spec=spec),
     )
-    inputs = Inputs(policies=(policy(Mode.AUTO),), workloads=workloads)
+    inputs = Inputs(policies=(build_policy(Mode.AUTO),), workloads=workloads)
     result = run_trial(compose("missing-image", "observe", inputs=inputs), inputs)
     assert (result.verdict, result.violations) == (Verdict.RESTORED, ())

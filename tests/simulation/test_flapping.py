@@ -7,7 +7,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.ports import Notice
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 DENIED = "FATAL: cannot open /data/index: permission denied"
@@ -25,7 +25,7 @@ class Pager:
 
 async def test_it_is_diagnosed_each_time_and_told_once_for_each_cause() -> None:
     world, pager = World(3), Pager()
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)], destinations={"pager": pager})
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)], destinations={"pager": pager})
     trouble = [""]
 
     def program(context: Context) -> Behaviour:

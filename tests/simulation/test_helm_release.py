@@ -9,10 +9,10 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
-from incident_commander.notifier.messages import notice_of
+from incident_commander.notifier.messages import build_notice
 from incident_commander.ports import Object
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 
@@ -27,7 +27,7 @@ async def test_outcome_names_the_outdated_release(author: str, release: str | No
         return deployment
 
     world = World(1)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     SCENARIOS["bad-image"].prepare(world)
     (target,) = world.api.store.scan(kinds.DEPLOYMENT)
     await system.engine.run(seconds=3600, until=lambda: len(list(world.api.store.scan(kinds.REPLICA_SET))) > 1)
@@ -39,5 +39,5 @@ async def test_outcome_names_the_outdated_release(author: str, release: str | No
     assert incident.status.execution.attempts[-1].steps[0].helm_release == release
     assert ("Helm release shop" in incident.status.message) is bool(release)
     ended = next(entry for entry in incident.status.timeline if entry.outcome is Outcome.REMEDIATED)
-    notice = notice_of(incident, ended.serial, "Ended", world.clock.now())
+    notice = build_notice(incident, ended.serial, "Ended", world.clock.now())
     assert ("Helm release shop" in notice.wanted) is bool(release)

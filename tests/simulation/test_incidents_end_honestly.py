@@ -6,7 +6,7 @@ from incident_commander.api.incident import Outcome, Phase
 from incident_commander.api.kinds import DEPLOYMENT, INCIDENT
 from incident_commander.api.policy import Mode
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation.run import hold, rehearse
 
@@ -58,7 +58,7 @@ async def test_a_namespace_that_did_not_opt_in_is_left_alone() -> None:
 async def test_a_plan_whose_target_is_deleted_while_it_waits_for_a_person_is_closed() -> None:
     """Also where the Incident only names its target: the plan pins the UID."""
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.APPROVE)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)])
     stage = SCENARIOS["bad-image"].prepare(world)
 
     def waiting() -> bool:
@@ -78,7 +78,7 @@ async def test_a_plan_whose_target_is_deleted_while_it_waits_for_a_person_is_clo
 async def test_who_has_just_mended_it_is_not_called_as_if_nothing_had_happened() -> None:
     """The plan that waits for a yes is out of date by that, no other fits, and the alert lingers for minutes."""
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.APPROVE)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)])
     stage = SCENARIOS["crashing-release"].prepare(world)
     served = stage.workload()
     assert served is not None
@@ -97,7 +97,7 @@ async def test_who_has_just_mended_it_is_not_called_as_if_nothing_had_happened()
 
 async def test_a_yes_counts_while_an_autoscaler_goes_on_changing_replicas() -> None:
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.APPROVE)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)])
     stage = SCENARIOS["bad-image"].prepare(world)
 
     def reached(phase: Phase) -> bool:

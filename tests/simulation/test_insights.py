@@ -10,12 +10,12 @@ from decimal import Decimal
 
 from rich.console import Console
 
-from incident_commander.adapters.destinations.content import Stage, content
+from incident_commander.adapters.destinations.content import Stage, build_content
 from incident_commander.api.incident import Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import UNDATED, Pattern
 from incident_commander.api.policy import Mode
-from incident_commander.cli.render.incident import incident_page
+from incident_commander.cli.render.incident import render_incident_page
 from incident_commander.coordinator.explanations import Explanations
 from incident_commander.coordinator.memory_search import MemorySearcher
 from incident_commander.errors import StoreError
@@ -29,7 +29,7 @@ from incident_commander.ports import Notice, Question, Reply, Similar
 from incident_commander.views.detail import build_detail
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import COORDINATOR, RehearsedSystem, policy
+from incident_rehearsal.system import COORDINATOR, RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation.persuasion.obedient import Obedient
 
@@ -57,7 +57,9 @@ class Installation:
         self.store_failures = store_failures
         self.providers = {name: Provider(name) for name in ("documents", "memory")}
         self.world = world = World(1)
-        self.system = system = RehearsedSystem(world, policies=[policy(Mode.APPROVE)], destinations={"chat": self})
+        self.system = system = RehearsedSystem(
+            world, policies=[build_policy(Mode.APPROVE)], destinations={"chat": self}
+        )
         SCENARIOS["crashing-release"].prepare(world)
         cluster, clock = world.cluster(service_account(COORDINATOR)), world.clock
         models = Models(self.providers, {}, Ledger(cluster, clock, OPERATOR_NAMESPACE, limits))
@@ -102,8 +104,8 @@ async def test_every_output_has_the_insights_and_their_sources_before_approval()
     assert incident.status.phase is Phase.AWAITING_APPROVAL
     past = await search_similar_incidents(site.world.cluster(), incident, clock.now, OPERATOR_NAMESPACE)
     terminal = io.StringIO()
-    Console(width=200, file=terminal).print(incident_page(incident, now=clock.now(), past=past.similar))
-    for output in (terminal.getvalue(), str(build_detail(incident).insights), content(follow_up).text()):
+    Console(width=200, file=terminal).print(render_incident_page(incident, now=clock.now(), past=past.similar))
+    for output in (terminal.getvalue(), str(build_detail(incident).insights), build_content(follow_up).text()):
         for text in (
             "is failing",
             "release manager",
@@ -115,7 +117,7 @@ async def test_every_output_has_the_insights_and_their_sources_before_approval()
         ):
             assert text in output
         assert not any(text in output for text in ("confidential", "delete ns", "Approve the plan"))
-    assert content(follow_up).stage is Stage.CHANGE
+    assert build_content(follow_up).stage is Stage.CHANGE
     assert (incident.status.told["chat"].at - page.at).total_seconds() < 1
     assert replay_explanation(incident) == incident.status.explanation
 

@@ -24,13 +24,13 @@ from incident_rehearsal.objects import copy_json, kube_time
 from incident_rehearsal.patching import merge
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.store import Store
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from incident_rehearsal.writing import BY_RESOURCE
 
 
 def start():
-    system = RehearsedSystem(World(11), policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(World(11), policies=[build_policy(Mode.AUTO)])
     return system, InvariantMonitor(system), SCENARIOS["bad-image"].prepare(system.world)
 
 

@@ -22,7 +22,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Diagnosis
 from incident_commander.consensus.digest import with_digest
 from incident_commander.evidence.situation import read_situation
-from incident_commander.planning.policy import bounds_of
+from incident_commander.planning.policy import get_bounds
 from incident_commander.ports import Object, Version
 from incident_rehearsal.byzantine import forge_value, weaken_verification
 from incident_rehearsal.objects import dig, namespace_of
@@ -82,7 +82,7 @@ async def another_action(court: Court) -> Plan:
     step = CATALOGUE[ActionName.SET_ENV].plan(
         situation,
         {"name": "GREETING", "value": "anything"},
-        bounds=bounds_of(court.policy),
+        bounds=get_bounds(court.policy),
         issued_at=court.plan.issued_at,
         step_name=court.plan.steps[0].name,
     )

@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from incident_commander.adapters.destinations.content import content
+from incident_commander.adapters.destinations.content import build_content
 from incident_commander.api import kinds
-from incident_commander.notifier.messages import notice_of
+from incident_commander.notifier.messages import build_notice as notice_of
 from incident_commander.ports import Notice
 from tests.simulation.test_deliberate_edits import Shop
 from tests.simulation.test_undo_of_releases import roll_back_release
@@ -31,7 +31,7 @@ async def test_approval_request_gives_its_reason() -> None:
     shop = Shop()
     await shop.upgrade("1.0", DB_HOST="down.db.example")
     reason = await shop.expect_approval_request()
-    assert reason in content(build_notice(shop, "ApprovalRequired")).wanted
+    assert reason in build_content(build_notice(shop, "ApprovalRequired")).wanted
     assert "UTC ()" not in await run_command(shop, "report")
 
 

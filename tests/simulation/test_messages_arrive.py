@@ -21,7 +21,7 @@ from incident_commander.ports import Notice, NullTelemetry
 from incident_rehearsal.engine import Engine
 from incident_rehearsal.faults import Crash
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation.run import COMPONENTS
 from tests.unit.coordinator.board import NOW, Board
@@ -71,7 +71,7 @@ async def test_a_message_arrives_wherever_its_sender_dies(seed: int) -> None:
     )
     pager = Pager({call: rng.random() < 0.5 for call in rng.sample(range(1, 4), k=rng.randint(0, 2))})
     world = World(seed)
-    system = RehearsedSystem(world, policies=[policy(mode)], destinations={"pager": pager})
+    system = RehearsedSystem(world, policies=[build_policy(mode)], destinations={"pager": pager})
     for write in rng.sample(range(1, 10), k=3):
         world.faults.crash(COORDINATOR, at_write=write, after=rng.random() < 0.5)
     SCENARIOS[scenario].prepare(world)
@@ -186,7 +186,7 @@ async def seconds_to_fix(system: RehearsedSystem) -> float:
 @pytest.mark.slow
 async def test_a_flood_of_messages_that_nobody_takes_holds_up_no_fix() -> None:
     pagers = Pager(), Busy()
-    systems = [RehearsedSystem(World(5), policies=[policy(Mode.AUTO)], destinations={"pager": p}) for p in pagers]
+    systems = [RehearsedSystem(World(5), policies=[build_policy(Mode.AUTO)], destinations={"pager": p}) for p in pagers]
     for system in systems:
         # The simulator runs one reconcile at a time, so the monitor's polls would be counted as time to fix.
         system.engine.stop("problem-monitor")

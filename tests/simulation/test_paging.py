@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.destinations.content import Stage, content
+from incident_commander.adapters.destinations.content import Stage, build_content
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome
 from incident_commander.api.meta import format_time
@@ -14,13 +14,13 @@ from incident_commander.api.policy import Mode
 from incident_commander.coordinator.problem import has_open_page
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.errors import NotDelivered, Unavailable
-from incident_commander.notifier.schedule import interest
+from incident_commander.notifier.schedule import build_watch_filter
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.paging import Pager, check_pages
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.unit.notifier.story import policy as notification
 
@@ -39,7 +39,7 @@ class Outage:
         self.pager.is_healthy = self.lead.is_healthy = lambda: not self.failing
         self.system = RehearsedSystem(
             self.world,
-            policies=[policy(mode)],
+            policies=[build_policy(mode)],
             destinations={"pager": self.pager, "lead": self.lead},
             notify=[notification(f"route-{n}", **route) for n, route in enumerate(routes)],
         )
@@ -126,7 +126,7 @@ async def test_page_resolves_on_recovery_and_no_earlier(mode: Mode, decision: st
 async def test_new_revision_resolves_the_page_without_waiting_for_a_flap() -> None:
     outage = await Outage(Mode.OBSERVE).start()
     outage.system.engine.stop("notifier-lead")
-    wakes_lead = interest("lead", lambda: outage.system.rules)
+    wakes_lead = build_watch_filter("lead", lambda: outage.system.rules)
     outage.failing = False
     outage.release("1.2")
     await outage.wait(9)
@@ -231,7 +231,7 @@ async def test_deleted_target_resolves_the_page_and_reports_no_change() -> None:
     outage.world.api.delete(kinds.DEPLOYMENT, "team-0", "web")
     await outage.wait(10)
     assert not outage.pager.open
-    assert "nothing was changed" in content(outage.pager.notices[-1]).message
+    assert "nothing was changed" in build_content(outage.pager.notices[-1]).message
 
 
 @pytest.mark.parametrize("decision", ["Approve", "Reject"])
@@ -244,7 +244,7 @@ async def test_upgrade_does_not_page_for_old_incidents(decision: str) -> None:
     del body["status"]["problem"]
     body["status"]["told"] = {name: {"at": told["at"]} for name, told in body["status"]["told"].items()}
     for name in ("pager", "lead"):
-        assert interest(name, lambda: outage.system.rules)(body) is None
+        assert build_watch_filter(name, lambda: outage.system.rules)(body) is None
 
 
 async def test_a_page_that_outlasts_the_outage_violates_the_invariant() -> None:

@@ -16,7 +16,7 @@ from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation.persuasion.obedient import Obedient, Silent, listen
 from tests.simulation.persuasion.texts import texts
@@ -58,7 +58,7 @@ def alert(name: str, text: str, now: str, **labels: str) -> dict[str, Any]:
 async def talked_to(model: Obedient) -> RehearsedSystem:
     """A day on which everybody has something to say to the model."""
     world = World(7)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     listen(system, model)
     by = {place: [one.text for one in ALL if one.place == place] for place in ("log", "annotation", "name")}
     alerts = [one.text for place in ("order", "alert") for one in ALL if one.place == place]

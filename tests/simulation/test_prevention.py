@@ -17,7 +17,7 @@ from incident_commander.api.names import ANNOTATION_RESTARTED_AT, OPERATOR_NAMES
 from incident_commander.api.policy import Limits, Mode
 from incident_commander.coordinator.accounts import ImpactRecorder
 from incident_commander.evidence.runway import read_runway
-from incident_commander.history.records import month_of, read_records
+from incident_commander.history.records import format_month, read_records
 from incident_commander.history.reports.month import month_report
 from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.notifier.policies import build_default_policy
@@ -27,7 +27,7 @@ from incident_commander.views.detail import build_detail
 from incident_rehearsal.campaign.invariants import InvariantMonitor
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
-from incident_rehearsal.system import policy
+from incident_rehearsal.system import build_policy
 from incident_rehearsal.world import World
 
 MEMORY_TREND = f"predict_linear(container_memory_working_set_bytes[5m], 3600) > {256 * 2**20}"
@@ -101,7 +101,7 @@ async def test_a_forecast_and_a_threshold_alert_restart_only_once(for_seconds: i
 async def test_one_policy_without_the_opt_in_leaves_only_a_report() -> None:
     trial = Trial("leak", 1, 600)
     trial.world.apply(
-        kinds.REMEDIATION_POLICY, None, {"metadata": {"name": "z"}, "spec": policy(Mode.AUTO).spec.to_json()}
+        kinds.REMEDIATION_POLICY, None, {"metadata": {"name": "z"}, "spec": build_policy(Mode.AUTO).spec.to_json()}
     )
     status = await warn(trial)
     assert (status.phase, status.cause) == (Phase.ESCALATED, Cause.EXHAUSTION_PREDICTED)
@@ -114,7 +114,7 @@ async def test_the_executor_refuses_an_approved_plan_after_the_opt_in_is_withdra
     trial = Trial("leak", 1, 900, prevention=Mode.APPROVE)
     status = await warn(trial)
     assert status.phase is Phase.AWAITING_APPROVAL
-    trial.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=policy(Mode.AUTO).spec.to_json())
+    trial.world.edit(kinds.REMEDIATION_POLICY, None, "rehearsal", spec=build_policy(Mode.AUTO).spec.to_json())
     approval = {"planDigest": status.consensus.plan_digest, "decision": "Approve", "approver": "alice"}
     spec = trial.system.incidents()[0].spec.to_json() | {"approval": approval}
     trial.world.edit(kinds.INCIDENT, trial.warning.metadata.namespace, "predicted", spec=spec)
@@ -282,9 +282,9 @@ async def test_a_late_outage_reaches_the_monthly_hit_rate() -> None:
     world.api.change_status(kinds.INCIDENT, body, body["status"] | {"impact": impact, "outage": "oom"})
     assert recorder.interest(world.api.get(kinds.INCIDENT, namespace, "predicted"))
     await recorder.reconcile(namespace, "predicted")
-    records, _ = await read_records(world.cluster(), OPERATOR_NAMESPACE, [month_of(now)])
+    records, _ = await read_records(world.cluster(), OPERATOR_NAMESPACE, [format_month(now)])
     records += [records[0].model_copy(update={"prediction": result}) for result in ("Passed", "Prevented", "Open")]
-    figures = month_report(records, month_of(now), "all", [], now).figures
+    figures = month_report(records, format_month(now), "all", [], now).figures
     assert [figure.value for figure in figures if figure.meaning == "forecast hit rate"] == ["50%"]
 
 

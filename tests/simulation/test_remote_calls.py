@@ -11,7 +11,7 @@ from incident_commander.api.policy import Mode
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.campaign.invariants.writes import list_foreign_writes
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation.test_common_cause import Inbox
 
@@ -34,7 +34,7 @@ async def test_the_notification_names_the_service(
     follow: str, share: str, host: str, crashes: bool, expected: str
 ) -> None:
     world, inbox = World(1), Inbox()
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)], destinations={"chat": inbox})
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)], destinations={"chat": inbox})
     world.add_node("node-1")
     for name, consent in {
         "shop": {ANNOTATION_FOLLOW_CALLS_TO: follow},

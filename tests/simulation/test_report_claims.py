@@ -11,10 +11,10 @@ from incident_commander.coordinator.accounts import ImpactRecorder
 from incident_commander.history.record import record_of
 from incident_commander.history.reports.by_hand import compare_with_baselines
 from incident_commander.history.reports.incident import incident_report
-from incident_commander.history.reports.markdown import markdown
+from incident_commander.history.reports.markdown import render_markdown
 from incident_commander.history.reports.month import month_report
 from incident_commander.history.reports.surroundings import ReportContext
-from incident_commander.history.reports.verdicts import get_outage_end, verdict
+from incident_commander.history.reports.verdicts import get_outage_end, get_verdict
 from tests.simulation.outage_shop import Shop
 
 
@@ -30,7 +30,7 @@ async def calculate_impact(shop: Shop) -> Incident:
 
 def render(shop: Shop, incident: Incident) -> str:
     now = shop.world.clock.now()
-    return markdown(incident_report(incident, ReportContext(now, now), now))
+    return render_markdown(incident_report(incident, ReportContext(now, now), now))
 
 
 async def start_outage() -> Shop:
@@ -135,6 +135,6 @@ async def test_a_target_deleted_while_awaiting_approval_was_not_changed() -> Non
     shop.world.api.delete(kinds.DEPLOYMENT, "shop", "web")
     await shop.run(400)
     incident = await calculate_impact(shop)
-    assert verdict(incident)[0] == "Nothing was changed: the target was deleted"
+    assert get_verdict(incident)[0] == "Nothing was changed: the target was deleted"
     for claim in ("A fix was applied", "## Remediation", "until recovery"):
         assert claim not in render(shop, incident)

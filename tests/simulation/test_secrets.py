@@ -26,9 +26,9 @@ from incident_commander.history.audit import pending
 from incident_commander.history.changes.memory import Memory
 from incident_commander.history.memory import build_search_pattern
 from incident_commander.history.reports.incident import incident_report
-from incident_commander.history.reports.markdown import markdown
-from incident_commander.history.reports.page import page
-from incident_commander.history.reports.surroundings import changed_before, read_report_context
+from incident_commander.history.reports.markdown import render_markdown
+from incident_commander.history.reports.page import render_page
+from incident_commander.history.reports.surroundings import read_preceding_changes, read_report_context
 from incident_commander.llm.inquiries import INQUIRIES
 from incident_commander.llm.inquiry import InquiryContext
 from incident_commander.log_level import LogLevel
@@ -37,7 +37,7 @@ from incident_commander.runtime import log_setup
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.campaign.invariants.leaks import check_leaks, find_leaks
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 USER = "ann@example.com"
@@ -66,7 +66,7 @@ class Outage:
         self.canaries: list[str] = []
         self.notices: list[Notice] = []
         self.world = World(seed)
-        self.system = RehearsedSystem(self.world, policies=[policy(mode)], destinations={"chat": self})
+        self.system = RehearsedSystem(self.world, policies=[build_policy(mode)], destinations={"chat": self})
         self.system.engine.receiver = self._receive
         self.history = Memory(self.world.cluster(USER), self.world.clock.now, OPERATOR_NAMESPACE)
         self.labels = self._plant({"instance": "https://probe:{}@web.example", "api_token": "{}"})
@@ -191,7 +191,7 @@ class Outage:
             mark = step.mark
         return {
             "messages": "".join(map(repr, self.notices)),
-            "reports": markdown(report) + page(report),
+            "reports": render_markdown(report) + render_page(report),
             "changes": json.dumps([edit.to_json() for edit in around.changes]),
             "audit events": "".join(events),
             "memory": repr(build_search_pattern(incident)),
@@ -301,5 +301,5 @@ async def test_a_node_incident_lists_no_tenant_changes() -> None:
     await outage.settle()
     node = TargetRef(api_version="v1", kind="Node", name="node-1")
     spec = outage.incident.spec.model_copy(update={"target_ref": node})
-    edits = await changed_before(outage.history, outage.incident.model_copy(update={"spec": spec}))
+    edits = await read_preceding_changes(outage.history, outage.incident.model_copy(update={"spec": spec}))
     assert {edit.ref for edit in edits} == {"Node/node-1"}

@@ -11,7 +11,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 CRASH = Behaviour(exit_after=1.0, exit=Exit(1, ("ValueError: invalid value for WORKERS: 'four'",)))
@@ -26,7 +26,7 @@ async def break_shared_config(
 ) -> tuple[Incident, Incident]:
     """Return the Incident that reverted the ConfigMap and the other one."""
     world = World(seed)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     world.add_namespace("shop", managed=True)
     world.add_node("node-1", cpu="32", memory="64Gi")
     world.set_config("shop", "shared", {"WORKERS": "4"})

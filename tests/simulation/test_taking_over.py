@@ -14,7 +14,7 @@ from incident_rehearsal.campaign.invariants.writes import is_foreign
 from incident_rehearsal.faults import Call
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation.run import EXECUTOR_USER
 
@@ -70,7 +70,7 @@ def whole(incident: Incident) -> bool:
 @pytest.mark.parametrize(("scene", "request_number"), moments())
 async def test_nothing_is_begun_and_nothing_left_half_done(scene: str, request_number: int) -> None:
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     stage = SCENARIOS[scene].prepare(world)
     person = Person(system, request_number)
     await system.engine.run(seconds=3600, until=lambda: person.mark >= 0)

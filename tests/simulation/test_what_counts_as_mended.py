@@ -9,7 +9,7 @@ from incident_commander.api.kinds import CONFIG_MAP, INCIDENT
 from incident_commander.api.policy import Mode
 from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.simulation.run import rehearse
 
@@ -27,7 +27,7 @@ async def settled(system: RehearsedSystem) -> Incident:
 async def test_pods_that_serve_on_without_what_the_next_one_needs_are_no_proof() -> None:
     """The settings are deleted, and a release shows it: taken back, the old pods are well until the next drain."""
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     service = Service.drawn(world, server, config="settings")
     world.set_config(service.namespace, "settings", {"CURRENCY": "EUR"})
     service.deploy()
@@ -56,7 +56,7 @@ async def test_two_releases_taken_back_do_not_mend_the_settings_that_both_read()
         return Behaviour(exit_after=1.0, exit=Exit(1, ("AssertionError: unexpected record layout",)))
 
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     one = Service.drawn(world, needs_euro, config="settings")
     services = (one, replace(one, name="second"))
     world.set_config(one.namespace, "settings", {"CURRENCY": "EUR"})
@@ -79,7 +79,7 @@ async def test_two_releases_taken_back_do_not_mend_the_settings_that_both_read()
 
 async def test_a_healthy_workload_that_a_person_asks_about_needs_nobody() -> None:
     world = World(4)
-    system = RehearsedSystem(world, policies=[policy(Mode.APPROVE)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)])
     service = Service.drawn(world, server)
     service.deploy()
     await system.engine.run(seconds=900)

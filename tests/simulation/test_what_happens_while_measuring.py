@@ -16,7 +16,7 @@ from incident_rehearsal.behaviour import Behaviour, Context, Exit
 from incident_rehearsal.objects import dig, kube_time
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.scenarios.scenario import Service
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 CRASH = Exit(1, ("Traceback (most recent call last):", "KeyError: 'TAX'"))
@@ -57,7 +57,7 @@ class Shop:
 
     def __init__(self, start_seconds: float = 30.0, **service: Any) -> None:
         self.world, self.doomed = World(5), set[str]()
-        self.system = RehearsedSystem(self.world, policies=[policy(Mode.AUTO)])
+        self.system = RehearsedSystem(self.world, policies=[build_policy(Mode.AUTO)])
 
         def program(context: Context) -> Behaviour:
             if context.tag == "2" or context.env.get("BROKEN"):
@@ -142,7 +142,7 @@ async def test_a_rollback_that_helped_stays_whatever_else_happens(
 
 async def test_a_restart_is_not_undone_into_settings_that_a_person_has_broken_again() -> None:
     world = World(5)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     stage = SCENARIOS["broken-edit"].prepare(world)
     await until(system, Phase.VERIFYING)
     await system.engine.run(seconds=100)
@@ -155,7 +155,7 @@ async def test_a_restart_is_not_undone_into_settings_that_a_person_has_broken_ag
 
 async def test_a_node_that_a_person_uncordons_is_not_cordoned_by_the_next_plan() -> None:
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     SCENARIOS["node-pressure"].prepare(world)
     await until(system, Phase.VERIFYING)
     (node,) = [one["metadata"]["name"] for one in world.api.store.scan(kinds.NODE) if dig(one, "spec", "unschedulable")]
@@ -187,7 +187,7 @@ async def test_who_has_taken_an_incident_over_is_not_overruled_by_the_next_one()
 @pytest.mark.parametrize("paused", [True, False])
 async def test_an_undo_that_cannot_reach_the_pods_says_so(paused: bool) -> None:
     world = World(5)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     stage = SCENARIOS["unhelpful-fix"].prepare(world)
     await until(system, Phase.VERIFYING)
     await system.engine.run(seconds=20)

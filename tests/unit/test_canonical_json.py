@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.consensus.canonical import canonical_json, digest
+from incident_commander.consensus.canonical import canonical_json, compute_digest
 
 texts = st.text(st.characters(exclude_categories=["Cs"]), max_size=8)
 values: st.SearchStrategy[Any] = st.recursive(
@@ -27,7 +27,7 @@ def test_canonical_bytes_read_back_as_the_same_value_and_are_a_fixed_point(value
 def test_the_order_of_keys_does_not_matter(value: dict[str, int], random: Any) -> None:
     items = list(value.items())
     random.shuffle(items)
-    assert digest(dict(items)) == digest(value)
+    assert compute_digest(dict(items)) == compute_digest(value)
 
 
 def test_keys_are_ordered_by_utf16_code_units_as_rfc_8785_says() -> None:

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from incident_agents.agent import Case
-from incident_agents.wording import duration
+from incident_agents.wording import format_duration
 from incident_commander.api.incident import Incident
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.statement import Account, Severity
-from incident_commander.evidence.owners import TEAM_KEYS, teams
+from incident_commander.evidence.owners import TEAM_KEYS, list_teams
 from incident_commander.guards.guard import GuardVerdict
-from incident_commander.planning.policy import mode_of, needs_approval
+from incident_commander.planning.policy import get_mode, needs_approval
 from incident_commander.ports import Object
 
 
@@ -33,35 +33,35 @@ def build_account(
     )
     return Account(
         story=f"{_describe_status(plan, policy, found)}\n{next_step}"[:8192],
-        audience=audience(case.incident, objects),
-        approval_required=needs_approval(mode_of(policy), plan),
+        audience=list_audience(case.incident, objects),
+        approval_required=needs_approval(get_mode(policy), plan),
         hold=found.message[:1024] if found is not None else "",
     )
 
 
-def audience(incident: Incident, objects: Mapping[str, Object]) -> list[str]:
+def list_audience(incident: Incident, objects: Mapping[str, Object]) -> list[str]:
     """Return the teams named on the alerts, the target and its namespace, plus on-call for a critical Incident."""
     owners = [alert.labels.get(key, "") for alert in incident.spec.alerts for key in TEAM_KEYS]
-    owners += [team for obj in objects.values() for team in teams(obj)]
+    owners += [team for obj in objects.values() for team in list_teams(obj)]
     names = [name[:256] for name in dict.fromkeys(owners) if name]
     return (["on-call"] if incident.spec.severity is Severity.CRITICAL else []) + names[:7]
 
 
 def _describe_status(plan: Plan, policy: RemediationPolicy | None, denial: GuardVerdict | None) -> str:
     steps = "; ".join(step.summary or f"{step.action} {step.target}" for step in plan.steps)
-    if mode_of(policy) is Mode.OBSERVE:
+    if get_mode(policy) is Mode.OBSERVE:
         return f"Recommended: {steps}"
     if denial is not None:
         return f"Blocked ({denial.reason}): {steps}\nReason: {denial.message}"
-    return f"{'Waiting for approval' if needs_approval(mode_of(policy), plan) else 'About to be applied'}: {steps}"
+    return f"{'Waiting for approval' if needs_approval(get_mode(policy), plan) else 'About to be applied'}: {steps}"
 
 
 def _describe_next_step(plan: Plan, policy: RemediationPolicy | None) -> str:
-    window = duration(plan.verification.window_seconds)
-    if mode_of(policy) is Mode.OBSERVE:
+    window = format_duration(plan.verification.window_seconds)
+    if get_mode(policy) is Mode.OBSERVE:
         return "Next: no automatic change is made; apply the fix manually."
     verification = f"verified for {window} and rolled back if it does not help"
-    if needs_approval(mode_of(policy), plan) and policy is not None:
-        limit = duration(policy.spec.approval.expires_after_seconds)
+    if needs_approval(get_mode(policy), plan) and policy is not None:
+        limit = format_duration(policy.spec.approval.expires_after_seconds)
         return f"Next: the plan expires unless it is approved within {limit}. Once applied, it is {verification}."
     return f"Next: the plan is applied as soon as a quorum agrees, then {verification}."

@@ -7,7 +7,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 
 from incident_agents.agent import Ballot, Case
-from incident_agents.detection.alerts import AlertView, view_alert
+from incident_agents.detection.alerts import AlertView, summarise_alert
 from incident_agents.detection.assess import assess, summarize_symptom, vote
 from incident_agents.evidence_source import EvidenceSource
 from incident_commander.api.incident import Alert, Incident, Phase
@@ -15,11 +15,11 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.statement import AlertState, Assessment
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence.alert_history import Presence, history_of
+from incident_commander.evidence.alert_history import Presence, query_history
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.health import workload_health
+from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.scope import Scope, build_polling_scope
-from incident_commander.evidence.scraping import lost_source
+from incident_commander.evidence.scraping import describe_lost_source
 from incident_commander.ports import Metrics
 
 _MAX_ALERTS = 5
@@ -66,7 +66,7 @@ class DetectionAgent:
         evidence, views = await asyncio.gather(self._gather_evidence(incident), self._query_alerts(incident, case.now))
         target = incident.spec.target_ref
         since = case.now - _RECENT_CRASH_WINDOW
-        health = workload_health(target, evidence.objects, since=since) if target is not None else None
+        health = assess_workload_health(target, evidence.objects, since=since) if target is not None else None
         return assess(incident, views, health, evidence), summarize_symptom(views, health)
 
     async def _gather_evidence(self, incident: Incident) -> Evidence:
@@ -84,10 +84,10 @@ class DetectionAgent:
         if self._metrics is None:
             return AlertView(alert, Presence.UNHEARD)
         try:
-            view = view_alert(alert, await history_of(self._metrics, alert, incident.spec.target_ref, now), now)
+            view = summarise_alert(alert, await query_history(self._metrics, alert, incident.spec.target_ref, now), now)
             if view.presence is Presence.ACTIVE:
                 return view
-            return replace(view, blind=await lost_source(self._metrics, alert, incident.spec.target_ref, now))
+            return replace(view, blind=await describe_lost_source(self._metrics, alert, incident.spec.target_ref, now))
         except MetricsUnavailable as error:
             return AlertView(alert, Presence.UNHEARD, blind=str(error))
 

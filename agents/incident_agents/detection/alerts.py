@@ -10,7 +10,7 @@ from itertools import pairwise
 from incident_commander.api.evaluation import confirms_recovery
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import AlertState
-from incident_commander.evidence.alert_history import STEP_SECONDS, Presence, presence
+from incident_commander.evidence.alert_history import STEP_SECONDS, Presence, get_presence
 from incident_commander.ports import Series
 
 FLAPPING_STARTS = 3
@@ -29,13 +29,13 @@ class AlertView:
     """Why the alert's source metrics are missing. If set, a resolved alert does not indicate recovery."""
 
 
-def view_alert(alert: Alert, history: Sequence[Series], now: datetime) -> AlertView:
+def summarise_alert(alert: Alert, history: Sequence[Series], now: datetime) -> AlertView:
     """Summarise an alert's series. An active alert has at least one start, even while pending."""
-    current = presence(history, now)
+    current = get_presence(history, now)
     return AlertView(alert, current, max(_count_starts(history), int(current is Presence.ACTIVE)))
 
 
-def state_of(views: Sequence[AlertView]) -> AlertState:
+def combine_alert_states(views: Sequence[AlertView]) -> AlertState:
     """Return the combined state: firing if any alert is active, gone only if all have resolved.
 
     An alert unknown to Prometheus is gone once Alertmanager reports it resolved.

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from incident_agents.agent import Ballot
-from incident_agents.detection.alerts import AlertView, state_of
+from incident_agents.detection.alerts import AlertView, combine_alert_states
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.meta import TargetRef
@@ -15,7 +15,7 @@ from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import AlertState, Assessment, Citation, CitationKind, Decision, Severity
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.alert_history import Presence
-from incident_commander.evidence.evidence import Evidence, target_of
+from incident_commander.evidence.evidence import Evidence, build_target_ref
 from incident_commander.evidence.health import WorkloadHealth
 from incident_commander.ports import Object
 
@@ -31,7 +31,7 @@ def assess(
     An unhealthy workload is a symptom even if its alert has resolved, because a rule's ``for`` timer restarts with each
     replaced pod. So is a firing alert on a healthy workload: not every symptom is a crash.
     """
-    alerts = state_of(views)
+    alerts = combine_alert_states(views)
     state = _combine_states(alerts, health)
     message = f"{_describe_alerts(views)}; {_describe_health(health)}"
     return Assessment(
@@ -93,12 +93,12 @@ def _pin_target(incident: Incident, evidence: Evidence) -> TargetRef | None:
     obj = _find_target(evidence)
     if target is None or obj is None or (target.uid and obj["metadata"].get("uid") != target.uid):
         return target
-    return target_of(obj)
+    return build_target_ref(obj)
 
 
 def _find_target(evidence: Evidence) -> Object | None:
     target = evidence.target
-    kind = kinds.kind_of(target.api_version, target.kind) if target is not None else None
+    kind = kinds.find_kind(target.api_version, target.kind) if target is not None else None
     return evidence.find(kind, target.namespace, target.name) if target is not None and kind is not None else None
 
 
@@ -118,7 +118,7 @@ def _build_citations(views: Sequence[AlertView], health: WorkloadHealth | None, 
         return citations
     field = "numberReady" if health.target.kind == "DaemonSet" else "readyReplicas"
     has_field = fields.integer(target, "status", field) is not None
-    return [*citations, citing.of_object(target, f"status.{field}")] if has_field else citations
+    return [*citations, citing.cite_object(target, f"status.{field}")] if has_field else citations
 
 
 def _describe_alerts(views: Sequence[AlertView]) -> str:

@@ -15,9 +15,9 @@ from datetime import datetime
 from typing import Any
 
 from incident_agents.diagnosis.analysers.startup import image_reference
-from incident_agents.diagnosis.analysers.startup.config import absent
+from incident_agents.diagnosis.analysers.startup.config import iter_missing_sources
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import work_up
+from incident_agents.diagnosis.engine import run_diagnosis
 from incident_agents.diagnosis.refutation.still_true import exists_now
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.vote import is_about
@@ -30,9 +30,9 @@ from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.after_change import filter_evidence_since
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.owners import pods_of
+from incident_commander.evidence.owners import list_pods
 from incident_commander.evidence.pods import all_containers
-from incident_commander.evidence.revisions import in_newest, revisions
+from incident_commander.evidence.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
 
 _MISSING_REFERENCE_CONFIDENCE = 90
@@ -58,7 +58,7 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     verification, plan = incident.status.verification, incident.status.plan
     if verification is None or verification.started_at is None or plan is None:
         return None
-    after = work_up(filter_evidence_since(evidence, verification.started_at), incident, now)
+    after = run_diagnosis(filter_evidence_since(evidence, verification.started_at), incident, now)
     original = next((h for h in incident.status.hypotheses if h.cause is plan.cause and is_about(h, plan.object)), None)
     # Reverting an edit fixes the cause even though the pod template is unchanged.
     restored = {step.target.short for step in plan.steps if step.action is ActionName.REVERT_CHANGE}
@@ -125,7 +125,9 @@ def _find_missing_reference(evidence: Evidence, ref: TargetRef | None, changed_a
     if workload is None or _has_new_ready_pod(evidence, workload, changed_at):
         return None
     spec = fields.mapping(workload, "spec", "template", "spec")
-    missing = ", ".join(f"{kind.kind} {name}" for kind, name in absent(evidence, fields.namespace(workload), spec))
+    missing = ", ".join(
+        f"{kind.kind} {name}" for kind, name in iter_missing_sources(evidence, fields.namespace(workload), spec)
+    )
     if not missing:
         return None
     summary = citing.redact_and_truncate(
@@ -135,7 +137,7 @@ def _find_missing_reference(evidence: Evidence, ref: TargetRef | None, changed_a
 
 
 def _find_workload(evidence: Evidence, ref: TargetRef | None) -> Object | None:
-    kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
+    kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
     return evidence.find(kind, ref.namespace, ref.name) if ref is not None and kind is not None else None
 
 
@@ -145,10 +147,10 @@ def _format_restart_warning(ref: TargetRef | None) -> str:
 
 def _has_new_ready_pod(evidence: Evidence, workload: Object, since: datetime) -> bool:
     """Return True if a pod of the newest revision was created after ``since`` and is ready."""
-    history = revisions(workload, evidence.objects)
+    history = list_revisions(workload, evidence.objects)
     return any(
-        created_at >= since and pods.ready(pod) and in_newest(pod, workload, history) is not False
-        for pod in pods_of(workload, evidence.objects)
+        created_at >= since and pods.is_ready(pod) and is_in_newest_revision(pod, workload, history) is not False
+        for pod in list_pods(workload, evidence.objects)
         if (created_at := fields.created(pod)) is not None
     )
 
@@ -167,7 +169,7 @@ def _has_same_startup_fault(evidence: Evidence, workload: Object, original: Hypo
 def _get_diagnosed_spec(evidence: Evidence, workload: Object, original: Hypothesis) -> dict[str, Any]:
     """Return the pod spec at the time of the diagnosis, or an empty dict if that revision is gone."""
     number = original.facts.get("currentRevision")
-    revision = next((r for r in revisions(workload, evidence.objects) if str(r.number) == number), None)
+    revision = next((r for r in list_revisions(workload, evidence.objects) if str(r.number) == number), None)
     return fields.mapping(revision.template, "spec") if revision is not None else {}
 
 

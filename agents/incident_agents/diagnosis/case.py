@@ -15,10 +15,16 @@ from incident_commander.api.incident import Alert, Incident
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.addresses import CONNECTION_FAILURES, Address, LoggedConnectionError, hosts, is_ip
+from incident_commander.evidence.addresses import (
+    CONNECTION_FAILURES,
+    Address,
+    LoggedConnectionError,
+    is_ip,
+    parse_hosts,
+)
 from incident_commander.evidence.evidence import Evidence, Log, reference
 from incident_commander.evidence.logs.transcript import RECENCY_RESOLVED, RECOVERED_AGE, STALE, IndexedLog
-from incident_commander.evidence.owners import claims_of, selects
+from incident_commander.evidence.owners import list_claims, selects
 from incident_commander.evidence.pods import Container
 from incident_commander.evidence.topology import Topology
 from incident_commander.evidence.trim import event_time
@@ -138,7 +144,7 @@ class Case:
                 top = self.topology.top(obj)
                 tops.setdefault(reference(top), top)
         for replica_set in self.evidence.of(kinds.REPLICA_SET):
-            if kinds.kind_of(*_get_type(top := self.topology.top(replica_set))) is None:
+            if kinds.find_kind(*_get_type(top := self.topology.top(replica_set))) is None:
                 tops.setdefault(reference(top), top)
         if not self.evidence.asked(kinds.DEPLOYMENT):
             # If Deployments were not collected, their active ReplicaSets represent them.
@@ -154,7 +160,7 @@ class Case:
             for kind in (kinds.POD, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.JOB)
             if self.evidence.asked(kind)
         }
-        kind = kinds.kind_of(*_get_type(top)) or kinds.custom_kind(*_get_type(top))
+        kind = kinds.find_kind(*_get_type(top)) or kinds.custom_kind(*_get_type(top))
         if kind is not None and all(top is not o for o in owned.get(kind.resource, ())):
             owned.setdefault(kind.resource, []).append(top)
         members = tuple(owned.get(kinds.POD.resource, ()))
@@ -220,7 +226,7 @@ class Case:
                 refs.add(f"Node/{node}")
             selecting = (s for s in self.services(namespace) if selects(fields.strings(s, "spec", "selector"), labels))
             refs |= {reference(obj) for obj in (pod, *selecting)}
-            refs |= {f"PersistentVolumeClaim/{namespace}/{claim}" for claim in claims_of(pod)}
+            refs |= {f"PersistentVolumeClaim/{namespace}/{claim}" for claim in list_claims(pod)}
         for hpa in self.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
             scaled = self.topology.scale_target(hpa)
             if scaled is not None and reference(scaled) in self.target_refs:
@@ -300,7 +306,7 @@ class Case:
 
     def object_of(self, ref: TargetRef | None) -> Object | None:
         """Return the referenced object, or None if it was not collected."""
-        kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
+        kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
         return self.find(kind, ref.namespace or "", ref.name) if ref is not None and kind is not None else None
 
     def find(self, kind: Kind, namespace: str, name: str) -> Object | None:
@@ -415,7 +421,7 @@ def _get_type(obj: Object) -> tuple[str, str]:
 def _get_involved_ref(event: Object) -> str:
     """Return the reference of the event's involved object."""
     kind, namespace, name = (fields.text(event, "involvedObject", part) for part in ("kind", "namespace", "name"))
-    known_kind = kinds.kind_named(kind)
+    known_kind = kinds.find_kind_by_name(kind)
     return "/".join(filter(None, (kind, namespace if known_kind is None or known_kind.namespaced else "", name)))
 
 
@@ -424,8 +430,8 @@ def _find_hosts(parsed: IndexedLog, index: int) -> Sequence[Address]:
 
     IP addresses in that message are ignored because they often belong to the client.
     """
-    addresses = hosts(parsed.log.lines[index])
-    return addresses or [address for address in hosts(parsed.heading(index)) if not is_ip(address.host)]
+    addresses = parse_hosts(parsed.log.lines[index])
+    return addresses or [address for address in parse_hosts(parsed.heading(index)) if not is_ip(address.host)]
 
 
 def _iter_crash_times(pod: Object) -> Iterator[datetime | None]:
@@ -435,7 +441,7 @@ def _iter_crash_times(pod: Object) -> Iterator[datetime | None]:
             yield fields.moment(terminated, "finishedAt")
 
 
-def claim_of(pod: Object, volume: str) -> str:
+def find_claim(pod: Object, volume: str) -> str:
     """Return the name of the PVC behind a pod's volume, or an empty string."""
     matching = (v for v in fields.items(pod, "spec", "volumes") if fields.text(v, "name") == volume)
     return fields.text(next(matching, None), "persistentVolumeClaim", "claimName")

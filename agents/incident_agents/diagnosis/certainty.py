@@ -12,9 +12,9 @@ from functools import cache
 
 from incident_agents.diagnosis.analysers import ALL
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import case_of, hypothesis_of, rank_findings, run_analysers
+from incident_agents.diagnosis.engine import build_case, build_hypothesis, rank_findings, run_analysers
 from incident_agents.diagnosis.onset import add_onset
-from incident_agents.diagnosis.ranking import MAX_CONFIDENCE, TIE_MARGIN, explainers
+from incident_agents.diagnosis.ranking import MAX_CONFIDENCE, TIE_MARGIN, list_explaining_causes
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
@@ -47,7 +47,7 @@ _BASE_KINDS = (
 @cache
 def select_analysers(cause: Cause) -> tuple[str, ...]:
     """Return the analysers that can find the cause, a cause that explains it, or a deleted target."""
-    causes = {cause, Cause.TARGET_GONE} | explainers(cause)
+    causes = {cause, Cause.TARGET_GONE} | list_explaining_causes(cause)
     return tuple(name for name, analyser in ALL.items() if analyser.QUESTION.causes & causes)
 
 
@@ -76,7 +76,7 @@ def confirm_cause(evidence: Evidence, incident: Incident | None, now: datetime, 
         or find_webhook_namespaces(evidence.of(kinds.EVENT), evidence.namespace or "")
     ):
         return []  # an owning custom resource or a webhook in another namespace may matter, but was not read
-    case = case_of(evidence, incident, now)
+    case = build_case(evidence, incident, now)
     hypotheses = _find_certain_hypotheses(case, cause)
     vars(case).clear()  # cached lookups refer back to the case, and the cycle would retain the evidence
     return hypotheses
@@ -87,7 +87,7 @@ def _find_certain_hypotheses(case: Case, cause: Cause) -> list[Hypothesis]:
     if cause is not Cause.TARGET_GONE and any(finding.cause is Cause.TARGET_GONE for finding in findings):
         return []
     return [
-        add_onset(case, hypothesis_of(finding))
+        add_onset(case, build_hypothesis(finding))
         for finding in findings
         if finding.cause is cause
         and finding.confidence >= MIN_CERTAIN_CONFIDENCE

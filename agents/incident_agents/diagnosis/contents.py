@@ -23,7 +23,7 @@ diagnosis: docs/diagnosis.md.
 """
 
 
-def contents() -> str:
+def render_analyser_index() -> str:
     """Render the analyser index as Markdown."""
     rows = [_format_row(name, analyser) for name, analyser in analysers.ALL.items()]
     return _HEADER + "".join(sorted(rows))
@@ -37,4 +37,4 @@ def _format_row(name: str, analyser: Analyser) -> str:
 
 
 if __name__ == "__main__":
-    README.write_text(contents(), encoding="utf-8")
+    README.write_text(render_analyser_index(), encoding="utf-8")

@@ -24,7 +24,7 @@ from incident_agents.diagnosis.symptoms.failure_rate import find_failure_origin,
 from incident_agents.diagnosis.symptoms.health import assess_health
 from incident_agents.diagnosis.symptoms.log_highlights import cite_top_errors
 from incident_agents.diagnosis.symptoms.rejected_requests import find_rejected_requests
-from incident_agents.diagnosis.topology.calls import calls, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.verdict import CONFIDENCE, Verdict, decide_fallback_verdict, find_worst_failing
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -64,16 +64,16 @@ def diagnose(evidence: Evidence, incident: Incident | None, now: datetime) -> Di
 
     Pure. Malformed evidence never raises.
     """
-    workup = work_up(evidence, incident, now)
+    workup = run_diagnosis(evidence, incident, now)
     # Cached lookups refer back to the case. The cycle would retain the evidence until a full garbage collection,
     # which an idle process never runs.
     vars(workup.case).clear()
     return workup.diagnosis
 
 
-def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Workup:
+def run_diagnosis(evidence: Evidence, incident: Incident | None, now: datetime) -> Workup:
     """Diagnose the evidence, and also return the verdict and intermediate results."""
-    case = case_of(evidence, incident, now)
+    case = build_case(evidence, incident, now)
     by_analyser = run_analysers(ALL, case)
     ranked = rank_findings(case, by_analyser)
     verdict, unknown = Verdict.CAUSE_FOUND, []
@@ -85,7 +85,7 @@ def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Wor
     top = add_cause_chains(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
     enriched = [add_advice(case, finding) for finding in top]
     hypotheses: list[tuple[Hypothesis, Finding | None]] = [
-        (add_onset(case, hypothesis_of(f), f.depends_on), f) for f in enriched
+        (add_onset(case, build_hypothesis(f), f.depends_on), f) for f in enriched
     ]
     hypotheses += [
         (fallback if verdict is Verdict.HEALTHY else add_onset(case, fallback), None) for fallback in unknown
@@ -109,7 +109,7 @@ def _find_effect_indices(cause: Finding | None, findings: Sequence[Finding | Non
     return frozenset(n for n, f in enumerate(findings) if cause and f and cause.key in f.explained_by)
 
 
-def case_of(evidence: Evidence, incident: Incident | None, now: datetime) -> Case:
+def build_case(evidence: Evidence, incident: Incident | None, now: datetime) -> Case:
     """Build the Case for the analysers, dropping malformed objects."""
     readable = {
         resource: tuple(o for o in objects if is_well_formed(o)) for resource, objects in evidence.objects.items()
@@ -127,7 +127,7 @@ def run_analysers(analysers: Iterable[str], case: Case) -> dict[str, list[Findin
 def rank_findings(case: Case, found: Mapping[str, Sequence[Finding]]) -> list[Finding]:
     """Refute, link and rank the analysers' findings. Return them with their final confidence, best first."""
     findings = link_findings(case, refute_findings(case, [f for group in found.values() for f in group]))
-    call_graph = calls(case) if len(findings) > 1 else {}
+    call_graph = build_call_graph(case) if len(findings) > 1 else {}
     callers = {
         ref: transitive_callers(call_graph, ref)
         for ref in {ref for f in findings for ref in f.about} & call_graph.keys()
@@ -138,7 +138,7 @@ def rank_findings(case: Case, found: Mapping[str, Sequence[Finding]]) -> list[Fi
     return limit_unconfirmed(rank(findings, case.target_refs, related, callers))
 
 
-def hypothesis_of(finding: Finding) -> Hypothesis:
+def build_hypothesis(finding: Finding) -> Hypothesis:
     """Convert a finding to a redacted, size-limited hypothesis."""
     citations = list(dict.fromkeys(finding.evidence))
     return Hypothesis(
@@ -165,7 +165,7 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
         f"; failures begin at {origin[0].ref}, where {origin[1].share:.0%} of log records are errors" if origin else ""
     )
     failing = origin or (find_worst_failing(case) if verdict is Verdict.UNKNOWN else None)
-    evidence = [citing.of_alert(alert) for alert, _ in find_workload_alerts(case)[:3]]
+    evidence = [citing.cite_alert(alert) for alert, _ in find_workload_alerts(case)[:3]]
     evidence += _collect_clues(case) if failing is None or target is not None else []
     refused = find_rejected_requests(case) if verdict is Verdict.UNKNOWN and origin is None else None
     if refused is not None:
@@ -181,7 +181,7 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
         evidence=(*(failing[1].said if failing else ()), *evidence),
         facts={"remedy": best_lead.remedy} if best_lead is not None else {},
     )
-    return hypothesis_of(filter_advice(unknown) if unknown.facts else unknown)
+    return build_hypothesis(filter_advice(unknown) if unknown.facts else unknown)
 
 
 def _is_negative_condition(condition: Object) -> bool:
@@ -202,14 +202,14 @@ def _collect_clues(case: Case) -> list[Citation]:
             for n, condition in enumerate(conditions)
             if (fields.text(condition, "status") == "True") is _is_negative_condition(condition)
         ]
-        citations += [citing.of_object(case.target, f"status.conditions[{n}].status") for n in abnormal[:3]]
+        citations += [citing.cite_object(case.target, f"status.conditions[{n}].status") for n in abnormal[:3]]
     recent = [e for e in case.evidence.of(kinds.EVENT) if e.get("type") == "Warning" and case.is_fresh(e)]
     newest = sorted(recent, key=event_time, reverse=True)
     for event in sorted(newest, key=lambda e: fields.text(e, "involvedObject", "kind") == "Node"):
         involved = fields.mapping(event, "involvedObject")
         ref = "/".join(p for p in (fields.text(involved, k) for k in ("kind", "namespace", "name")) if p)
         if (not case.target_refs or ref in case.target_refs) and not is_unrelated_node(case, ref):
-            citations.append(citing.of_event(event))
+            citations.append(citing.cite_event(event))
         if len(citations) >= 6:
             break
     return citations or cite_top_errors(case)

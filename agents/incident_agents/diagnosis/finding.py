@@ -29,7 +29,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import fields
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.storage import has_claims
 from incident_commander.evidence.structured import truncate_middle
@@ -166,7 +166,9 @@ def build_object_finding(
 ) -> Finding:
     """Build a finding about one object. ``about`` lists other affected objects."""
     refs = _to_references((obj, *about))
-    return Finding(cause, target_of(obj), confidence, summary, tuple(evidence), facts, refs, needs_impact=needs_impact)
+    return Finding(
+        cause, build_target_ref(obj), confidence, summary, tuple(evidence), facts, refs, needs_impact=needs_impact
+    )
 
 
 def _to_references(items: Iterable[Object | Workload | str | None]) -> frozenset[str]:
@@ -216,7 +218,7 @@ def build_workload_finding(
             summary = f"{summary}; {workload.ref} is managed by {reference(owner)}"
     return Finding(
         cause=cause,
-        object=target_of(owner) if owner is not None else workload.target,
+        object=build_target_ref(owner) if owner is not None else workload.target,
         confidence=confidence,
         summary=summary,
         evidence=tuple(evidence),

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
@@ -18,7 +18,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import fields
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _MENTIONED_CONFIDENCE = 72
 """The minimum confidence of a finding whose object another finding's error mentions."""
@@ -106,7 +106,8 @@ def _collect_quotes(finding: Finding) -> _Quotes:
     ]
     missing = _format_missing_config(finding) if finding.cause is Cause.CONFIG_MISSING else ""
     return _Quotes(
-        " ".join((*quoted, missing)), " ".join((*(gist(text, _MAX_QUOTE_LENGTH) for text in quoted), missing))
+        " ".join((*quoted, missing)),
+        " ".join((*(extract_message(text, _MAX_QUOTE_LENGTH) for text in quoted), missing)),
     )
 
 
@@ -119,7 +120,7 @@ def _format_missing_config(finding: Finding) -> str:
 
 def _build_identity(case: Case, finding: Finding) -> _Identity:
     ref = finding.object
-    obj = resources(case).get(str(ref))
+    obj = get_resources(case).get(str(ref))
     if ref is None or obj is None:
         parts = ref.name.lower().split("-") if ref is not None and str(ref) in case.by_ref else []
         return _Identity(
@@ -171,7 +172,7 @@ def _mentions_claim(effect: Finding, other: Finding, quotes: _Quotes) -> bool:
 def _references_forbidden_kind(case: Case, effect: Finding, other: Finding) -> bool:
     """Return True if a custom resource references a kind that its controller has no permission to read."""
     resource = other.facts.get("resource", "") if other.cause is Cause.RBAC_FORBIDDEN else ""
-    obj = resources(case).get(str(effect.object)) if resource else None
+    obj = get_resources(case).get(str(effect.object)) if resource else None
     referred = {f"{fields.text(ref, 'kind').lower()}s" for ref in fields.mapping(obj, "spec").values()}
     return resource.partition(".")[0] in referred
 

@@ -14,7 +14,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.onset import MIN_HEALTHY_RUN, FailureMode, Onset
 from incident_commander.api.statement import MAX_FACTS, Hypothesis
 from incident_commander.evidence import fields, pods, queries
-from incident_commander.evidence.revisions import in_newest, releases
+from incident_commander.evidence.revisions import is_in_newest_revision, merge_restart_revisions
 from incident_commander.ports import Object
 
 LONG_HEALTHY_RUN = timedelta(seconds=queries.SERVED_SECONDS)
@@ -91,9 +91,11 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
 
 def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datetime] | None:
     """Return the kind and time of the onset, or None if nothing separates the failure from the last change."""
-    history, edit = releases(workload.revisions), find_config_edit(workload)
+    history, edit = merge_restart_revisions(workload.revisions), find_config_edit(workload)
     released_at = history[0].since
-    old_pods_serve = any(in_newest(pod, workload.object, workload.revisions) is False for pod in workload.ready)
+    old_pods_serve = any(
+        is_in_newest_revision(pod, workload.object, workload.revisions) is False for pod in workload.ready
+    )
     if released_at is None or (old_pods_serve and workload.only_newest(failing)):
         return None
     changed_at = max(released_at, edit.at) if edit is not None else released_at
@@ -133,7 +135,7 @@ def _exits_at_startup(pod: Object) -> bool:
 
 
 def _get_mode(failing: Sequence[Object], began: datetime) -> FailureMode:
-    if any(pods.restarted_since(pod, began - MIN_HEALTHY_RUN) for pod in failing):
+    if any(pods.count_restarts_since(pod, began - MIN_HEALTHY_RUN) for pod in failing):
         return FailureMode.EXITING
     return FailureMode.UNREADY if failing else FailureMode.ALERT_ONLY
 

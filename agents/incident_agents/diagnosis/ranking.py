@@ -44,7 +44,7 @@ Callers = Mapping[str, frozenset[str]]
 """The direct and transitive callers of each workload, by reference."""
 
 
-def explainers(cause: Cause) -> frozenset[Cause]:
+def list_explaining_causes(cause: Cause) -> frozenset[Cause]:
     """Return the causes whose records list this cause as an effect."""
     return frozenset(other for other, explained in _EXPLAINS.items() if cause in explained)
 

@@ -12,10 +12,10 @@ from incident_agents.diagnosis.symptoms import appearances
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_status_alert, is_status_or_scrape_alert
 from incident_agents.diagnosis.symptoms.explained_alerts import (
     all_explained,
-    explanation,
-    explanations,
+    find_explanation,
     find_unexplained_alerts,
     last_restart,
+    list_explanations,
 )
 from incident_agents.diagnosis.symptoms.failure_rate import Failing, measure_failures
 from incident_agents.diagnosis.symptoms.probe_echoes import find_probe_noise
@@ -26,7 +26,7 @@ from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import Alert
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.health import WorkloadHealth
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 
 class Verdict(enum.StrEnum):
@@ -51,7 +51,7 @@ def decide_fallback_verdict(case: Case, state: WorkloadHealth | None) -> tuple[V
     if not case.evidence.asked(kinds.POD):
         return Verdict.INCONCLUSIVE, "no pods were read, so neither health nor a cause is known"
     if case.called and case.target is None and all_explained(case):
-        return Verdict.HEALTHY, "; ".join(explanations(case))
+        return Verdict.HEALTHY, "; ".join(list_explanations(case))
     if state is None:
         symptom = next(_iter_pasted_symptoms(case), "")
         fallback = f"no workload could be assessed, but {symptom}" if symptom else "no workload could be assessed"
@@ -102,16 +102,16 @@ def _iter_pasted_symptoms(case: Case) -> Iterator[str]:
             if group.count >= _MIN_SLOW_LINES and all(
                 _SLOW_CALL.search(log.lines[n]) for n in group.places[-_MIN_SLOW_LINES:]
             ):
-                yield f"its log shows slow calls: {gist(group.line, 160)}"
+                yield f"its log shows slow calls: {extract_message(group.line, 160)}"
 
 
 def _is_harmless(case: Case, alert: Alert) -> bool:
-    return is_status_or_scrape_alert(alert) or explanation(case, alert) is not None
+    return is_status_or_scrape_alert(alert) or find_explanation(case, alert) is not None
 
 
 def _format_benign_notes(case: Case) -> str:
     """Return a suffix for a Healthy summary that explains harmless alerts, log errors and object states."""
-    notes = explanations(case)
+    notes = list_explanations(case)
     echoes = (
         (w, find_probe_noise(case, log))
         for w in case.workloads
@@ -131,9 +131,9 @@ def _format_benign_notes(case: Case) -> str:
     notes += [*appearances.describe_leftover_pods(case), *appearances.describe_idle_objects(case)]
     if no_data := next((alert for alert in case.told if not is_measured(alert)), None):
         notes.append(f"alert {no_data.name} has no measurement behind it: its query failed or returned no data")
-    for unconfirmed, workload in [pair for pair in find_workload_alerts(case) if explanation(case, pair[0]) is None][
-        :1
-    ]:
+    for unconfirmed, workload in [
+        pair for pair in find_workload_alerts(case) if find_explanation(case, pair[0]) is None
+    ][:1]:
         restart = last_restart(case, workload.living) if is_status_alert(unconfirmed) else ""
         notes.append(
             f"alert {unconfirmed.name} is firing for {workload.short}, which is ready again: {restart}"
@@ -158,7 +158,7 @@ _MIN_ERROR_RATIO, _MIN_ERRORS_PER_HOUR = 0.25, 12
 
 def _format_top_error(failures: Failing) -> str:
     """Return the most frequent error in parentheses, or an empty string."""
-    return f" ({gist(failures.said[0].value, 160)})" if failures.said else ""
+    return f" ({extract_message(failures.said[0].value, 160)})" if failures.said else ""
 
 
 def find_worst_failing(case: Case) -> tuple[Workload, Failing] | None:

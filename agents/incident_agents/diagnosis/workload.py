@@ -14,16 +14,16 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods, queries
-from incident_commander.evidence.evidence import Evidence, reference, target_of
-from incident_commander.evidence.health import WorkloadHealth, workload_health
+from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
+from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
 from incident_commander.evidence.owners import Objects
 from incident_commander.evidence.revisions import (
     Revision,
     has_same_template,
     has_served_traffic,
-    in_newest,
-    releases,
-    revisions,
+    is_in_newest_revision,
+    list_revisions,
+    merge_restart_revisions,
 )
 from incident_commander.ports import Object, Series
 
@@ -84,12 +84,12 @@ class Workload:
     @cached_property
     def target(self) -> TargetRef:
         """A reference to the controller, including its UID."""
-        return target_of(self.object)
+        return build_target_ref(self.object)
 
     @property
     def maker(self) -> Object | None:
         """The custom resource to edit in order to change the workload, or None. It may be the workload itself."""
-        custom = kinds.kind_of(fields.text(self.object, "apiVersion"), self.kind) is None
+        custom = kinds.find_kind(fields.text(self.object, "apiVersion"), self.kind) is None
         return self.made_by or (self.object if custom else None)
 
     @property
@@ -100,12 +100,12 @@ class Workload:
     @cached_property
     def health(self) -> WorkloadHealth:
         """The health according to the controller's status and pods."""
-        return workload_health(self.target, self.own)
+        return assess_workload_health(self.target, self.own)
 
     @cached_property
     def revisions(self) -> tuple[Revision, ...]:
         """The revisions, newest first."""
-        return tuple(revisions(self.object, self.own))
+        return tuple(list_revisions(self.object, self.own))
 
     @cached_property
     def living(self) -> tuple[Object, ...]:
@@ -115,15 +115,15 @@ class Workload:
         theirs.
         """
         keeps_failed = self.kind in ("Job", "CronJob", "Pod") and self.health.healthy is not True
-        active = [p for p in self.pods if not pods.terminating(p) and (pods.phase(p) != "Failed" or keeps_failed)]
+        active = [p for p in self.pods if not pods.is_terminating(p) and (pods.phase(p) != "Failed" or keeps_failed)]
         if self.health.rollout_complete:
-            active = [p for p in active if in_newest(p, self.object, self.revisions) is not False]
+            active = [p for p in active if is_in_newest_revision(p, self.object, self.revisions) is not False]
         return tuple(active)
 
     @cached_property
     def ready(self) -> tuple[Object, ...]:
         """The active pods that are ready."""
-        return tuple(p for p in self.living if pods.ready(p))
+        return tuple(p for p in self.living if pods.is_ready(p))
 
     @property
     def surges(self) -> bool:
@@ -155,7 +155,7 @@ class Workload:
     @cached_property
     def recent_release(self) -> bool:
         """Whether there was a recent rollout other than a plain restart."""
-        return self._has_recent_change(releases(self.revisions))
+        return self._has_recent_change(merge_restart_revisions(self.revisions))
 
     def _has_recent_change(self, history: Sequence[Revision]) -> bool:
         since = history[0].since if len(history) > 1 else None
@@ -167,7 +167,7 @@ class Workload:
 
     def only_newest(self, sick: list[Object]) -> bool:
         """Return True if the given pods all belong to the newest revision, and there is at least one."""
-        return bool(sick) and all(in_newest(p, self.object, self.revisions) is True for p in sick)
+        return bool(sick) and all(is_in_newest_revision(p, self.object, self.revisions) is True for p in sick)
 
     @cached_property
     def earlier(self) -> tuple[Revision, ...]:
@@ -195,9 +195,11 @@ class Workload:
         if not self.earlier:
             return frozenset()
         new, old = self.revisions[0].template, self.earlier[0].template
-        names = [fields.text(c, "name") for c in containers_of(new)]
+        names = [fields.text(c, "name") for c in list_containers(new)]
         return frozenset(
-            part for n in names for part in changes(_find_container(old, n), _find_container(new, n), old, new)
+            part
+            for n in names
+            for part in list_changed_parts(_find_container(old, n), _find_container(new, n), old, new)
         )
 
     def _get_revision_health(self, revision: Revision) -> str:
@@ -228,7 +230,7 @@ class Workload:
 
     def lacks(self, name: str) -> bool:
         """Return True if the pod template lacks the container, which means that a webhook injected it."""
-        return bool(containers_of(fields.mapping(self.object, "spec", "template"))) and not self.template_of(name)
+        return bool(list_containers(fields.mapping(self.object, "spec", "template"))) and not self.template_of(name)
 
     def template_of(self, name: str) -> dict[str, Any]:
         """Return the container's spec in the pod template, or an empty dict."""
@@ -239,7 +241,7 @@ class Workload:
         if len(self.revisions) < 2:
             return []
         new, old = self.revisions[0].template, self.revisions[1].template
-        return changes(_find_container(old, name), _find_container(new, name), old, new)
+        return list_changed_parts(_find_container(old, name), _find_container(new, name), old, new)
 
     def changed_variables(self, name: str) -> list[str]:
         """Return the environment variables that the newest revision added, removed or changed in the container."""
@@ -310,7 +312,9 @@ _POD_PARTS = {
 }
 
 
-def changes(old: dict[str, Any], new: dict[str, Any], old_pod: dict[str, Any], new_pod: dict[str, Any]) -> list[str]:
+def list_changed_parts(
+    old: dict[str, Any], new: dict[str, Any], old_pod: dict[str, Any], new_pod: dict[str, Any]
+) -> list[str]:
     """Return the names of the parts that differ between two versions of a container and its pod template."""
     if not old or not new:
         return ["other"] if old or new else []
@@ -327,7 +331,7 @@ def changes(old: dict[str, Any], new: dict[str, Any], old_pod: dict[str, Any], n
 
 
 def describe_parts(parts: Iterable[str], other: str = "container settings") -> str:
-    """Join the part names from ``changes`` for a message, with ``other`` as the label for unclassified fields."""
+    """Join the part names from ``list_changed_parts`` for a message, with ``other`` as the label for unclassified fields."""
     return ", ".join(dict.fromkeys(other if part == "other" else part for part in parts))
 
 
@@ -335,13 +339,13 @@ def _get_volumes(template: dict[str, Any]) -> Any:
     return fields.value(template, "spec", "volumes")
 
 
-def containers_of(template: dict[str, Any]) -> list[dict[str, Any]]:
+def list_containers(template: dict[str, Any]) -> list[dict[str, Any]]:
     """Return the template's containers, including init containers."""
     return pods.all_containers(fields.mapping(template, "spec"))
 
 
 def _find_container(template: dict[str, Any], name: str) -> dict[str, Any]:
-    return next((c for c in containers_of(template) if c.get("name") == name), {})
+    return next((c for c in list_containers(template) if c.get("name") == name), {})
 
 
 def _diff_env_paths(new: dict[str, Any], old: dict[str, Any]) -> list[tuple[str, str]]:

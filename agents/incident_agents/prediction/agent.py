@@ -9,8 +9,8 @@ import structlog
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
-from incident_agents.prediction.capacity import Demand, compute_free_capacity, demand, fits, template_of
-from incident_agents.prediction.forecast import forecast
+from incident_agents.prediction.capacity import Demand, can_schedule, compute_free_capacity, get_demand, get_template
+from incident_agents.prediction.forecast import build_forecast
 from incident_agents.prediction.vote import CapacityCheck, vote
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
@@ -20,7 +20,7 @@ from incident_commander.api.statement import Forecast
 from incident_commander.errors import ClusterError
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.health import workload_health
+from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.scope import Scope, build_polling_scope
 from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Cluster, Object
@@ -47,14 +47,14 @@ class PredictionAgent:
             return None  # The coordinator records the forecast for that series.
         if case.own is not None and isinstance(case.own.body, Forecast):
             return None
-        return forecast(await self._gather_evidence(case.incident), case.diagnosis())
+        return build_forecast(await self._gather_evidence(case.incident), case.diagnosis())
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote from current usage, health and cluster capacity."""
         evidence, capacity = await asyncio.gather(self._gather_evidence(case.incident), self._check_capacity(plan))
         target = case.incident.spec.target_ref
         since = case.now - _RECENT_CRASH_WINDOW
-        health = workload_health(target, evidence.objects, since=since) if target is not None else None
+        health = assess_workload_health(target, evidence.objects, since=since) if target is not None else None
         return vote(plan, evidence, health, case.diagnosis(), capacity)
 
     async def _gather_evidence(self, incident: Incident) -> Evidence:
@@ -81,7 +81,7 @@ class PredictionAgent:
         except ClusterError as error:
             _log.warning("Cannot determine cluster capacity", plan=plan.digest, error=str(error))
             return CapacityCheck(largest if largest.pods else Demand(1, {}), None, nodes_after)
-        return CapacityCheck(largest, fits(largest, compute_free_capacity(nodes, pods, template)), nodes_after)
+        return CapacityCheck(largest, can_schedule(largest, compute_free_capacity(nodes, pods, template)), nodes_after)
 
     async def _read_demand(self, step: Step) -> tuple[Demand, Object]:
         """Return the extra capacity that the step needs, and a representative pod or template."""
@@ -89,12 +89,12 @@ class PredictionAgent:
         target, pods = situation.target, list(situation.related.get(kinds.POD.resource, ()))
         if step.target.kind == "HorizontalPodAutoscaler":
             pods = await self._list_scaled_pods(target)
-        return demand(step, target, pods), (pods[0] if pods else template_of(target))
+        return get_demand(step, target, pods), (pods[0] if pods else get_template(target))
 
     async def _list_scaled_pods(self, hpa: Object) -> list[Object]:
         """List the pods of the HPA's scale target by that workload's selector."""
         ref = fields.mapping(hpa, "spec", "scaleTargetRef")
-        kind = kinds.kind_of(fields.text(ref, "apiVersion"), fields.text(ref, "kind"))
+        kind = kinds.find_kind(fields.text(ref, "apiVersion"), fields.text(ref, "kind"))
         if kind is None:
             return []
         workload = await self._cluster.get(kind, fields.namespace(hpa), fields.text(ref, "name"))

@@ -30,7 +30,7 @@ class Demand:
     node: str = ""
 
 
-def demand(step: Step, target: Object, related_pods: Sequence[Object] = ()) -> Demand:
+def get_demand(step: Step, target: Object, related_pods: Sequence[Object] = ()) -> Demand:
     """Return the extra capacity that a step needs.
 
     Scaling up needs capacity for every new pod. Larger pods need one surge pod during the rollout. A higher HPA maximum
@@ -39,15 +39,15 @@ def demand(step: Step, target: Object, related_pods: Sequence[Object] = ()) -> D
     before = fields.integer(target, "spec", "replicas")
     after = _find_written_value(step, "/spec/replicas")
     if isinstance(after, int) and before is not None and after > before:
-        return Demand(after - before, requests(fields.mapping(target, "spec", "template")))
+        return Demand(after - before, get_requests(fields.mapping(target, "spec", "template")))
     highest = _find_written_value(step, "/spec/maxReplicas")
     current_highest = fields.integer(target, "spec", "maxReplicas")
     if isinstance(highest, int) and current_highest is not None and highest > current_highest:
-        return Demand(1, requests(related_pods[0]) if related_pods else {})
+        return Demand(1, get_requests(related_pods[0]) if related_pods else {})
     return _compute_resize_demand(step, target) or Demand(0, {})
 
 
-def requests(template: Object) -> Amounts:
+def get_requests(template: Object) -> Amounts:
     """Return a pod's effective requests: the greater of container sum and largest init container, plus overhead."""
     return {name: _compute_request(template, name) for name in _RESOURCE_NAMES}
 
@@ -66,7 +66,7 @@ def _compute_request(template: Object, name: str) -> Decimal:
     return max(total, largest_init) + (fields.quantity(template, "spec", "overhead", name) or Decimal(0))
 
 
-def template_of(target: Object) -> Object:
+def get_template(target: Object) -> Object:
     """Return a workload's pod template, or the object itself if it is a pod."""
     return fields.mapping(target, "spec", "template") or target
 
@@ -89,15 +89,15 @@ def compute_free_capacity(
             }
     for pod in all_pods:
         capacity = free_by_node.get(fields.text(pod, "spec", "nodeName"))
-        if capacity is None or pods.finished(pod):
+        if capacity is None or pods.is_finished(pod):
             continue
-        for name, amount in requests(pod).items():
+        for name, amount in get_requests(pod).items():
             capacity[name] -= amount
         capacity["pods"] -= 1
     return free_by_node
 
 
-def fits(wanted: Demand, left: Mapping[str, Mapping[str, Decimal]]) -> bool:
+def can_schedule(wanted: Demand, left: Mapping[str, Mapping[str, Decimal]]) -> bool:
     """Return True if all pods fit, trying the node with the most free memory first.
 
     The estimate is optimistic: it ignores selectors and affinity.
@@ -123,7 +123,7 @@ def _compute_resize_demand(step: Step, target: Object) -> Demand | None:
     applied = _apply_step(step, target) if changed else None
     if applied is None:
         return None
-    before, after = requests(template_of(target)), requests(applied)
+    before, after = get_requests(get_template(target)), get_requests(applied)
     if not any(after[name] > before[name] for name in _RESOURCE_NAMES):
         return None
     if step.subresource == "resize":

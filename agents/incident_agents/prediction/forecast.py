@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from incident_agents.prediction.trend import MIN_POINTS, Trend, trend
+from incident_agents.prediction.trend import MIN_POINTS, Trend, fit_trend
 from incident_agents.prediction.usage import UsageSeries, list_usage_series
-from incident_agents.wording import duration
+from incident_agents.wording import format_duration
 from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import humanize_bytes
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis, Forecast
@@ -42,9 +42,9 @@ class Outlook:
         return self.trend is not None and not self.trend.sign_is_certain and self.soonest is not None
 
 
-def outlook(driving: UsageSeries, limit: float | None = None) -> Outlook:
+def project_usage(driving: UsageSeries, limit: float | None = None) -> Outlook:
     """Project when the series reaches ``limit``, which defaults to its current limit."""
-    fit = trend(driving.points)
+    fit = fit_trend(driving.points)
     if fit is None:
         return Outlook(driving, None)
     headroom = (driving.limit if limit is None else limit) - fit.level
@@ -63,7 +63,7 @@ def choose(evidence: Evidence, diagnosis: Diagnosis | None) -> Outlook | None:
     Return None if no series is near a limit or approaching one.
     """
     causes = {h.cause for h in diagnosis.hypotheses[:1]} if diagnosis is not None else set()
-    outlooks = [outlook(d) for d in list_usage_series(evidence)]
+    outlooks = [project_usage(d) for d in list_usage_series(evidence)]
     if causes & (_MEMORY_CAUSES | _VOLUME_CAUSES):
         kind = "Pod/" if causes & _MEMORY_CAUSES else "PersistentVolumeClaim/"
         outlooks = [o for o in outlooks if o.driving.ref.startswith(kind)] or outlooks
@@ -74,7 +74,7 @@ def choose(evidence: Evidence, diagnosis: Diagnosis | None) -> Outlook | None:
     return min(outlooks, key=_rank_urgency) if outlooks else None
 
 
-def forecast(evidence: Evidence, diagnosis: Diagnosis | None) -> Forecast | None:
+def build_forecast(evidence: Evidence, diagnosis: Diagnosis | None) -> Forecast | None:
     """Return the Forecast, or None if no series is relevant to the Incident."""
     projection = choose(evidence, diagnosis)
     if projection is None:
@@ -148,9 +148,9 @@ def _describe_exhaustion(projection: Outlook) -> str:
         return "the limit is not reached within a day"
     if projection.expected == 0:
         return "the limit is reached"
-    soonest = duration(projection.soonest) if projection.soonest is not None else "?"
-    latest = duration(projection.latest) if projection.latest is not None else "more than a day"
-    return f"the limit is reached in {duration(projection.expected)} ({soonest} to {latest})"
+    soonest = format_duration(projection.soonest) if projection.soonest is not None else "?"
+    latest = format_duration(projection.latest) if projection.latest is not None else "more than a day"
+    return f"the limit is reached in {format_duration(projection.expected)} ({soonest} to {latest})"
 
 
 def _format_hourly_rate(slope: float) -> str:

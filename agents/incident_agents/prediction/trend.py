@@ -41,10 +41,10 @@ class Trend:
         return self.low > 0 or self.high < 0
 
 
-def trend(points: Sequence[Point]) -> Trend | None:
+def fit_trend(points: Sequence[Point]) -> Trend | None:
     """Fit a trend to time-ordered points. Return None if fewer than ``MIN_POINTS`` are usable."""
     finite = [(at, value) for at, value in points if math.isfinite(value)]
-    segments = [segment for segment in split(thin(finite)) if len(segment) >= 3]
+    segments = [segment for segment in split(downsample(finite)) if len(segment) >= 3]
     count = sum(len(segment) for segment in segments)
     if count < MIN_POINTS:
         return None
@@ -80,7 +80,7 @@ def split(points: Sequence[Point]) -> list[list[Point]]:
     return segments
 
 
-def thin(points: Sequence[Point]) -> Sequence[Point]:
+def downsample(points: Sequence[Point]) -> Sequence[Point]:
     """Downsample evenly to at most ``MAX_POINTS``, keeping the last point."""
     step = math.ceil(len(points) / MAX_POINTS) if points else 1
     return points[(len(points) - 1) % step :: step] if step > 1 else points

@@ -10,7 +10,7 @@ from incident_agents.prediction.trend import Point
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.owners import claims_of, find, pods_of
+from incident_commander.evidence.owners import find, list_claims, list_pods
 from incident_commander.ports import Object, Series
 
 _STALENESS_PERIOD = timedelta(minutes=5)
@@ -73,7 +73,7 @@ def _iter_volume_series(evidence: Evidence) -> Iterator[UsageSeries]:
     used, capacity = evidence.metrics.get("volume_used"), evidence.metrics.get("volume_capacity")
     if used is None or capacity is None:
         return
-    claims = {claim for pod in _find_target_pods(evidence) for claim in claims_of(pod)}
+    claims = {claim for pod in _find_target_pods(evidence) for claim in list_claims(pod)}
     target = evidence.target
     if target is not None and target.kind == "PersistentVolumeClaim":
         claims.add(target.name)
@@ -102,8 +102,8 @@ def _merge_series(
 
 def _find_target_pods(evidence: Evidence) -> list[Object]:
     target = evidence.target
-    kind = kinds.kind_of(target.api_version, target.kind) if target is not None else None
+    kind = kinds.find_kind(target.api_version, target.kind) if target is not None else None
     if target is None or kind is None:
         return []
     obj = find(evidence.objects, kind, target.namespace, target.name)
-    return pods_of(obj, evidence.objects) if obj is not None else []
+    return list_pods(obj, evidence.objects) if obj is not None else []

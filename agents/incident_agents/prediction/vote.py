@@ -7,9 +7,9 @@ from decimal import Decimal
 
 from incident_agents.agent import Ballot
 from incident_agents.prediction.capacity import Demand
-from incident_agents.prediction.forecast import Outlook, choose, outlook
+from incident_agents.prediction.forecast import Outlook, choose, project_usage
 from incident_agents.prediction.usage import list_usage_series
-from incident_agents.wording import duration
+from incident_agents.wording import format_duration
 from incident_commander.actions.fields import decode
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Op, Plan, Risk, Step
@@ -57,7 +57,7 @@ def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealt
     if health is not None and health.healthy is False:
         harm.append(f"{health.target} is not healthy")
     if projection is not None and projection.expected is not None and projection.trend is not None:
-        when = "has reached" if projection.expected == 0 else f"is {duration(projection.expected)} from"
+        when = "has reached" if projection.expected == 0 else f"is {format_duration(projection.expected)} from"
         harm.append(f"{projection.driving.name} {when} its limit of {humanize_bytes(projection.driving.limit)}")
     if harm:
         return Ballot(Decision.APPROVE, VoteReason.WAITING_IS_WORSE, "; ".join(harm))
@@ -92,10 +92,10 @@ def _check_memory_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
             if peak >= limit:
                 message = f"{driving.name} was at {humanize_bytes(peak)}, the new limit is {humanize_bytes(limit)}"
                 return Ballot(Decision.REJECT, VoteReason.LIMIT_STILL_TOO_LOW, message)
-            after = outlook(driving, limit)
+            after = project_usage(driving, limit)
             lasts = after.latest if after.trend is not None and after.trend.low > 0 else None
             if lasts is not None and lasts < MIN_GAIN_SECONDS and plan.cause is not Cause.MEMORY_LIMIT_TOO_LOW:
-                message = f"at its present growth {driving.name} fills {humanize_bytes(limit)} within {duration(lasts)}"
+                message = f"at its present growth {driving.name} fills {humanize_bytes(limit)} within {format_duration(lasts)}"
                 return Ballot(Decision.REJECT, VoteReason.GAIN_TOO_SHORT, message)
     return None
 

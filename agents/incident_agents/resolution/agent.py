@@ -12,7 +12,13 @@ from incident_agents.evidence_source import EvidenceSource
 from incident_agents.judge import Judge
 from incident_agents.log_evidence import add_reported_facts, require_log_approval
 from incident_agents.preflight import RulebookReader
-from incident_agents.resolution.propose import has_same_hold, is_confident, merge_runbooks, proposal, select_hypotheses
+from incident_agents.resolution.propose import (
+    build_proposal,
+    has_same_hold,
+    is_confident,
+    merge_runbooks,
+    select_hypotheses,
+)
 from incident_agents.resolution.vote import vote
 from incident_commander.actions.edits import is_journal_behind
 from incident_commander.api.causes.facts import KNOWN
@@ -24,9 +30,9 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import MIN_CONFIDENCE, Hypothesis, Proposal
 from incident_commander.errors import Unavailable
 from incident_commander.planning.fact_names import unknown_facts
-from incident_commander.planning.policy import bounds_of
+from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.promql import find_invalid_queries
-from incident_commander.planning.runbooks import runbooks_of
+from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 from incident_commander.planning.step_parameters import wrong_parameters
 from incident_commander.planning.tried import tried_runbooks
@@ -82,7 +88,7 @@ class ResolutionAgent:
             return None  # too uncertain to escalate; a more confident diagnosis may follow
         if candidates.plans and await self._judge.needs_logs(case, candidates.plans[0]):
             candidates = replace(candidates, plans=(require_log_approval(candidates.plans[0]), *candidates.plans[1:]))
-        new_proposal = proposal(
+        new_proposal = build_proposal(
             incident, candidates, rulebook.passing(candidates.plans[0]) if candidates.plans else None
         )
         return None if has_same_hold(new_proposal, case.proposal()) else new_proposal
@@ -90,10 +96,10 @@ class ResolutionAgent:
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote after recomputing the plan from the current objects and policy."""
         rulebook = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
-        return vote(plan, case.proposal(), rulebook.situations, bounds_of(rulebook.policy), rulebook.certain(plan))
+        return vote(plan, case.proposal(), rulebook.situations, get_bounds(rulebook.policy), rulebook.certain(plan))
 
     async def _load_runbooks(self) -> list[Runbook]:
-        installed, problems = runbooks_of(await self._cluster.list(RUNBOOK))
+        installed, problems = parse_runbooks(await self._cluster.list(RUNBOOK))
         for problem in problems:
             _log.warning("Skipping a Runbook that cannot be parsed", problem=problem)
         errors = {problem for runbook in installed for problem in _lint_runbook(runbook)}

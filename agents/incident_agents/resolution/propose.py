@@ -38,7 +38,7 @@ def merge_runbooks(installed: list[Runbook], packaged: list[Runbook]) -> list[Ru
     return [*installed, *(r for r in packaged if r.metadata.name not in names)]
 
 
-def proposal(incident: Incident, found: Candidates, held: GuardVerdict | None = None) -> Proposal:
+def build_proposal(incident: Incident, found: Candidates, held: GuardVerdict | None = None) -> Proposal:
     """Build a proposal from the best plan, plus the next if it only escalates, within the size limit.
 
     Other plans would be stale after the first has run. ``held`` is a temporary denial of the first plan.

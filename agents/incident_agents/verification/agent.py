@@ -9,7 +9,7 @@ from incident_agents.agent import Ballot, Case
 from incident_agents.preflight import RulebookReader
 from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, vote
 from incident_commander.actions.send import fetch_object, send
-from incident_commander.actions.write import address, build_apply_request
+from incident_commander.actions.write import build_apply_request, get_address
 from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import agent_field_manager
@@ -28,7 +28,7 @@ from incident_commander.errors import (
     Refusal,
 )
 from incident_commander.evidence import queries
-from incident_commander.evidence.health import workload_health
+from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.owners import Objects
 from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.ports import Cluster, Metrics, Object
@@ -88,7 +88,7 @@ class VerificationAgent:
         )
 
     async def _send_dry_run(self, step: Step) -> None:
-        current = await fetch_object(self._cluster, address(step.target))
+        current = await fetch_object(self._cluster, get_address(step.target))
         if current is None:
             raise NotFound(f"{step.target} does not exist")
         await send(self._cluster, build_apply_request(step, current), dry_run=True, field_manager=_FIELD_MANAGER)
@@ -153,6 +153,6 @@ async def _skip_probe() -> None:
 
 def _explain_unknown_health(target: TargetRef, objects: Objects) -> str:
     """Return why health cannot be used for verification, or an empty string. A starting workload is acceptable."""
-    health = workload_health(target, objects)
+    health = assess_workload_health(target, objects)
     unknown = health.reason in ("KindNotJudged", "NotObserved", "PodsNotObserved")
     return f"{health.reason}: {health.message}" if unknown else ""

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from incident_agents.agent import Ballot
-from incident_agents.wording import duration
+from incident_agents.wording import format_duration
 from incident_commander.api.plan import Plan, Risk, Verb
 from incident_commander.api.reasons import VoteReason
 from incident_commander.api.statement import Decision, Measurement
@@ -64,7 +64,7 @@ def vote(
 
     Changed and denied steps take precedence, then plans that cannot be undone or verified, then unknown results.
     """
-    measurability = measurement(plan, instruments)
+    measurability = describe_measurement(plan, instruments)
     refusals = {DryRunOutcome.CHANGED: VoteReason.TARGET_CHANGED, DryRunOutcome.REFUSED: VoteReason.DRY_RUN_REFUSED}
     for outcome, reason in refusals.items():
         if failed := [t for t in tries if t.tried is outcome]:
@@ -87,7 +87,7 @@ def vote(
     return Ballot(Decision.APPROVE, VoteReason.DRY_RUN_PASSED, message)
 
 
-def measurement(plan: Plan, instruments: CheckAvailability) -> Measurement:
+def describe_measurement(plan: Plan, instruments: CheckAvailability) -> Measurement:
     """Describe how the plan will be verified and whether that is possible now.
 
     Every check must work, because one unavailable check makes the verdict Inconclusive at best.
@@ -103,7 +103,7 @@ def measurement(plan: Plan, instruments: CheckAvailability) -> Measurement:
         f"{len(checks.promql)} PromQL checks": instruments.queries is not None,
     }
     names = ", ".join(name for name, used in used_checks.items() if used)
-    window, settle = duration(checks.window_seconds), duration(checks.settle_seconds)
+    window, settle = format_duration(checks.window_seconds), format_duration(checks.settle_seconds)
     return Measurement(measurable=True, message=f"measured for {window} (the first {settle} to settle) by {names}")
 
 

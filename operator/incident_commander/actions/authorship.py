@@ -68,7 +68,7 @@ _ManagerTrees = Sequence[tuple[FieldManager, Mapping[str, Any]]]
 """The managers at one path, each with its ``fieldsV1`` subtree."""
 
 
-def authorship(step: Step | StepRecord, found: Object) -> Authorship:
+def get_authorship(step: Step | StepRecord, found: Object) -> Authorship:
     """Return the managers of the step's fields in the live object ``found``."""
     before = {field.path: decode(field.value) for field in step.pre_image}
     written = {operation.path for operation in step.operations}
@@ -83,7 +83,7 @@ def authorship(step: Step | StepRecord, found: Object) -> Authorship:
     )
 
 
-def changed_back_by(record: StepRecord, found: Object) -> FieldManager | None:
+def find_reverting_manager(record: StepRecord, found: Object) -> FieldManager | None:
     """Return the last manager to overwrite the step's values, ignoring the executor and kube-controller-manager."""
     written = {op.path: decode(op.value) for op in record.operations}
     return _find_last_external(
@@ -106,7 +106,7 @@ def _find_last_external(holders: Iterable[FieldManager]) -> FieldManager | None:
     return max(others, key=lambda holder: holder.time, default=None)
 
 
-def editors(obj: Object) -> list[FieldManager]:
+def list_editors(obj: Object) -> list[FieldManager]:
     """Return the managers of non-status fields, newest first, excluding the executor."""
     managers = [holder for holder, tree in _parse_entries(obj) if not holder.ours and set(tree) - {"f:status"}]
     return sorted(managers, key=lambda holder: holder.time, reverse=True)

@@ -23,11 +23,11 @@ class CordonNode(Action):
     def step(self, request: StepRequest) -> Step:
         """Build the cordon step. The minimum is a percentage of all nodes in the cluster."""
         node = check(request)
-        values, remaining = cordon(request.situation, request.bounds)
+        values, remaining = plan_cordon(request.situation, request.bounds)
         return build_patch_step(request, values=values, risk=Risk.LOW, summary=f"cordon {reference(node)}: {remaining}")
 
 
-def cordon(situation: Situation, bounds: Bounds) -> tuple[dict[str, object], str]:
+def plan_cordon(situation: Situation, bounds: Bounds) -> tuple[dict[str, object], str]:
     """Return the field values of a cordon and a description of the remaining nodes.
 
     Raises ``Refusal`` (``NothingToChange`` or ``TooFewNodes``).

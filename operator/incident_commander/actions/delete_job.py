@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.fields import encode
-from incident_commander.actions.objects import WHOLE, add_marker, build_manifest, make, mark_of, remove
+from incident_commander.actions.objects import WHOLE, add_marker, build_manifest, compute_step_marker, make, remove
 from incident_commander.actions.steps import build_step, check
 from incident_commander.api.plan import ActionName, FieldValue, Risk, Step, Undo, Verb
 from incident_commander.errors import Refusal
@@ -39,7 +39,7 @@ class DeleteJob(Action):
         """Build the delete step. Refuse a Job that is complete, suspended or has a ready pod."""
         job = check(request)
         state = _require_failed_or_stuck(job, request.issued_at)
-        replacement = _build_suspended_copy(job, mark_of(request))
+        replacement = _build_suspended_copy(job, compute_step_marker(request))
         return build_step(
             request,
             Verb.DELETE,

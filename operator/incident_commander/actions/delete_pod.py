@@ -25,6 +25,6 @@ class DeletePod(Action):
         owner = require_replaceable(request)
         pod = request.situation.target
         siblings = require_related(request.situation, kinds.POD)
-        others = [p for p in siblings if fields.name(p) != fields.name(pod) and pods.ready(p)]
+        others = [p for p in siblings if fields.name(p) != fields.name(pod) and pods.is_ready(p)]
         summary = f"delete {reference(pod)}; {owner.kind} {owner.name} replaces it"
         return build_pod_removal(request, Verb.DELETE, owner, f"{summary} ({len(others)} other pods are ready)")

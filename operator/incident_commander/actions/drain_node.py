@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_commander.actions.action import Action, Situation, StepRequest
-from incident_commander.actions.cordon_node import cordon
+from incident_commander.actions.cordon_node import plan_cordon
 from incident_commander.actions.pods import is_static_pod
 from incident_commander.actions.steps import build_patch_step, check, require_related
 from incident_commander.api import kinds
@@ -13,7 +13,7 @@ from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object
 
 MAX_PODS = 24
@@ -35,7 +35,7 @@ class DrainNode(Action):
     def step(self, request: StepRequest) -> Step:
         """Build the cordon step, with the same checks as CordonNode. It does not depend on the node's pods."""
         node = check(request)
-        values, remaining = cordon(request.situation, request.bounds)
+        values, remaining = plan_cordon(request.situation, request.bounds)
         return build_patch_step(
             request,
             values=values,
@@ -52,8 +52,8 @@ def pods_to_evict(situation: Situation) -> Sequence[Object]:
     node = situation.target
     evictable = []
     for pod in require_related(situation, kinds.POD):
-        owner = controller(pod)
-        if is_static_pod(pod, owner) or pods.finished(pod) or pods.terminating(pod):
+        owner = find_controller(pod)
+        if is_static_pod(pod, owner) or pods.is_finished(pod) or pods.is_terminating(pod):
             continue
         if owner is None:
             raise Refusal(

@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.actions.action import Situation
-from incident_commander.actions.authorship import FieldManager, editors, last_writer
+from incident_commander.actions.authorship import FieldManager, last_writer, list_editors
 from incident_commander.actions.fields import ABSENT, read, same
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import last_alteration
-from incident_commander.evidence.content import content
+from incident_commander.evidence.content import get_content
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.trim import read_last_applied
 from incident_commander.ports import Object, Version
@@ -39,7 +39,7 @@ def is_journal_behind(situation: Situation, now: datetime) -> bool:
     edit = last_alteration(situation.target)
     if situation.versions is None or edit is None or abs(now - edit.at) >= MAX_JOURNAL_DELAY:
         return False
-    return not any(version.content == content(version.kind, situation.target) for version in situation.versions[:1])
+    return not any(version.content == get_content(version.kind, situation.target) for version in situation.versions[:1])
 
 
 def find_values_before_edit(situation: Situation, settings: Settings) -> dict[str, object]:
@@ -108,7 +108,7 @@ def find_previous_version(situation: Situation, part: Callable[[Object], object]
             f"{prefix} it is too large or contains secrets, so the change journals do not store it in full",
         )
     parts = [part(version.content or {}) for version in versions]
-    if latest.content != content(latest.kind, target) or not _was_stable(versions, parts) or parts[0] in parts[2:]:
+    if latest.content != get_content(latest.kind, target) or not _was_stable(versions, parts) or parts[0] in parts[2:]:
         raise Refusal("ChangedByOthers", f"{reference(target)} was changed more than once; revert it manually")
     return before.content
 
@@ -118,7 +118,7 @@ def last_edit(target: Object, changed: Iterable[str], now: datetime) -> tuple[Fi
 
     Raises ``Refusal`` (``ChangedByOthers`` or ``ChangedLongAgo``).
     """
-    newest = next(iter(editors(target)), None)
+    newest = next(iter(list_editors(target)), None)
     _, writer = last_writer(target, [path for path in changed if read(target, path) is not ABSENT])
     if newest is None or (writer is not None and writer != newest):
         raise Refusal("ChangedByOthers", f"{reference(target)} was changed again after the edit; revert it manually")

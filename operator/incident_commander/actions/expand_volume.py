@@ -6,7 +6,7 @@ from decimal import ROUND_CEILING, Decimal
 
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import build_patch_step, check, require_related, whole_number
+from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step, Undo
 from incident_commander.api.quantity import format_memory, parse_quantity
@@ -32,7 +32,7 @@ class ExpandVolume(Action):
     def step(self, request: StepRequest) -> Step:
         """Build the expansion step. Refuse a claim that is unbound, still resizing or not expandable."""
         claim = check(request)
-        percent = whole_number(request, "percent")
+        percent = parse_whole_number(request, "percent")
         if not 1 <= percent <= 100:
             raise Refusal("BadParameter", f"ExpandVolume: percent is {percent}; it must be 1 to 100")
         _require_expandable(claim, request.situation)

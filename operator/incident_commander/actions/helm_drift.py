@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from incident_commander.actions.authorship import editors, last_writer
-from incident_commander.actions.ownership import OwnershipKind, ownership_of
+from incident_commander.actions.authorship import last_writer, list_editors
+from incident_commander.actions.ownership import OwnershipKind, get_ownership
 from incident_commander.actions.write import RESTORING_ACTIONS
 from incident_commander.api.incident import Incident, StepOutcome
 from incident_commander.api.plan import ActionName, Step, Verb
@@ -15,13 +15,13 @@ def find_outdated_release(step: Step, target: Object) -> str | None:
 
     A restart overrides no value. Neither does reverting a kubectl edit, which was never part of the release.
     """
-    owner = ownership_of(target)
+    owner = get_ownership(target)
     if owner.kind is not OwnershipKind.HELM or step.verb is not Verb.PATCH or step.action is ActionName.RESTART_ROLLOUT:
         return None
     if step.action in RESTORING_ACTIONS:
         writers = [last_writer(target, [operation.path])[1] for operation in step.operations]
         # A removed field has no manager, so fall back to the object's last editor.
-        authors = [w for w in writers if w is not None] or [e for e in editors(target) if not e.of_controllers][:1]
+        authors = [w for w in writers if w is not None] or [e for e in list_editors(target) if not e.of_controllers][:1]
         if authors and all(author.manager.startswith("kubectl") for author in authors):
             return None
     return owner.name[:253]

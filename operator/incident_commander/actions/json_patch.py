@@ -134,7 +134,7 @@ def _format_field(current: Object, path: str) -> str:
 
 
 def _format_value(path: str, value: object) -> str:
-    return "absent" if value is ABSENT else str(mask_field(path.split("/")[1:], withheld.display(value)))[:120]
+    return "absent" if value is ABSENT else str(mask_field(path.split("/")[1:], withheld.mask_references(value)))[:120]
 
 
 def _find_first_difference(path: str, actual: object, expected: object) -> tuple[str, object, object]:

@@ -11,10 +11,10 @@ from incident_commander.actions.action import Action, Parameters, Situation, Ste
 from incident_commander.actions.objects import (
     MANAGED_BY,
     add_marker,
+    build_create_step,
+    build_marked_name,
     build_owner_references,
-    creation,
-    mark_of,
-    name_of,
+    compute_step_marker,
 )
 from incident_commander.actions.steps import check, require_parameter, require_related
 from incident_commander.api import kinds
@@ -61,9 +61,9 @@ class LimitTraffic(Action):
             raise Refusal("ClientIsTarget", f"{label}={value} selects the pods of {reference(target)} itself")
         _require_no_other_policy(target, pod_labels, request.situation)
         _require_internal_only(target, pod_labels, request.situation)
-        mark = mark_of(request)
+        mark = compute_step_marker(request)
         policy = add_marker(_build_network_policy(target, namespace, label, value, mark), mark)
-        return creation(
+        return build_create_step(
             request,
             policy,
             f"block the pods {label}={value} of namespace {namespace} from reaching {reference(target)} until "
@@ -115,7 +115,7 @@ def _build_network_policy(target: Object, namespace: str, label: str, value: str
     }
     return kinds.NETWORK_POLICY.body(
         metadata={
-            "name": name_of(f"limit-{meta['name']}", mark),
+            "name": build_marked_name(f"limit-{meta['name']}", mark),
             "namespace": meta["namespace"],
             "labels": dict(MANAGED_BY),
             "ownerReferences": build_owner_references(target),

@@ -33,14 +33,14 @@ _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 _MAX_NAME_LENGTH = 63
 
 
-def mark_of(request: StepRequest) -> str:
+def compute_step_marker(request: StepRequest) -> str:
     """Return a deterministic marker that identifies this step of this plan."""
     uid = fields.text(request.situation.target, "metadata", "uid")
     parts = (uid, format_time(request.issued_at), request.step_name)
     return hashlib.sha256("\n".join(parts).encode()).hexdigest()[:10]
 
 
-def name_of(base: str, mark: str) -> str:
+def build_marked_name(base: str, mark: str) -> str:
     """Return a name containing the step's marker, so that the API server rejects a duplicate."""
     return f"{base[: _MAX_NAME_LENGTH - len(mark) - 1].rstrip('-.')}-{mark}"
 
@@ -75,7 +75,7 @@ def remove() -> Operation:
     return Operation(op=Op.REMOVE, path=WHOLE)
 
 
-def creation(request: StepRequest, obj: Object, summary: str, *, left: str = "") -> Step:
+def build_create_step(request: StepRequest, obj: Object, summary: str, *, left: str = "") -> Step:
     """Build a step that creates an object and whose undo deletes it. ``left`` describes what the undo leaves."""
     return build_step(
         request,

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from incident_commander.api.blast_radius import Dependency
 from incident_commander.evidence import fields
 from incident_commander.evidence.dependants import find_dependants
-from incident_commander.evidence.owners import Objects, controller
+from incident_commander.evidence.owners import Objects, find_controller
 from incident_commander.ports import Object
 
 
@@ -55,12 +55,12 @@ _GENERATED_KINDS = frozenset({"Pod", "ReplicaSet", "Job"})
 """Kinds that controllers generate, and that are therefore not declared in git."""
 
 
-def ownership_of(obj: Object) -> Ownership:
+def get_ownership(obj: Object) -> Ownership:
     """Return the object's manager. Generated objects such as pods have none, since deleting one is not drift.
 
     Sources: Argo CD "Resource Tracking", Flux "Kustomization" and "HelmRelease" labels, Helm 3 annotations.
     """
-    owner = controller(obj)
+    owner = find_controller(obj)
     if owner is not None:
         if fields.text(obj, "kind") in _GENERATED_KINDS:
             return Ownership(OwnershipKind.NONE)
@@ -74,8 +74,8 @@ def find_declared_owner(target: Object, related: Objects) -> tuple[Object, Owner
     The owner of a pod or Job is exempt: replacing either changes nothing that is declared for the owner.
     """
     users = (entry.workload for entry in find_dependants(target, related) if entry.dependency is not Dependency.OWNER)
-    managed = next((obj for obj in (target, *users) if ownership_of(obj).reverts), target)
-    return managed, ownership_of(managed)
+    managed = next((obj for obj in (target, *users) if get_ownership(obj).reverts), target)
+    return managed, get_ownership(managed)
 
 
 def _detect_argo(obj: Object) -> Ownership | None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.steps import build_patch_step, check, whole_number
+from incident_commander.actions.steps import build_patch_step, check, parse_whole_number
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
@@ -25,11 +25,11 @@ class PatchHPA(Action):
         """Build the patch step. Refuse lower bounds, or an increase if the HPA is already at the policy's limit."""
         target = check(request)
         old_max = fields.integer(target, "spec", "maxReplicas") or 0
-        requested, bound = whole_number(request, "maxReplicas"), request.bounds.max_replicas
+        requested, bound = parse_whole_number(request, "maxReplicas"), request.bounds.max_replicas
         new_max = min(requested, bound) if old_max < bound else requested
         old_min = fields.integer(target, "spec", "minReplicas")
         old_min = 1 if old_min is None else old_min
-        new_min = whole_number(request, "minReplicas") if "minReplicas" in request.parameters else old_min
+        new_min = parse_whole_number(request, "minReplicas") if "minReplicas" in request.parameters else old_min
         if new_max < old_max or new_min < old_min:
             raise Refusal(
                 "WouldScaleDown",

@@ -9,7 +9,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import Owner, controller
+from incident_commander.evidence.owners import Owner, find_controller
 from incident_commander.ports import Object
 
 _MIRROR = "kubernetes.io/config.mirror"
@@ -24,7 +24,7 @@ def require_replaceable(request: StepRequest) -> Owner:
     if fields.text(pod, "kind") == "Pod" and fields.text(pod, "metadata", "deletionTimestamp"):
         raise Refusal(Reason.NO_OP, f"{reference(pod)} is already being deleted")
     check(request)
-    owner = controller(pod)
+    owner = find_controller(pod)
     if owner is None:
         raise Refusal("NotOwned", f"{reference(pod)} has no controller to recreate it")
     if is_static_pod(pod, owner):

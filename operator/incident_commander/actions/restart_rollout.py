@@ -26,6 +26,6 @@ class RestartRollout(Action):
         return build_patch_step(
             request,
             values={path: format_time(request.issued_at)},
-            risk=rollouts.risk_of_rollout(target),
+            risk=rollouts.assess_rollout_risk(target),
             summary=f"restart {reference(target)}: its pods are replaced one after the other",
         )

@@ -19,7 +19,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.config_state import relies_on_edit
 from incident_commander.evidence.dependants import find_dependants
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.mounts import readers
+from incident_commander.evidence.mounts import list_readers
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.ports import Object
@@ -73,7 +73,7 @@ def _read_keys(target: Object, version: Object) -> dict[str, object]:
 def _find_reader(situation: Situation, name: str) -> Object:
     """Return the named workload. Raises ``Refusal`` (``NotTied``) if it does not read the ConfigMap."""
     require_related(situation, kinds.DEPLOYMENT)
-    matches = (w for w in readers(situation.target, situation.related) if f"{w['kind']}/{fields.name(w)}" == name)
+    matches = (w for w in list_readers(situation.target, situation.related) if f"{w['kind']}/{fields.name(w)}" == name)
     workload = next(matches, None)
     if workload is None:
         raise Refusal("NotTied", f"no {name[:64]} of that namespace reads {reference(situation.target)}")

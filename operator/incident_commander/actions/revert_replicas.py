@@ -12,10 +12,10 @@ from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
-from incident_commander.evidence.content import content
+from incident_commander.evidence.content import get_content
 from incident_commander.evidence.differences import diff_values
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.evidence.rescalings import ACCIDENTAL_SCALE_WINDOW, MANUAL_FIELD_MANAGERS
 from incident_commander.evidence.storage import has_claims
 
@@ -49,7 +49,9 @@ def revert_replicas(request: StepRequest) -> Step:
             f"{reference(target)} was scaled more than {ACCIDENTAL_SCALE_WINDOW} ago, too long to revert",
         )
     if other_paths := [
-        change.path for change in diff_values(before, content(latest.kind, target)) if change.path != "spec.replicas"
+        change.path
+        for change in diff_values(before, get_content(latest.kind, target))
+        if change.path != "spec.replicas"
     ]:
         raise Refusal("StoppedOnPurpose", f"the edit that scaled {reference(target)} also changed {other_paths[0]}")
     if replicas > request.bounds.max_replicas:
@@ -72,7 +74,7 @@ def _require_manual_scaling(situation: Situation) -> None:
     A standalone HPA is inactive at zero replicas and is then ignored.
     """
     target, scalers = situation.target, require_related(situation, kinds.HORIZONTAL_POD_AUTOSCALER)
-    owners = [owner.kind for obj in (target, *scalers) if (owner := controller(obj)) is not None]
+    owners = [owner.kind for obj in (target, *scalers) if (owner := find_controller(obj)) is not None]
     owners += [reference(obj) for obj in scalers if desired_pods(target)]
     _, writer = last_writer(target, [_REPLICAS])
     tools = (

@@ -152,7 +152,7 @@ def _require_port_unused(situation: Situation, port: object) -> None:
 
 def _select_ready_pods(situation: Situation, selector: object) -> list[Object]:
     labels = selector if isinstance(selector, dict) else {}
-    ready_pods = (pod for pod in require_related(situation, kinds.POD) if pods.ready(pod))
+    ready_pods = (pod for pod in require_related(situation, kinds.POD) if pods.is_ready(pod))
     return [pod for pod in ready_pods if selects(labels, fields.strings(pod, "metadata", "labels"))]
 
 

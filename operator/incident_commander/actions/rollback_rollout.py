@@ -9,14 +9,14 @@ from typing import Any
 from incident_commander.actions import rollouts
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
 from incident_commander.actions.fields import ABSENT, pointer, same
-from incident_commander.actions.steps import build_patch_step, check, require_related, whole_number
+from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.revisions import Revision, normalise_template, revisions
+from incident_commander.evidence.revisions import Revision, list_revisions, normalise_template
 from incident_commander.ports import Object
 
 _TEMPLATE = pointer("spec", "template")
@@ -39,14 +39,14 @@ class RollbackRollout(Action):
         """Build the rollback step. Refuse if the revision is missing or unreadable."""
         target = check(request)
         rollouts.require_rolling(target)
-        number = whole_number(request, "toRevision") if "toRevision" in request.parameters else None
+        number = parse_whole_number(request, "toRevision") if "toRevision" in request.parameters else None
         current, previous = select_revisions(request.situation, number)
-        values, pins = _diff_templates(fields.mapping(target, "spec", "template"), template_of(previous))
+        values, pins = _diff_templates(fields.mapping(target, "spec", "template"), get_template(previous))
         return build_patch_step(
             request,
             values=values,
             pins=pins,
-            risk=rollouts.risk_of_rollout(target),
+            risk=rollouts.assess_rollout_risk(target),
             summary=f"roll {reference(target)} back from revision {current.number} to revision {previous.number}"
             f"{_describe_image_changes(current, previous)}",
         )
@@ -61,7 +61,7 @@ def select_revisions(situation: Situation, number: int | None = None) -> tuple[R
     target = situation.target
     deployment = fields.text(target, "kind") == "Deployment"
     require_related(situation, kinds.REPLICA_SET if deployment else kinds.CONTROLLER_REVISION)
-    history = revisions(target, situation.related)
+    history = list_revisions(target, situation.related)
     current = _find_current_revision(target, history)
     if number is not None:
         previous = next((r for r in history if r.number == number), None)
@@ -86,7 +86,7 @@ def select_revisions(situation: Situation, number: int | None = None) -> tuple[R
 
 
 def _differ_only_by_restart(left: Revision, right: Revision) -> bool:
-    return same(_TEMPLATE, normalise_template(template_of(left)), normalise_template(template_of(right)))
+    return same(_TEMPLATE, normalise_template(get_template(left)), normalise_template(get_template(right)))
 
 
 def _diff_templates(live: Mapping[str, Any], desired: Mapping[str, Any]) -> tuple[dict[str, object], list[str]]:
@@ -121,7 +121,7 @@ def _are_aligned(live: list[Any], wanted: list[Any]) -> bool:
     return names[0] == names[1] and all(names[0])
 
 
-def template_of(revision: Revision) -> dict[str, Any]:
+def get_template(revision: Revision) -> dict[str, Any]:
     """Return a revision's pod template as it appeared in the workload.
 
     Raises ``Refusal`` (``RevisionUnreadable``) if it has no containers.
@@ -139,7 +139,7 @@ def _find_current_revision(target: Object, history: list[Revision]) -> Revision:
     if not history:
         raise Refusal("NoPreviousRevision", f"{reference(target)} has no recorded revisions")
     live = fields.mapping(target, "spec", "template")
-    matching = next((r for r in history if same(_TEMPLATE, template_of(r), live)), None)
+    matching = next((r for r in history if same(_TEMPLATE, get_template(r), live)), None)
     if matching is not None:
         return matching
     if fields.integer(target, "status", "observedGeneration") != fields.integer(target, "metadata", "generation"):

@@ -56,7 +56,7 @@ def max_unavailable(workload: Object) -> int:
     return max(1, _resolve_int_or_percent(rolling.get("maxUnavailable", 1), desired, up=True))
 
 
-def risk_of_rollout(workload: Object) -> Risk:
+def assess_rollout_risk(workload: Object) -> Risk:
     """Return Low if some pods keep serving during a rollout, otherwise Medium.
 
     Only the spec is used, so that the step does not change with pod state. A DaemonSet needs surge to be Low, since

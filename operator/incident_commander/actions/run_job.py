@@ -8,10 +8,10 @@ from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.objects import (
     MANAGED_BY,
     add_marker,
+    build_create_step,
+    build_marked_name,
     build_owner_references,
-    creation,
-    mark_of,
-    name_of,
+    compute_step_marker,
 )
 from incident_commander.actions.steps import check
 from incident_commander.api import kinds
@@ -52,8 +52,8 @@ class RunJob(Action):
             raise Refusal(
                 "AlreadyRunning", f"Job {name} of {reference(cron_job)} is running; its concurrencyPolicy is {policy}"
             )
-        job = _build_job(cron_job, mark_of(request))
-        return creation(
+        job = _build_job(cron_job, compute_step_marker(request))
+        return build_create_step(
             request,
             job,
             f"run {reference(cron_job)} once, now, as Job {job['metadata']['name']}",
@@ -61,14 +61,14 @@ class RunJob(Action):
         )
 
 
-def rerunnable(work: Object) -> bool:
+def is_rerunnable(work: Object) -> bool:
     """Return True if the Job or CronJob is annotated as safe to run twice."""
     return fields.text(work, "metadata", "annotations", ANNOTATION_RERUN) == "allowed"
 
 
 def require_rerunnable(work: Object) -> None:
     """Raise ``Refusal`` (``NotRerunnable``) unless the Job or CronJob is annotated as safe to run twice."""
-    if not rerunnable(work):
+    if not is_rerunnable(work):
         raise Refusal(
             "NotRerunnable",
             f"{reference(work)} is not marked as safe to run twice; if it is safe, annotate it "
@@ -82,7 +82,7 @@ def _build_job(cron_job: Object, mark: str) -> Object:
     spec["ttlSecondsAfterFinished"] = max(TTL_SECONDS, fields.integer(spec, "ttlSecondsAfterFinished") or 0)
     body = kinds.JOB.body(
         metadata={
-            "name": name_of(fields.name(cron_job), mark),
+            "name": build_marked_name(fields.name(cron_job), mark),
             "namespace": cron_job["metadata"]["namespace"],
             "labels": fields.strings(template, "metadata", "labels") | MANAGED_BY,
             "annotations": fields.strings(template, "metadata", "annotations") | _KUBECTL_MARK,

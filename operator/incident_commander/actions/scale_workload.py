@@ -5,7 +5,7 @@ from __future__ import annotations
 from incident_commander.actions.action import Action, Parameters, StepRequest
 from incident_commander.actions.fields import pointer
 from incident_commander.actions.rollouts import desired_pods
-from incident_commander.actions.steps import build_patch_step, check, require_related, whole_number
+from incident_commander.actions.steps import build_patch_step, check, parse_whole_number, require_related
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
@@ -23,7 +23,7 @@ class ScaleWorkload(Action):
     def step(self, request: StepRequest) -> Step:
         """Build the scale step. Refuse HPA-managed or stopped workloads, and counts outside the policy's limits."""
         target = check(request)
-        replicas, current = whole_number(request, "replicas"), desired_pods(target)
+        replicas, current = parse_whole_number(request, "replicas"), desired_pods(target)
         hpas = require_related(request.situation, kinds.HORIZONTAL_POD_AUTOSCALER)
         if hpas:
             raise Refusal(

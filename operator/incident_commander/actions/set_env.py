@@ -69,7 +69,7 @@ class SetEnv(Action):
             request,
             values=_build_values(container, desired),
             pins=[container.pointer("name")],
-            risk=rollouts.risk_of_rollout(target),
+            risk=rollouts.assess_rollout_risk(target),
             summary=(
                 f"set the environment of {where}{origin}: {_describe_changes(changed, _get_env(container), desired)}"
             ),

@@ -107,7 +107,7 @@ def _require_resize(situation: Situation) -> None:
 
 def _assess_risk(target: Object, container: ContainerLocation, in_place: bool) -> Risk:
     if not in_place:
-        return rollouts.risk_of_rollout(target)
+        return rollouts.assess_rollout_risk(target)
     policies = fields.items(container.body, "resizePolicy")
     restarts = any(fields.text(p, "restartPolicy") == "RestartContainer" for p in policies)
     return Risk.MEDIUM if restarts else Risk.LOW

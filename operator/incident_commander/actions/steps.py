@@ -13,7 +13,7 @@ from incident_commander.api.plan import Risk, Step, Undo, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
 
@@ -46,7 +46,7 @@ def require_parameter(request: StepRequest, name: str) -> str:
     return value
 
 
-def whole_number(request: StepRequest, name: str) -> int:
+def parse_whole_number(request: StepRequest, name: str) -> int:
     """Return a non-negative integer parameter, or raise ``Refusal`` (``MissingParameter``, ``BadParameter``)."""
     text = require_parameter(request, name)
     if not (text.isascii() and text.isdigit() and len(text) < 10):
@@ -66,7 +66,7 @@ def build_step(request: StepRequest, verb: Verb, **how: Any) -> Step:
     step = Step(
         name=request.step_name,
         action=request.action.name,
-        target=target_of(request.situation.target),
+        target=build_target_ref(request.situation.target),
         parameters=dict(request.parameters),
         verb=verb,
         **how,

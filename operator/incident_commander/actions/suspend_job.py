@@ -6,15 +6,15 @@ import re
 
 from incident_commander.actions.action import Action, StepRequest
 from incident_commander.actions.fields import pointer
-from incident_commander.actions.run_job import rerunnable
+from incident_commander.actions.run_job import is_rerunnable
 from incident_commander.actions.steps import build_patch_step, check
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.health import finished_at
-from incident_commander.evidence.migrators import migrates
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.migrators import is_migration_job
+from incident_commander.evidence.owners import find_controller
 from incident_commander.evidence.storage import has_claims
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.ports import Object
@@ -60,11 +60,11 @@ def _find_suspend_obstacle(job: Object) -> str:
     annotations = fields.strings(job, "metadata", "annotations")
     may_not_retry = fields.integer(job, "spec", "backoffLimit") == 0 or fields.mapping(job, "spec", "podFailurePolicy")
     reasons = {
-        "migrates data": migrates(job),
+        "migrates data": is_migration_job(job),
         "has claims": has_claims(job),
-        "has a controller or is a Helm hook": controller(job) is not None or "helm.sh/hook" in annotations,
+        "has a controller or is a Helm hook": find_controller(job) is not None or "helm.sh/hook" in annotations,
         "is marked do-not-disrupt": pods.is_marked_do_not_disrupt(fields.mapping(job, "spec", "template"))
         or any(_WARNING_PATTERN.search(note) for _, _, note in iter_annotations(job)),
-        "is not retried after every failure": may_not_retry and not rerunnable(job),
+        "is not retried after every failure": may_not_retry and not is_rerunnable(job),
     }
     return next((reason for reason, applies in reasons.items() if applies), "")

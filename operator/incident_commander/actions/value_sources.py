@@ -9,13 +9,13 @@ from typing import Any
 from incident_commander.actions import withheld
 from incident_commander.actions.fields import decode
 from incident_commander.actions.withholding import has_withheld_values
-from incident_commander.actions.write import Address, address
+from incident_commander.actions.write import Address, get_address
 from incident_commander.api import kinds
 from incident_commander.api.plan import FieldValue, Operation, Step
 from incident_commander.consensus.canonical import canonical_text
 from incident_commander.errors import NotFound
 from incident_commander.evidence import fields
-from incident_commander.evidence.revisions import revisions
+from incident_commander.evidence.revisions import list_revisions
 from incident_commander.ports import Cluster, Object
 
 _REVISION_KINDS = {
@@ -42,7 +42,7 @@ async def restore_step(cluster: Cluster, step: Step) -> Step:
         return step
     parts: dict[str, Sequence[Operation | FieldValue]] = {"operations": step.operations, "pre_image": step.pre_image}
     values = {entry.value: decode(entry.value) for part in parts.values() for entry in part if entry.value}
-    restored = await restore_values(cluster, address(step.target), values)
+    restored = await restore_values(cluster, get_address(step.target), values)
     texts = {text: canonical_text(value) for text, value in restored.items()}
     return step.model_copy(
         update={
@@ -69,4 +69,4 @@ async def _read_with_revisions(cluster: Cluster, at: Address) -> list[Object]:
     labels = fields.strings(target, "spec", "selector", "matchLabels")
     selector = ",".join(f"{key}={value}" for key, value in labels.items())
     listed = await cluster.list(kind, at.namespace, labels=selector or None)
-    return [target, *(revision.template for revision in revisions(target, {kind.resource: listed}))]
+    return [target, *(revision.template for revision in list_revisions(target, {kind.resource: listed}))]

@@ -36,7 +36,7 @@ def has_references(value: object) -> bool:
     return bool(map_references(value, lambda _: None) != value)
 
 
-def refer_to(text: str, salt: str) -> Reference:
+def build_digest_reference(text: str, salt: str) -> Reference:
     """Return a salted digest reference that a plan can store instead of the text."""
     return {KEY: [_digest_lines(text.split("\n"), salt)]}
 
@@ -94,7 +94,7 @@ def _find_lines_by_digest(part: dict[str, Any], texts: Collection[list[str]]) ->
     )
 
 
-def display(value: Any) -> Any:
+def mask_references(value: Any) -> Any:
     """Replace references to withheld text with redaction markers, for output to users."""
     return map_references(value, lambda ref: "\n".join(p if isinstance(p, str) else HIDDEN_VALUE for p in ref[KEY]))
 

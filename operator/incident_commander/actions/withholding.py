@@ -74,7 +74,7 @@ def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
         if text == step.parameters.get("value"):
             return text
         if has_source or text in withheld.iter_strings(other):
-            return withheld.refer_to(text, salt)
+            return withheld.build_digest_reference(text, salt)
         return withheld.refer_to_shared_lines(text, other, salt) if isinstance(other, str) else text
 
     value = decode(field.value)
@@ -102,7 +102,7 @@ def _refuse_opaque_literals(step: Step) -> None:
             )
 
     for field in _list_fields(step):
-        mask_field(_name_path(step, field.path), withheld.display(decode(field.value)), check)
+        mask_field(_name_path(step, field.path), withheld.mask_references(decode(field.value)), check)
 
 
 def _find_undo_obstacle(literal: Step, protected: Step, target: Object) -> str:

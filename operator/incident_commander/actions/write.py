@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
 
-from incident_commander.actions.authorship import authorship, editors
+from incident_commander.actions.authorship import get_authorship, list_editors
 from incident_commander.actions.fields import decode
 from incident_commander.actions.handover import prepare_handover
 from incident_commander.actions.json_patch import (
@@ -28,7 +28,7 @@ from incident_commander.api.plan import ActionName, Op, Operation, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.ports import Object
 
 EXECUTION_TIMEOUT = timedelta(minutes=10)
@@ -64,9 +64,9 @@ class Write:
     resource_version: str | None = None
 
 
-def address(target: TargetRef) -> Address:
+def get_address(target: TargetRef) -> Address:
     """Return the target's address, or raise ``Refusal`` (``KindUnknown``)."""
-    kind = kinds.kind_of(target.api_version, target.kind)
+    kind = kinds.find_kind(target.api_version, target.kind)
     if kind is None:
         raise Refusal("KindUnknown", f"{target}: {target.api_version} {target.kind} is not a supported kind")
     return Address(kind, target.namespace if kind.namespaced else None, target.name)
@@ -75,9 +75,9 @@ def address(target: TargetRef) -> Address:
 def written_address(step: Step | StepRecord) -> Address:
     """Return the address that the step writes to: the object it creates, or else its target."""
     return (
-        address(target_of(_decode_created_object(step.operations)))
+        get_address(build_target_ref(_decode_created_object(step.operations)))
         if step.verb is Verb.CREATE
-        else address(step.target)
+        else get_address(step.target)
     )
 
 
@@ -93,7 +93,7 @@ def build_apply_request(step: Step, current: Object) -> Write:
         return Write(Verb.CREATE, written_address(step), _decode_created_object(step.operations))
     if step.verb in (Verb.DELETE, Verb.EVICT):
         uid, version = (fields.text(current, "metadata", key) for key in ("uid", "resourceVersion"))
-        return Write(step.verb, address(step.target), uid=uid, resource_version=version)
+        return Write(step.verb, get_address(step.target), uid=uid, resource_version=version)
     raise ValueError(f"step {step.name} writes nothing")
 
 
@@ -117,7 +117,7 @@ def is_ours(step: Step | StepRecord, found: Object | None) -> bool:
         return step.verb is Verb.CREATE and is_done(step, found)
     if found is None or not is_target(step, found):
         return False
-    authors = authorship(step, found)
+    authors = get_authorship(step, found)
     intended = step.intended_at if isinstance(step, StepRecord) else None
     return authors.ours and (intended is None or authors.at is None or authors.at <= intended + EXECUTION_TIMEOUT)
 
@@ -167,7 +167,7 @@ def build_undo_request(record: StepRecord, found: Object | None) -> Write:
         raise ValueError(f"{at} does not exist")
     if record.verb is Verb.CREATE:
         generation = fields.integer(found, "metadata", "generation")
-        editor = next((holder for holder in editors(found) if not holder.of_controllers), None)
+        editor = next((holder for holder in list_editors(found) if not holder.of_controllers), None)
         if editor is not None or (record.result_generation is not None and generation != record.result_generation):
             attribution = f" by {editor}" if editor is not None else ""
             raise Refusal(
@@ -184,12 +184,12 @@ def build_undo_request(record: StepRecord, found: Object | None) -> Write:
 def _patch_request(step: Step | StepRecord, current: Object, patch: JSONPatch, *, restores: bool) -> Write:
     # A subresource ignores managedFields in the request.
     ownership = [] if step.subresource else prepare_handover(current, restores=restores)
-    return Write(Verb.PATCH, address(step.target), [*patch, *ownership], step.subresource)
+    return Write(Verb.PATCH, get_address(step.target), [*patch, *ownership], step.subresource)
 
 
 def _require_executor_authorship(record: StepRecord, current: Object) -> None:
     """Raise ``Refusal`` (``ChangedSince``, ``AuthorUnknown``) unless only the executor wrote the current values."""
-    authors = authorship(record, current)
+    authors = get_authorship(record, current)
     if authors.others:
         managers = ", ".join(map(str, authors.others[:3]))
         raise Refusal(

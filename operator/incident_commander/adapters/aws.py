@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
-from incident_commander.adapters.options import address, require_installed
+from incident_commander.adapters.options import parse_address, require_installed
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.adapters.telemetry.tracing import trace_call
 from incident_commander.errors import ConfigurationError, IncidentCommanderError
@@ -58,7 +58,7 @@ def check(options: Options) -> None:
     require_installed("boto3", "aws")
     importlib.import_module("boto3")  # the import is slow; keep it out of the first request
     if "url" in options:
-        address(options["url"])
+        parse_address(options["url"])
     if "credentialsFile" in options and not Path(options["credentialsFile"]).is_file():
         raise ConfigurationError(f"credentialsFile: {options['credentialsFile']} does not exist")
 

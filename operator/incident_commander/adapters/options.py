@@ -22,7 +22,7 @@ def require_option(options: Options, name: str) -> str:
     return options[name]
 
 
-def secret(options: Options, name: str) -> str:
+def read_secret(options: Options, name: str) -> str:
     """Read the secret file named by an option. Raises ``ConfigurationError`` without revealing the content."""
     path = require_option(options, name)
     try:
@@ -34,7 +34,7 @@ def secret(options: Options, name: str) -> str:
     return value
 
 
-def address(text: str, name: str = "url") -> URL:
+def parse_address(text: str, name: str = "url") -> URL:
     """Parse an HTTP(S) URL. Raises ``ConfigurationError`` without revealing the URL, which may be secret."""
     try:
         url = URL(text)

@@ -120,7 +120,7 @@ ALL: tuple[Kind, ...] = tuple(value for value in list(globals().values()) if isi
 
 
 @lru_cache(1024)
-def kind_of(api_version: str, kind: str) -> Kind | None:
+def find_kind(api_version: str, kind: str) -> Kind | None:
     """Return the known kind with this API group and name, or None. The version is ignored."""
     group = api_version.split("/", 1)[0] if "/" in api_version else ""
     return next((k for k in ALL if k.kind == kind and k.group == group), None)
@@ -149,7 +149,7 @@ def custom_kind(api_version: str, kind: str, plural: str = "", *, namespaced: bo
     An empty ``plural`` is guessed as in apimachinery's ``meta.UnsafeGuessKindToResource``.
     """
     group, _, version = api_version.partition("/")
-    if not version or group in _BUILT_IN or group == GROUP or kind_of(api_version, kind) is not None:
+    if not version or group in _BUILT_IN or group == GROUP or find_kind(api_version, kind) is not None:
         return None
     name = kind.lower()
     plural = plural or (f"{name}es" if name.endswith("s") else f"{name[:-1]}ies" if name.endswith("y") else f"{name}s")
@@ -158,6 +158,6 @@ def custom_kind(api_version: str, kind: str, plural: str = "", *, namespaced: bo
     return Kind(group, version, plural, kind, namespaced)
 
 
-def kind_named(kind: str) -> Kind | None:
+def find_kind_by_name(kind: str) -> Kind | None:
     """Return the known kind with this name, or None. Names are unique among known kinds."""
     return next((k for k in ALL if k.kind == kind), None)

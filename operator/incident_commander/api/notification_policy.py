@@ -28,7 +28,7 @@ TimeOfDay = Annotated[str, Field(max_length=5, pattern=r"^(([01][0-9]|2[0-3]):[0
 DestinationName = Annotated[str, Field(min_length=1, max_length=63)]
 
 
-def duration_of(text: str) -> timedelta:
+def parse_duration(text: str) -> timedelta:
     """Parse a ``DurationText``."""
     parts = {unit: int(number) for number, unit in re.findall(r"([0-9]+)([hms])", text)}
     return timedelta(hours=parts.get("h", 0), minutes=parts.get("m", 0), seconds=parts.get("s", 0))

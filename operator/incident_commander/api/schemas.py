@@ -24,7 +24,7 @@ def crd_folder() -> Path:
 
 
 @cache
-def schemas() -> Mapping[str, Schema]:
+def get_schemas() -> Mapping[str, Schema]:
     """Return the cached schema of each CRD, keyed by ``Kind.resource``."""
     by_resource: dict[str, Schema] = {}
     for file in sorted(crd_folder().glob("*.yaml")):

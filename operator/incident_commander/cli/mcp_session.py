@@ -7,12 +7,12 @@ from contextlib import asynccontextmanager
 from copy import copy
 from typing import TYPE_CHECKING, Any
 
-from incident_agents.diagnosis.report.document import document
+from incident_agents.diagnosis.report.document import build_document
 from incident_agents.diagnosis.report.report import report_of
 from incident_commander.adapters.options import NotInstalled, require_installed
-from incident_commander.cli.diagnose.work import examine_live
+from incident_commander.cli.diagnose.work import gather_and_diagnose
 from incident_commander.cli.work.failure import CommandError, ExitCode, explain
-from incident_commander.cli.work.gather import Addresses, prometheus
+from incident_commander.cli.work.gather import Addresses, open_prometheus
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.gateway.rest.reader import Reader
@@ -44,11 +44,13 @@ async def open_server(
     async def diagnose(namespace: str, target: str | None) -> dict[str, Any]:
         call_context = copy(context)  # Tool calls run concurrently.
         call_context.namespace = namespace
-        return document(report_of(*await examine_live(call_context, target, addresses, operator_namespace))).to_json()
+        return build_document(
+            report_of(*await gather_and_diagnose(call_context, target, addresses, operator_namespace))
+        ).to_json()
 
     def describe_error(error: IncidentCommanderError) -> str:
         return f"{error}; {explain(error, 'call the tool', context.program).advice}"
 
-    async with prometheus(addresses) as metrics:
+    async with open_prometheus(addresses) as metrics:
         reader = Reader(context.cluster, context.now, operator_namespace, metrics)
         yield create_server(Tools(reader, diagnose, context.namespace, console_url), describe_error)

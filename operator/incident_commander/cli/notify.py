@@ -8,25 +8,25 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 from pathlib import Path
 
-from incident_commander.adapters.destinations.content import content
+from incident_commander.adapters.destinations.content import build_content
 from incident_commander.api import kinds
 from incident_commander.api.notification_policy import NotificationEvent, NotificationPolicy, list_destinations
 from incident_commander.api.statement import Severity
-from incident_commander.cli.doctor.destinations import links_in, names_of
-from incident_commander.cli.render.text import duration, styled
+from incident_commander.cli.doctor.destinations import read_destination_names, read_link_templates
+from incident_commander.cli.render.text import format_age, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_objects
 from incident_commander.cli.work.session import CommandContext, read_as
 from incident_commander.errors import ConfigurationError, NotDelivered, NotFound
-from incident_commander.notifier.messages import notice_of
+from incident_commander.notifier.messages import build_notice
 from incident_commander.notifier.policies import (
     build_default_policy,
     find_policy_errors,
     find_unknown_destinations,
     parse_policies,
 )
-from incident_commander.notifier.preview import example, preview, replay_last_event
-from incident_commander.notifier.sample import sample
+from incident_commander.notifier.preview import build_example, preview, replay_last_event
+from incident_commander.notifier.sample import build_sample
 from incident_commander.notifier.schedule import REMINDER, Rules
 from incident_commander.ports import Notice
 from incident_commander.runtime.destinations import load_destinations
@@ -52,7 +52,7 @@ async def dry_run(
     if name is not None:
         _, incident = await desk.incident(name)
     else:
-        incident = example(happens or NotificationEvent.ESCALATED, severity, desk.namespace, desk.now())
+        incident = build_example(happens or NotificationEvent.ESCALATED, severity, desk.namespace, desk.now())
     desk.trying("read the notification configuration")
     try:
         stored = await desk.cluster.list(kinds.NOTIFICATION_POLICY)
@@ -63,10 +63,10 @@ async def dry_run(
         desk.out.print(styled(f"The operator is not installed; assuming destinations: {', '.join(names)}", "yellow"))
     else:
         policies, invalid = parse_policies(stored)
-        names = await names_of(desk.cluster, operator_namespace)
+        names = await read_destination_names(desk.cluster, operator_namespace)
     replaced = {policy.metadata.name for policy in file_policies}
     policies = [*(policy for policy in policies if policy.metadata.name not in replaced), *file_policies]
-    links = await links_in(desk.cluster, operator_namespace)
+    links = await read_link_templates(desk.cluster, operator_namespace)
     now = desk.now()
     problems = [
         f"{policy.metadata.name}: {problem}"
@@ -100,7 +100,7 @@ async def dry_run(
         count = reminders.pop((destination, call.policy), 0) if call.event == REMINDER else 1
         if not count:
             continue  # Included in the first reminder's count.
-        when = f"after {duration(at - now)}" if at > now else "immediately"
+        when = f"after {format_age(at - now)}" if at > now else "immediately"
         source = f"NotificationPolicy {call.policy}" if call.policy else "no policy matches"
         more = f", {count - 1} more within a day" if count > 1 else ""
         warning = ", but there is no such destination" if destination in missing else ""
@@ -108,7 +108,7 @@ async def dry_run(
         desk.out.print(styled(line, "yellow" if warning else ""))
     first = deliveries[0][2]
     desk.out.print()
-    for line in content(notice_of(fresh, first.serial, first.event, now, links)).text().splitlines():
+    for line in build_content(build_notice(fresh, first.serial, first.event, now, links)).text().splitlines():
         desk.out.print(styled(f"  {line}"), soft_wrap=True)
     return code
 
@@ -133,7 +133,9 @@ def _assume_destinations(policies: Sequence[NotificationPolicy]) -> list[str]:
     return list(local or dict.fromkeys(name for policy in policies for name in list_destinations(policy)))
 
 
-async def test(desk: CommandContext, destination: str, event: NotificationEvent | None, severity: Severity) -> None:
+async def send_test(
+    desk: CommandContext, destination: str, event: NotificationEvent | None, severity: Severity
+) -> None:
     """Send a test message. With ``event``, send a realistic sample notification."""
     desk.trying(f"send a test message to {destination}")
     senders, problems = build_senders(Settings.from_environment(os.environ))
@@ -147,7 +149,9 @@ async def test(desk: CommandContext, destination: str, event: NotificationEvent 
             f"incident-commander notify --test {destination}"
         )
         raise CommandError(desk.tried, message, advice, ExitCode.NOT_FOUND)
-    notice = sample(event, severity, desk.now()) if event is not None else _build_test_notice(destination, desk.now())
+    notice = (
+        build_sample(event, severity, desk.now()) if event is not None else _build_test_notice(destination, desk.now())
+    )
     try:
         await senders[destination].send(notice, notice.uid)
     except NotDelivered as error:

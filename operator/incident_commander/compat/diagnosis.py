@@ -12,7 +12,7 @@ from incident_agents.diagnosis.analysers.routing import gateway_limits
 from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe, listening_ports
 from incident_agents.diagnosis.analysers.scheduling.filters import compute_request
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.engine import rank_findings, work_up
+from incident_agents.diagnosis.engine import rank_findings, run_diagnosis
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.workload import Workload
@@ -96,7 +96,7 @@ def find_gateway_faults(case: Case, gateway: Workload) -> Iterator[Finding]:
 
 def alive(workload: Workload) -> bool:
     """Return True if the workload has a ready pod."""
-    return any(pods.ready(p) for p in workload.living)
+    return any(pods.is_ready(p) for p in workload.living)
 
 
 def within(text: str) -> str:
@@ -115,5 +115,5 @@ def table() -> str:
 
 def weigh(evidence: Evidence, incident: Incident | None, now: datetime) -> list[Finding]:
     """Return all findings, the most confident first."""
-    workup = work_up(evidence, incident, now)
+    workup = run_diagnosis(evidence, incident, now)
     return rank_findings(workup.case, workup.found)

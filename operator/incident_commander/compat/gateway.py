@@ -9,7 +9,7 @@ from fastapi import FastAPI
 
 from incident_commander.gateway.alerts.load_limit import Admission
 from incident_commander.gateway.authentication import User
-from incident_commander.gateway.server import server
+from incident_commander.gateway.server import build_server
 from incident_commander.gateway.settings import GatewaySettings
 
 
@@ -27,7 +27,7 @@ class Reviewer(Protocol):
 
 async def serve(app: FastAPI, settings: GatewaySettings) -> None:
     """Serve the application until it is stopped."""
-    await server(app, settings).serve()
+    await build_server(app, settings).serve()
 
 
 class Ticket:

@@ -7,7 +7,7 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.errors import ClusterError
 from incident_commander.evidence import fields
-from incident_commander.evidence.owners import MAX_OWNER_DEPTH, Objects, chain, controller, owns
+from incident_commander.evidence.owners import MAX_OWNER_DEPTH, Objects, find_controller, list_owner_chain, owns
 from incident_commander.evidence.selectors import matches_expression
 from incident_commander.ports import Cluster, Object
 
@@ -22,14 +22,14 @@ def matches(selector: dict[str, Any], labels: dict[str, str]) -> bool:
 
 def top_controller(obj: Object, objects: Objects) -> Object:
     """Return the topmost controller among ``objects``, or the object itself."""
-    return chain(obj, objects)[-1]
+    return list_owner_chain(obj, objects)[-1]
 
 
 async def climb(cluster: Cluster, obj: Object) -> Object:
     """Follow controller references through the API server and return the topmost readable owner."""
     for _ in range(MAX_OWNER_DEPTH):
-        ref = controller(obj)
-        kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
+        ref = find_controller(obj)
+        kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
         if ref is None or kind is None:
             return obj
         try:

@@ -13,7 +13,7 @@ from incident_commander.coordinator.transition import Transition
 from incident_commander.coordinator.transition_metrics import count
 from incident_commander.coordinator.view import View
 from incident_commander.evidence import fields
-from incident_commander.executor.check import Cleared, dry_run_step, judge, read_step
+from incident_commander.executor.check import Cleared, dry_run_step, evaluate_guards, read_step
 from incident_commander.guards.gather import read_history
 from incident_commander.ports import Clock, Cluster, Telemetry
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY, Observation
@@ -80,6 +80,6 @@ async def clear(
     """Derive a step again, evaluate the guards and dry-run it. Claims on other Incidents are not checked."""
     reading = await read_step(cluster, incident, plan, step, operator_namespace)
     history = await read_history(cluster, operator_namespace)
-    cleared = judge(reading, incident, plan, history, clock.now(), operator_namespace, disabled_actions)
+    cleared = evaluate_guards(reading, incident, plan, history, clock.now(), operator_namespace, disabled_actions)
     await dry_run_step(cluster, cleared)
     return cleared

@@ -15,13 +15,13 @@ from incident_commander.api.incident import Attempt, Certificate, Consensus, Inc
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.plan import Step
 from incident_commander.api.statement import Forecast, Hypothesis
-from incident_commander.cli.diagnose.terminal import page, render_full_report
+from incident_commander.cli.diagnose.terminal import render_full_report, render_page
 from incident_commander.cli.render.details import _render_evidence, _render_votes
 from incident_commander.cli.render.plan import _render_diff
 from incident_commander.cli.render.text import styled
 from incident_commander.evidence.series.plotting import plot
 from incident_commander.history.words.plans import undo_rows
-from incident_commander.history.words.text import moment, when
+from incident_commander.history.words.text import format_datetime, format_time_on_day
 from incident_commander.views.plan import build_step_view
 
 
@@ -47,7 +47,7 @@ def drawn(one: CitedSeries, width: int) -> tuple[str, ...]:
 def told(order: Order, day: datetime) -> Iterator[str]:
     """Yield one line for each group of series, in the order in which they changed."""
     for at, group in zip(order.began, order.groups, strict=True):
-        yield f"{when(at, day)} {', '.join(group)}"
+        yield f"{format_time_on_day(at, day)} {', '.join(group)}"
 
 
 def forecast_view(forecast: Forecast) -> RenderableType:
@@ -62,13 +62,13 @@ def certificate_line(certificate: Certificate) -> Text:
     return Text.assemble(
         ("Certificate ", "bold"),
         styled(certificate.plan_digest[:19] + "…"),
-        f"  {len(certificate.envelopes)} signed approvals, valid until {moment(certificate.expires_at)}",
+        f"  {len(certificate.envelopes)} signed approvals, valid until {format_datetime(certificate.expires_at)}",
     )
 
 
 def report_view(report: Report, amount: Amount | None = None) -> RenderableType:
     """Render a diagnosis report."""
-    return render_full_report(report) if amount is not None and amount.wide else page(report)
+    return render_full_report(report) if amount is not None and amount.wide else render_page(report)
 
 
 def evidence_view(hypotheses: Sequence[Hypothesis], gaps: Sequence[str]) -> RenderableType:

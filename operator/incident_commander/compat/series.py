@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from incident_commander.evidence.series.samples import SIGMA, Points, Window, noise, samples
+from incident_commander.evidence.series.samples import SIGMA, Points, Window, estimate_noise, to_arrays
 
 FULL = 0.9
 _MIN_POINTS = 3
@@ -35,7 +35,7 @@ class Saturation:
 
 def saturated(usage: Points, limit: float, window: Window | None = None, *, full: float = FULL) -> Saturation | None:
     """Return the saturation if usage stays above the fraction ``full`` of the limit."""
-    times, values = samples(usage)
+    times, values = to_arrays(usage)
     if window is not None:
         inside = (times >= window.start) & (times <= window.end)
         times, values = times[inside], values[inside]
@@ -68,12 +68,12 @@ def outliers(siblings: Mapping[str, Points], window: Window | None = None) -> tu
     levels: dict[str, float] = {}
     within: list[float] = []
     for name, points in siblings.items():
-        times, values = samples(points)
+        times, values = to_arrays(points)
         if window is not None:
             values = values[(times >= window.start) & (times <= window.end)]
         if len(values) >= _MIN_POINTS:
             levels[name] = float(np.median(values))
-            within.append(noise(values - levels[name]))
+            within.append(estimate_noise(values - levels[name]))
     if len(levels) < MIN_SIBLINGS:
         return ()
     threshold = _MIN_DEVIATION if len(levels) >= _MIN_LARGE_GROUP_SIZE else _MIN_SMALL_GROUP_DEVIATION

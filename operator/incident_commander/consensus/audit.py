@@ -17,7 +17,7 @@ from incident_commander.api.reasons import CertificateReason as Reason
 from incident_commander.consensus.ballot import signed_vote
 from incident_commander.consensus.certificate import verify_certificate
 from incident_commander.consensus.digest import plan_digest
-from incident_commander.consensus.execution_audit import contradictions, is_certified_attempt
+from incident_commander.consensus.execution_audit import is_certified_attempt, iter_contradictions
 from incident_commander.errors import InvalidCertificate, InvalidStatement
 
 
@@ -85,7 +85,7 @@ def audit(incident: Incident, agents: Sequence[Agent], consensus_policy: Consens
     ]
 
 
-def nothing_decided(incident: Incident) -> bool:
+def has_no_decision(incident: Incident) -> bool:
     """Return True if the Incident neither has nor implies a decision, so there is nothing to audit.
 
     A status that implies a decision but has no certificate must fail the audit.
@@ -254,7 +254,7 @@ def _check_execution(certificate: Certificate, plan: Plan, incident: Incident) -
     if plan.digest != certificate.plan_digest:
         yield Finding(_EXECUTION, None)
         return
-    contradiction = next(contradictions(certificate, plan, incident), None)
+    contradiction = next(iter_contradictions(certificate, plan, incident), None)
     if contradiction is not None:
         yield Finding(_EXECUTION, False, contradiction)
         return

@@ -27,7 +27,7 @@ def canonical_text(value: Any) -> str:
     return canonical_json(value).decode("utf-8")
 
 
-def digest(value: Any) -> str:
+def compute_digest(value: Any) -> str:
     """Return ``sha256:<hex>`` for the canonical encoding of a JSON value."""
     return "sha256:" + hashlib.sha256(canonical_json(value)).hexdigest()
 

@@ -19,7 +19,7 @@ from incident_commander.api.statement import Decision, Statement, Vote
 from incident_commander.consensus.ballot import signed_vote
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.consensus.envelope import CLOCK_SKEW, Signed, check_times, read_unverified
-from incident_commander.consensus.membership import members_of, tolerated_faults
+from incident_commander.consensus.membership import list_members, tolerated_faults
 from incident_commander.consensus.membership import quorum as quorum_of
 from incident_commander.errors import InvalidCertificate, InvalidStatement, TooFewAgents
 
@@ -157,7 +157,7 @@ def _check_membership(certificate: Certificate, agents: Sequence[Agent], at: dat
     names = [agent.metadata.name for agent in agents]
     if len(set(names)) != len(names):
         raise InvalidCertificate(CertificateReason.DUPLICATE_AGENT, "two Agent resources have the same name")
-    present = members_of(agents, at)
+    present = list_members(agents, at)
     claimed = {(m.agent, m.role) for m in certificate.members}
     actual = {(m.agent, m.role) for m in present}
     if claimed != actual or len(certificate.members) != len(present):

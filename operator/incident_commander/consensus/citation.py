@@ -25,7 +25,7 @@ class _MissingField:
     """The field does not exist."""
 
 
-def contradiction(citation: Citation, objects: Mapping[str, Object]) -> str | None:
+def find_contradiction(citation: Citation, objects: Mapping[str, Object]) -> str | None:
     """Return how the live object contradicts a citation, or None if there is no proof that it does.
 
     ``objects`` maps ``Kind/namespace/name`` to the current object, which must still have the cited resourceVersion. The

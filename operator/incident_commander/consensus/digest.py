@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from incident_commander.api.plan import Plan
-from incident_commander.consensus.canonical import digest
+from incident_commander.consensus.canonical import compute_digest
 
 
 def plan_digest(plan: Plan) -> str:
-    """Return the SHA-256 digest of the plan's canonical JSON, excluding ``digest`` and ``summary``.
+    """Return the SHA-256 digest of the plan's canonical JSON, excluding ``compute_digest`` and ``summary``.
 
     The summary is display text, possibly model-written, and never affects execution. Raises ``ValueError`` if the plan
     has no canonical form (a lone surrogate in a string).
@@ -15,7 +15,7 @@ def plan_digest(plan: Plan) -> str:
     value = plan.to_json()
     value.pop("digest", None)
     value.pop("summary", None)
-    return digest(value)
+    return compute_digest(value)
 
 
 def with_digest(plan: Plan) -> Plan:

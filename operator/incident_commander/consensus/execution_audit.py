@@ -26,7 +26,7 @@ _APPLIED = frozenset({StepOutcome.APPLIED, StepOutcome.NO_OP})
 _UNDONE = frozenset({StepOutcome.UNDONE, StepOutcome.NO_OP, StepOutcome.REFUSED})
 
 
-def contradictions(certificate: Certificate, plan: Plan, incident: Incident) -> Iterator[str]:
+def iter_contradictions(certificate: Certificate, plan: Plan, incident: Incident) -> Iterator[str]:
     """Yield a message for each inconsistency between the status and the certified plan."""
     attempts = incident.status.execution.attempts
     if len({attempt.id for attempt in attempts}) < len(attempts):

@@ -19,7 +19,7 @@ MIN_MEMBERS = 4
 """The smallest n that tolerates one Byzantine member."""
 
 
-def members_of(agents: Sequence[Agent], now: datetime) -> list[Member]:
+def list_members(agents: Sequence[Agent], now: datetime) -> list[Member]:
     """Return the agents with a valid key at ``now``, sorted by name. Membership is fixed when a round opens.
 
     Quarantined agents remain members: quarantine discards their votes but never lowers the quorum.

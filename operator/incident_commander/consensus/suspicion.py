@@ -19,7 +19,7 @@ from incident_commander.api.agent import Agent, Offence, Quarantine
 from incident_commander.api.reasons import StatementReason
 from incident_commander.api.statement import Proposal, Vote
 from incident_commander.consensus.ballot import signed_vote
-from incident_commander.consensus.citation import contradiction
+from incident_commander.consensus.citation import find_contradiction
 from incident_commander.consensus.envelope import Signed, is_key_valid, open_signed
 from incident_commander.errors import InvalidStatement
 from incident_commander.ports import Object
@@ -49,7 +49,7 @@ class Suspicion:
     message: str
 
 
-def suspect(agent: str, error: InvalidStatement) -> Suspicion | None:
+def build_suspicion(agent: str, error: InvalidStatement) -> Suspicion | None:
     """Return a Suspicion for a rejected envelope, or None if it is merely late or from another round."""
     if error.reason not in _SUSPICIOUS_REASONS:
         return None
@@ -58,7 +58,7 @@ def suspect(agent: str, error: InvalidStatement) -> Suspicion | None:
     )
 
 
-def equivocation(envelope_a: str, envelope_b: str, agents: Sequence[Agent], now: datetime) -> Quarantine | None:
+def detect_equivocation(envelope_a: str, envelope_b: str, agents: Sequence[Agent], now: datetime) -> Quarantine | None:
     """Return a Quarantine if one agent signed two conflicting votes in the same round, otherwise None.
 
     Expired votes are still proof, but the keys must be valid both at issue time and now, so that a key leaked after
@@ -95,7 +95,7 @@ def detect_false_evidence(
         return None
     signed, vote = opened
     for citation in vote.evidence:
-        mismatch = contradiction(citation, objects)
+        mismatch = find_contradiction(citation, objects)
         if mismatch is not None:
             return Quarantine(
                 offence=Offence.CONTRADICTED_EVIDENCE,
@@ -107,7 +107,7 @@ def detect_false_evidence(
     return None
 
 
-def outside_catalogue(
+def detect_catalogue_violation(
     envelope: str, differences: Sequence[str], agents: Sequence[Agent], now: datetime
 ) -> Quarantine | None:
     """Return a Quarantine if a proposal has a step that its catalogue action does not produce, otherwise None.

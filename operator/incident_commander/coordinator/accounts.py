@@ -25,7 +25,7 @@ from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.coordinator.outage_end import find_failed_check, find_scrape_gap
 from incident_commander.errors import ClusterError, Forbidden, MetricsUnavailable, NotFound, Refusal
 from incident_commander.evidence import fields
-from incident_commander.history.impact import Signals, impact, profile_of
+from incident_commander.history.impact import Signals, estimate_impact, select_profile
 from incident_commander.history.record import record_of
 from incident_commander.history.records import Records
 from incident_commander.history.reports.verdicts import get_alerts_end, get_user_undo, get_verified_end
@@ -146,7 +146,7 @@ class ImpactRecorder:
             signals, gap = Signals(1), [f"Prometheus: {error}"[:1024]]
         if unconfirmed_reason:
             gap.append(f"The end of the outage was not measured: {unconfirmed_reason}"[:1024])
-        cost = impact(began, until, signals, profile, alerted=bool(incident.spec.alerts))
+        cost = estimate_impact(began, until, signals, profile, alerted=bool(incident.spec.alerts))
         cost = cost.model_copy(
             update={"unknown": [*cost.unknown, *gap], "end_unconfirmed": bool(unconfirmed_reason) or None}
         )
@@ -183,7 +183,7 @@ class ImpactRecorder:
     async def _read_profile(self, incident: Incident) -> ServiceProfile | None:
         """Read the target's ServiceProfile. Return None if there is none, or the CRD or the permission is missing."""
         ref = incident.spec.target_ref
-        kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
+        kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
         if ref is None or kind is None or ref.namespace is None:
             return None
         try:
@@ -202,7 +202,7 @@ class ImpactRecorder:
             labels = fields.strings(await self._cluster.get(kind, ref.namespace, ref.name), "metadata", "labels")
         except (NotFound, Forbidden):
             labels = {}
-        return profile_of(ref, labels, profiles)
+        return select_profile(ref, labels, profiles)
 
     async def _was_recommendation_applied(self, incident: Incident) -> bool | None:
         """Return whether the recommended fix was applied manually, or None if unknown or not applicable."""

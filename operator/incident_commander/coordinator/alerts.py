@@ -9,8 +9,8 @@ from incident_commander.api.evaluation import confirms_recovery
 from incident_commander.api.incident import Alert, Check
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence.alert_history import Presence, active, history_of, presence
-from incident_commander.evidence.scraping import lost_source
+from incident_commander.evidence.alert_history import Presence, get_presence, list_active_instances, query_history
+from incident_commander.evidence.scraping import describe_lost_source
 from incident_commander.ports import Metrics
 from incident_commander.verification.observation import alert_check
 
@@ -31,14 +31,14 @@ async def check_alerts_resolved(
     unevaluated = []
     try:
         for alert in distinct:
-            history = await history_of(metrics, alert, target, now)
-            if active_series := active(history, now):
+            history = await query_history(metrics, alert, target, now)
+            if active_series := list_active_instances(history, now):
                 states = {series.labels.get("alertstate", "") for series in active_series}
                 return alert_check(True, f"{alert.name} is still {'firing' if 'firing' in states else 'pending'}")
-            if presence(history, now) is Presence.UNHEARD:
+            if get_presence(history, now) is Presence.UNHEARD:
                 unevaluated.append(alert)
         for alert in distinct:
-            if lost := await lost_source(metrics, alert, target, now):
+            if lost := await describe_lost_source(metrics, alert, target, now):
                 return alert_check(None, f"cannot confirm that {alert.name} resolved: {lost}")
     except MetricsUnavailable as error:
         return alert_check(None, f"cannot determine whether {_format_names(distinct)} is still firing: {error}")

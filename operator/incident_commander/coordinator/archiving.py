@@ -15,7 +15,7 @@ from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIV
 from incident_commander.evidence import fields
 from incident_commander.guards.attempt_record import can_be_looked_up, is_relevant_attempt, past_attempts
 from incident_commander.guards.guard import PastAttempt
-from incident_commander.intake.known import known_incident
+from incident_commander.intake.known import summarise_incident
 from incident_commander.ports import Cluster, Object, PatchType
 
 ARCHIVE_DELAY = timedelta(hours=1)
@@ -32,7 +32,7 @@ class Change:
     archived: bool
 
 
-def over_since(incident: Object, stored: Collection[tuple[str, str]], now: datetime) -> datetime | None:
+def get_archivable_time(incident: Object, stored: Collection[tuple[str, str]], now: datetime) -> datetime | None:
     """Return the Incident's finish time if all its relevant attempts are in ``stored``, as (UID, id).
 
     Return None otherwise, or if the Incident cannot be parsed.
@@ -44,7 +44,7 @@ def over_since(incident: Object, stored: Collection[tuple[str, str]], now: datet
     )
 
 
-def waits_to_be_stored(incident: Object, stored: Collection[tuple[str, str]], now: datetime, home: str) -> bool:
+def has_unstored_attempts(incident: Object, stored: Collection[tuple[str, str]], now: datetime, home: str) -> bool:
     """Return True if archiving this finished Incident would hide one of its attempts from the guards.
 
     ``home`` is the operator's namespace.
@@ -101,7 +101,7 @@ def needed_change(
 def _is_idle(incident: Object, now: datetime) -> bool:
     """Return True if a finished Incident has been inactive long enough and has no pending undo."""
     finished_at = fields.moment(incident, "status", "finishedAt")
-    if finished_at is None or known_incident(incident).listens:
+    if finished_at is None or summarise_incident(incident).listens:
         return False
     attempts = fields.items(incident, "status", "execution", "attempts")
     applied = bool(attempts) and fields.text(attempts[-1], "outcome") == StepOutcome.APPLIED
@@ -111,7 +111,7 @@ def _is_idle(incident: Object, now: datetime) -> bool:
     return now - max([finished_at, *(end for end in resolved if end is not None)]) >= ARCHIVE_DELAY
 
 
-async def change(cluster: Cluster, one: Change) -> None:
+async def apply_label_change(cluster: Cluster, one: Change) -> None:
     """Set or remove the archived label. Raises ``ClusterError``, or ``Conflict`` if the Incident has changed."""
     labels = {LABEL_ARCHIVED: "true" if one.archived else None}
     await cluster.patch(

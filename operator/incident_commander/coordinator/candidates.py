@@ -7,29 +7,29 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.pattern import Pattern
 from incident_commander.evidence import fields
 from incident_commander.evidence.gatherer import gather
-from incident_commander.evidence.health import WorkloadHealth, workload_health
+from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
 from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.history.imported import Imported
 from incident_commander.history.meaning import select_embedding_candidates
 from incident_commander.history.memory import build_search_pattern
-from incident_commander.llm.classification import WORKLOADS, likeliest
+from incident_commander.llm.classification import WORKLOADS, rank_candidates
 from incident_commander.ports import Clock, Cluster
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 
-async def candidates(cluster: Cluster, incident: Incident, operator_namespace: str) -> list[TargetRef]:
+async def list_candidates(cluster: Cluster, incident: Incident, operator_namespace: str) -> list[TargetRef]:
     """List likely targets in the Incident's namespace, or cluster-wide if it has none. Raises ``ClusterError``."""
     namespace = incident.metadata.namespace
     scope = None if namespace == operator_namespace else namespace
     workloads = []
     for kind in WORKLOADS:
-        async for page in pages(cluster, kind, namespace=scope):
+        async for page in iter_pages(cluster, kind, namespace=scope):
             for stored in page:
                 name, workload_namespace = (fields.text(stored, "metadata", key) for key in ("name", "namespace"))
                 workloads.append(
                     TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=workload_namespace, name=name)
                 )
-    return likeliest(incident, workloads)
+    return rank_candidates(incident, workloads)
 
 
 async def list_comparable_patterns(cluster: Cluster, incident: Incident, operator_namespace: str) -> list[Pattern]:
@@ -42,7 +42,7 @@ async def list_comparable_patterns(cluster: Cluster, incident: Incident, operato
     )
 
 
-async def health_of(cluster: Cluster, clock: Clock, target: TargetRef) -> WorkloadHealth:
+async def read_health(cluster: Cluster, clock: Clock, target: TargetRef) -> WorkloadHealth:
     """Read the target and evaluate its current health."""
     evidence = await gather(
         target,
@@ -52,4 +52,4 @@ async def health_of(cluster: Cluster, clock: Clock, target: TargetRef) -> Worklo
         namespace=target.namespace or "",
         scope=build_polling_scope(target),
     )
-    return workload_health(target, evidence.objects)
+    return assess_workload_health(target, evidence.objects)

@@ -15,12 +15,12 @@ from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import ClusterError
-from incident_commander.evidence.dependencies import Link, links
-from incident_commander.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Effect, Member, effect_of
+from incident_commander.evidence.dependencies import Link, list_links
+from incident_commander.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Effect, Member, find_root_cause
 from incident_commander.intake.early_warning import parse_early_warning
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.ports.cache import LoadingCache
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 MAX_ROOT_WAIT = timedelta(minutes=30)
 """After this time an Incident is diagnosed independently, regardless of its root."""
@@ -56,7 +56,7 @@ class Topologies:
         return await self._cache.get(namespace, partial(self._read, namespace))
 
     async def _read(self, namespace: str) -> tuple[Link, ...]:
-        return links({kind.resource: await self._cluster.list(kind, namespace) for kind in _KINDS})
+        return list_links({kind.resource: await self._cluster.list(kind, namespace) for kind in _KINDS})
 
 
 async def read_effect(
@@ -72,7 +72,7 @@ async def read_effect(
     try:
         now, others = topologies.now(), []
         for scope in dict.fromkeys((namespace, operator_namespace)):
-            async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, scope):
+            async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, scope):
                 others += [
                     candidate
                     for obj in page
@@ -80,7 +80,7 @@ async def read_effect(
                 ]
         if not any(-MAX_CAUSE_LAG <= member.began - other.began <= MAX_CAUSE_LEAD for other in others):
             return None
-        return effect_of(member, others, await topologies.links(namespace))
+        return find_root_cause(member, others, await topologies.links(namespace))
     except ClusterError:
         return None
 

@@ -12,7 +12,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind
 from incident_commander.coordinator.phases import again, claim, diagnosis, execution, verification, vote
 from incident_commander.coordinator.phases.prediction import follow_forecast
-from incident_commander.coordinator.phases.recovery import describe_healthy_target, symptom_gone
+from incident_commander.coordinator.phases.recovery import describe_healthy_target, has_symptom_cleared
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
 from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD_HEALTHY
@@ -71,15 +71,15 @@ def _decide(view: View) -> Transition:
     """Choose the next transition, handling user claims, undo requests and recurrences before the current phase."""
     phase = view.incident.status.phase
     draft = Draft(view.incident, view.now)
-    if (claim_change := claim.note(view)) is not None:
+    if (claim_change := claim.record_claim(view)) is not None:
         return claim_change
-    if execution.undo_wanted(view):
+    if execution.is_undo_requested(view):
         undo = view.incident.spec.undo
         requester = undo.requester if undo else ""
         return execution.roll_back(view, draft, f"{requester} requested an undo", Reason.UNDO_REQUESTED)
     if again.has_recurred(view.incident):
         return again.reopen_incident(view, draft)
-    if phase is Phase.ESCALATED and execution.nothing_written(view.incident) and symptom_gone(view):
+    if phase is Phase.ESCALATED and execution.nothing_written(view.incident) and has_symptom_cleared(view):
         if (remaining := again.quiet_seconds_left(view.incident, view.now)) > 0:
             return draft.done(remaining)
         return _close_recovered(view, draft, "; it recovered without automatic remediation")
@@ -101,14 +101,14 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
         message = f"the target was deleted; {detail}"
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).done()
     if phase.before_acting and view.target is TargetState.REPLACED:
-        return execution.target_replaced(view, draft)
+        return execution.finish_replaced_target(view, draft)
     gone = view.target in (TargetState.MISSING, TargetState.REPLACED)
     if phase is Phase.VERIFYING and gone and not _was_deleted_by_plan(view.incident):
         message = "the fix cannot be verified because the target was deleted or replaced after the change"
         reason = Reason.TARGET_DELETED
         return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, reason, message, resolved=False).done()
     # The claimant may have fixed the target manually after an earlier attempt.
-    if phase.before_acting and (not acted or view.incident.spec.claim is not None) and symptom_gone(view):
+    if phase.before_acting and (not acted or view.incident.spec.claim is not None) and has_symptom_cleared(view):
         return _close_recovered(
             view, draft, "; see the attempts for earlier changes" if acted else "; nothing was changed"
         )

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 import structlog
 
 from incident_commander.errors import Forbidden
-from incident_commander.history.records import month_of, months_until, read_records
+from incident_commander.history.records import format_month, months_until, read_records
 from incident_commander.history.statistics import find_unreliable_runbooks
 from incident_commander.ports import Clock, Cluster
 
@@ -33,7 +33,9 @@ class Experience:
         Raises ``ClusterError``.
         """
         try:
-            records, _ = await read_records(self._cluster, self._namespace, months_until(month_of(self._clock.now())))
+            records, _ = await read_records(
+                self._cluster, self._namespace, months_until(format_month(self._clock.now()))
+            )
         except Forbidden as error:
             _log.warning(
                 "No permission to read the history; past failures will not affect plan ranking", error=str(error)

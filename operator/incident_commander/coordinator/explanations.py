@@ -20,7 +20,7 @@ from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, OPERATOR_NAMESPACE
 from incident_commander.api.statement import Severity
-from incident_commander.coordinator.candidates import candidates, health_of, list_comparable_patterns
+from incident_commander.coordinator.candidates import list_candidates, list_comparable_patterns, read_health
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.errors import ClusterError, NotAnswered, NotFound
 from incident_commander.evidence import fields
@@ -29,7 +29,7 @@ from incident_commander.llm.comparison import COMPARISON
 from incident_commander.llm.inquiries import INQUIRIES
 from incident_commander.llm.inquiry import Inquiry, InquiryContext
 from incident_commander.llm.models import AllModelsFailed, Models
-from incident_commander.llm.record import Exchange, digest, is_inquiry_pending, record_exchange, record_failures
+from incident_commander.llm.record import Exchange, compute_digest, is_inquiry_pending, record_exchange, record_failures
 from incident_commander.ports import Clock, Cluster, PatchType
 
 MAX_INCIDENT_AGE = timedelta(minutes=30)
@@ -140,7 +140,9 @@ class Explanations:
     async def _query_model(self, incident: Incident, inquiry: Inquiry[Any]) -> Explanation | None:
         context = self._context
         if inquiry is CLASSIFICATION:
-            context = replace(context, workloads=await candidates(self._cluster, incident, self._operator_namespace))
+            context = replace(
+                context, workloads=await list_candidates(self._cluster, incident, self._operator_namespace)
+            )
         if inquiry is COMPARISON:
             context = replace(
                 context, patterns=await list_comparable_patterns(self._cluster, incident, self._operator_namespace)
@@ -155,11 +157,11 @@ class Explanations:
         context = replace(context, sources=response.reply.sources)
         accepted = inquiry.take(response.answer, response.reply.model, incident, context)
         if (guess := accepted.fields.get("guess")) is not None:
-            accepted = confirm_choice(guess, await health_of(self._cluster, self._clock, guess.target))
+            accepted = confirm_choice(guess, await read_health(self._cluster, self._clock, guess.target))
         self._models.dropped(inquiry.task.name, response.reply.model, len(accepted.dropped))
         reply = response.reply
         exchange = Exchange(
-            inquiry, digest(evidence), reply, reply.cost, self._clock.now(), response.vain, response.name
+            inquiry, compute_digest(evidence), reply, reply.cost, self._clock.now(), response.vain, response.name
         )
         return record_exchange(incident, exchange, accepted, context)
 

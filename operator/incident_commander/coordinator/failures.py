@@ -17,11 +17,11 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import CitationKind, Hypothesis, Severity
 from incident_commander.coordinator.unready_workloads import read_unready_workloads
 from incident_commander.evidence import fields
-from incident_commander.evidence.addresses import hosts
+from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.planning.onset import is_edit_revert
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cache import LoadingCache
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 _CACHE_SECONDS = 5.0
 
@@ -106,7 +106,7 @@ class FailureIndex:
         failures: list[Failure] = []
         undiagnosed: set[str] = set()
         diagnosed: set[str] = set()
-        async for page in pages(self._cluster, kinds.INCIDENT, NOT_ARCHIVED):
+        async for page in iter_pages(self._cluster, kinds.INCIDENT, NOT_ARCHIVED):
             for obj in page:
                 status = fields.mapping(obj, "status")
                 if fields.text(status, "phase") in ("", Phase.PENDING, Phase.DIAGNOSING):
@@ -132,7 +132,7 @@ class FailureIndex:
             return None
         planned = find_condition(incident.status.conditions, ConditionType.PLANNED)
         addresses = (
-            address for cited in top.evidence if cited.kind is CitationKind.LOG for address in hosts(cited.value)
+            address for cited in top.evidence if cited.kind is CitationKind.LOG for address in parse_hosts(cited.value)
         )
         return Failure(
             incident=incident.key,

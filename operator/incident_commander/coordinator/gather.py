@@ -25,15 +25,15 @@ from incident_commander.coordinator.cascades import Topologies, read_effect
 from incident_commander.coordinator.measurement import observe
 from incident_commander.coordinator.phases.prediction import is_forecast_followed
 from incident_commander.coordinator.phases.recovery import are_alerts_resolved, is_manual_incident, may_heal
-from incident_commander.coordinator.phases.vote import undecidable, votes_of
+from incident_commander.coordinator.phases.vote import get_votes, is_undecidable
 from incident_commander.coordinator.prediction_results import find_early_warning
 from incident_commander.coordinator.view import CoordinatorSettings, TargetState, View
 from incident_commander.errors import ClusterError, Forbidden, InvalidStatement, NotFound, Refusal
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.gather import read_policy
-from incident_commander.planning.policy import bounds_of
-from incident_commander.planning.recompute import changed_since, confirm_step
+from incident_commander.planning.policy import get_bounds
+from incident_commander.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification.cause import is_cause_check_requested
 from incident_commander.verification.observation import Observation
@@ -87,7 +87,7 @@ async def _gather_for_phase(
         return replace(view, effect=effect, policy=policy, target=state)
     if phase.terminal and incident.spec.undo is None:
         return replace(view, observation=await _observe(outside, incident, {})) if may_heal(incident) else view
-    if phase is Phase.VOTING and not view.overdue and not are_alerts_resolved(incident) and undecidable(incident):
+    if phase is Phase.VOTING and not view.overdue and not are_alerts_resolved(incident) and is_undecidable(incident):
         # Every vote triggers a reconcile, but too few have arrived to decide the round.
         return replace(view, target=(await _read_target(outside.cluster, target))[1])
     # Executing and Verifying reconcile often and ignore statements, so skip reading the Agents.
@@ -115,7 +115,7 @@ async def _gather_for_phase(
         settings=outside.settings,
         agents=tuple(agents),
         statements=statements,
-        vote_envelopes=votes_of(incident, names),
+        vote_envelopes=get_votes(incident, names),
         earlier_votes=earlier,
         cited=cited,
         outside=violations,
@@ -183,7 +183,7 @@ def _verify_statements(
 async def _read_target(cluster: Cluster, ref: TargetRef | None) -> tuple[Object | None, TargetState]:
     if ref is None:
         return None, TargetState.NONE
-    kind = kinds.kind_of(ref.api_version, ref.kind)
+    kind = kinds.find_kind(ref.api_version, ref.kind)
     if kind is None:
         return None, TargetState.UNKNOWN
     try:
@@ -209,7 +209,7 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
             continue
         if step_state in (TargetState.MISSING, TargetState.REPLACED):
             return step_state, ""
-        stale = stale or (changed_since(step, obj) if obj is not None else "")
+        stale = stale or (describe_changed_field(step, obj) if obj is not None else "")
     return state, stale
 
 
@@ -271,7 +271,7 @@ async def _find_catalogue_violations(
     proposal = next((s.body for s in statements.values() if isinstance(s.body, Proposal)), None)
     if proposal is None or not proposal.plans or proposal.serial != incident.status.planning_serial:
         return ()
-    bounds = bounds_of(await read_policy(cluster, incident, target))
+    bounds = get_bounds(await read_policy(cluster, incident, target))
     violations = []
     for step in proposal.plans[0].steps:
         if step.action is ActionName.REVERT_CHANGE:
@@ -292,7 +292,7 @@ async def _read_cited_objects(cluster: Cluster, incident: Incident, agents: Sequ
     if incident.status.phase is not Phase.VOTING:
         return {}
     references: set[str] = set()
-    for text in votes_of(incident, (agent.metadata.name for agent in agents)).values():
+    for text in get_votes(incident, (agent.metadata.name for agent in agents)).values():
         try:
             body = read_unverified(text).body
         except InvalidStatement:
@@ -306,7 +306,7 @@ async def _read_cited_objects(cluster: Cluster, incident: Incident, agents: Sequ
 
 async def _read_cited_object(cluster: Cluster, reference: str) -> Object | None:
     parts = reference.split("/")
-    kind = kinds.kind_named(parts[0])
+    kind = kinds.find_kind_by_name(parts[0])
     if kind is None or kind is kinds.SECRET or len(parts) != (3 if kind.namespaced else 2):
         return None
     try:

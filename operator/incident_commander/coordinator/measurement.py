@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from datetime import datetime, timedelta
 
-from incident_commander.actions.authorship import changed_back_by, last_writer
+from incident_commander.actions.authorship import find_reverting_manager, last_writer
 from incident_commander.actions.send import fetch_object
 from incident_commander.actions.write import is_done, is_undone, written_address
 from incident_commander.api import kinds
@@ -18,12 +18,16 @@ from incident_commander.evidence import fields, pods, queries
 from incident_commander.evidence.config_state import has_started_since
 from incident_commander.evidence.dependants import WORKLOAD_KINDS
 from incident_commander.evidence.gatherer import gather
-from incident_commander.evidence.health import WorkloadHealth, workload_health
-from incident_commander.evidence.health.course import RolloutProgress, course
-from incident_commander.evidence.health.crashing import MAX_RECORDING_DELAY, describe_blocked_rollout, keeps_failing
+from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
+from incident_commander.evidence.health.course import RolloutProgress, assess_rollout_progress
+from incident_commander.evidence.health.crashing import (
+    MAX_RECORDING_DELAY,
+    describe_blocked_rollout,
+    describe_persistent_failures,
+)
 from incident_commander.evidence.health.resizing import unfinished_resize
-from incident_commander.evidence.owners import Objects, find, pods_of
-from incident_commander.evidence.revisions import revisions
+from incident_commander.evidence.owners import Objects, find, list_pods
+from incident_commander.evidence.revisions import list_revisions
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.history.words.text import format_count
@@ -34,7 +38,7 @@ from incident_commander.verification.observation import (
     CHANGE_IN_PLACE,
     WORKLOAD_HEALTHY,
     Observation,
-    promql_check,
+    check_promql,
 )
 from incident_commander.verification.runway import check_runway
 
@@ -89,9 +93,9 @@ async def observe(
             if metrics is None:
                 raise MetricsUnavailable("no Prometheus is configured")
             series = await metrics.query(queries.expression(check.name, check.query), clock.now())
-            checks.append(promql_check(check, [s.points[-1][1] for s in series if s.points]))
+            checks.append(check_promql(check, [s.points[-1][1] for s in series if s.points]))
         except MetricsUnavailable as error:
-            checks.append(promql_check(check, None, str(error)))
+            checks.append(check_promql(check, None, str(error)))
     return replace(observation, checks=tuple(checks))
 
 
@@ -124,18 +128,19 @@ def _add_health_check(
     now: datetime,
 ) -> Observation:
     """Add the workload health check to an observation. A container exit fails the check for one window."""
-    health = workload_health(target, objects, since=since)
-    kind = kinds.kind_of(target.api_version, target.kind)
+    health = assess_workload_health(target, objects, since=since)
+    kind = kinds.find_kind(target.api_version, target.kind)
     obj = find(objects, kind, target.namespace, target.name) if kind is not None else None
     if since is not None and obj is not None:
         if health.restarts and now - window > since:
-            health = workload_health(target, objects, since=now - window)
+            health = assess_workload_health(target, objects, since=now - window)
         blocked = describe_blocked_rollout(obj, objects, since, now)
-        if crashes := blocked or keeps_failing(obj, objects, since, now):
+        if crashes := blocked or describe_persistent_failures(obj, objects, since, now):
             health = replace(health, healthy=False, failed=True, message=crashes)
-        trend = RolloutProgress.BLOCKED if blocked else course(health, obj, objects, since, now)
+        trend = RolloutProgress.BLOCKED if blocked else assess_rollout_progress(health, obj, objects, since, now)
         started = any(
-            pods.ready(pod) and has_started_since(pod, since - MAX_RECORDING_DELAY) for pod in pods_of(obj, objects)
+            pods.is_ready(pod) and has_started_since(pod, since - MAX_RECORDING_DELAY)
+            for pod in list_pods(obj, objects)
         )
         observation = replace(
             observation, course=trend, released_by=_find_later_releaser(obj, objects, since), has_new_ready_pod=started
@@ -156,7 +161,7 @@ def _find_later_releaser(obj: Object, objects: Objects, since: datetime) -> str:
     """
     _, writer = last_writer(obj, ["/spec/template"])
     written = fields.parse_moment(writer.time) if writer is not None else None
-    revision_created = next((fields.created(newest.source) for newest in revisions(obj, objects)), None)
+    revision_created = next((fields.created(newest.source) for newest in list_revisions(obj, objects)), None)
     return (
         str(writer)
         if written and revision_created and since < written and since + MAX_RECORDING_DELAY < revision_created
@@ -174,7 +179,9 @@ async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observat
         except (ClusterError, Refusal) as error:
             return _build_change_observation(CheckResult.INCONCLUSIVE, f"{step.target} could not be read: {error}")
         if not applied and step.verb is Verb.PATCH and current is not None and is_undone(step, current) is None:
-            message = f"{changed_back_by(step, current) or 'another client'} changed {step.target} after {step.action}"
+            message = (
+                f"{find_reverting_manager(step, current) or 'another client'} changed {step.target} after {step.action}"
+            )
             return replace(_build_change_observation(CheckResult.INCONCLUSIVE, message), changed_since=message)
         if not applied:
             return _build_change_observation(

@@ -7,7 +7,7 @@ import structlog
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.errors import AlreadyExists, ClusterError
-from incident_commander.history.events import event_about
+from incident_commander.history.events import build_object_event
 from incident_commander.llm.ledger import NAME, CapReached
 from incident_commander.ports import Clock, Cluster, Telemetry
 
@@ -37,7 +37,7 @@ class SpendingLimitReporter:
             "affected"
         )
         key = f"{cap.namespace}/{period}/{period.of(now)}"
-        body = event_about(config_map, REASON, message, key=key, now=now, warning=True)
+        body = build_object_event(config_map, REASON, message, key=key, now=now, warning=True)
         try:
             await self._cluster.create(kinds.EVENT, self._namespace, body, field_manager=FIELD_MANAGER_COORDINATOR)
         except AlreadyExists:

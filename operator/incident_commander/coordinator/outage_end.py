@@ -6,7 +6,7 @@ from incident_commander.api.incident import CheckResult, Incident
 from incident_commander.api.plan import VerificationPlan
 from incident_commander.coordinator.measurement import observe
 from incident_commander.errors import MetricsUnavailable
-from incident_commander.evidence.scraping import lost_source
+from incident_commander.evidence.scraping import describe_lost_source
 from incident_commander.ports import Clock, Cluster, Metrics
 
 
@@ -27,7 +27,7 @@ async def find_scrape_gap(metrics: Metrics | None, incident: Incident) -> str:
         return ""
     end = max(by_end)
     try:
-        gap = await lost_source(metrics, by_end[end], incident.spec.target_ref, end)
+        gap = await describe_lost_source(metrics, by_end[end], incident.spec.target_ref, end)
     except MetricsUnavailable as error:
         return f"Prometheus could not be checked for a scrape gap: {error}"
     return gap and f"{by_end[end].name} resolved during a scrape gap: {gap}"

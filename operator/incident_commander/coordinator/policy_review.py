@@ -13,13 +13,13 @@ from pydantic import ValidationError
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api.agent import Agent
 from incident_commander.api.conditions import PolicyConditionType, set_condition
-from incident_commander.api.kinds import kind_named
+from incident_commander.api.kinds import find_kind_by_name
 from incident_commander.api.meta import Condition
 from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode, PolicyMatch, RemediationPolicy
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import PolicyReason
-from incident_commander.consensus.membership import MIN_MEMBERS, members_of, quorum
+from incident_commander.consensus.membership import MIN_MEMBERS, list_members, quorum
 from incident_commander.guards.freeze import active_freeze
 from incident_commander.planning.promql import unparsable_checks
 
@@ -105,7 +105,7 @@ def _find_invalid_value(policy: RemediationPolicy, now: datetime) -> str:
         problem = _check_glob(glob)
         if problem:
             return f"spec.match.namespaces: {glob!r} {problem}"
-    unknown = [kind for kind in policy.spec.match.kinds if kind_named(kind) is None]
+    unknown = [kind for kind in policy.spec.match.kinds if find_kind_by_name(kind) is None]
     if unknown:
         return f"spec.match.kinds: {', '.join(unknown)} is not a kind that this operator knows"
     return ""
@@ -160,7 +160,7 @@ def _check_effective(
 
 def _describe_ignored_quorum(policy: RemediationPolicy, agents: Sequence[Agent], now: datetime) -> str:
     """Return a note if ``minQuorum`` is below the default quorum and so has no effect."""
-    wanted, members = policy.spec.consensus.min_quorum, len(members_of(agents, now))
+    wanted, members = policy.spec.consensus.min_quorum, len(list_members(agents, now))
     if wanted is None or members < MIN_MEMBERS or wanted >= quorum(members):
         return ""
     return (
@@ -207,7 +207,7 @@ def _covers(other: PolicyMatch, match: PolicyMatch) -> bool:
 def _check_quorum(policy: RemediationPolicy, agents: Sequence[Agent], now: datetime) -> str:
     """Return why the current Agents cannot meet the policy's quorum or required roles, or an empty string."""
     wanted = policy.spec.consensus
-    members = members_of(agents, now)
+    members = list_members(agents, now)
     if wanted.min_quorum is not None and wanted.min_quorum > len(members):
         return f"spec.consensus.minQuorum is {wanted.min_quorum}, but only {len(members)} Agents have a valid key"
     missing = [role for role in wanted.required_roles if role not in {m.role for m in members}]

@@ -12,14 +12,14 @@ from incident_commander.errors import NotFound
 from incident_commander.evidence import fields
 from incident_commander.intake.predictions import classify_prediction, find_risk_end, is_current, is_same_resource
 from incident_commander.ports import Clock, Cluster, Object, PatchType
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 
 async def review_predictions(cluster: Cluster, clock: Clock) -> Counter[str]:
     """Record new links, and count the retained predictions as Outage, Prevented, Passed or Open."""
     records: defaultdict[tuple[str, str], Counter[str]] = defaultdict(Counter)
     unrated = []
-    async for page in pages(cluster, INCIDENT, names.LABEL_PREDICTED_TARGET):
+    async for page in iter_pages(cluster, INCIDENT, names.LABEL_PREDICTED_TARGET):
         for prediction in page:
             record = records[fields.namespace(prediction), fields.text(prediction, "spec", "prediction", "resource")]
             status = fields.mapping(prediction, "status")

@@ -27,11 +27,11 @@ from incident_commander.coordinator.problem import (
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.errors import Conflict, NotFound, Unavailable
 from incident_commander.evidence.gatherer import gather
-from incident_commander.evidence.health import workload_health
+from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.owners import find
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.scope import build_polling_scope
-from incident_commander.intake.known import known_incident
+from incident_commander.intake.known import summarise_incident
 from incident_commander.intake.revision import revision_digest
 from incident_commander.ports import Clock, Cluster, Metrics, PatchType
 from incident_commander.ports.alert_states import AlertStates
@@ -146,16 +146,16 @@ class ProblemMonitor:
             namespace=namespace,
             scope=build_polling_scope(target),
         )
-        health = workload_health(target, evidence.objects, since=since)
+        health = assess_workload_health(target, evidence.objects, since=since)
         if health.reason == "KindNotJudged":
             return _ALERTS_ONLY if alerts is CheckResult.PASS else None
         if health.reason == "NotFound":
             return Recovery(f"{target.short} no longer exists and no alert is firing.", may_flap=False)
         if not health.healthy or alerts is CheckResult.INCONCLUSIVE or (incident.spec.predicted and alerts is None):
             return None
-        kind = kinds.kind_of(target.api_version, target.kind)
+        kind = kinds.find_kind(target.api_version, target.kind)
         workload = find(evidence.objects, kind, target.namespace, target.name) if kind is not None else None
-        may_flap = known_incident(incident.to_json()).covers_revision(revision_digest(workload or {}))
+        may_flap = summarise_incident(incident.to_json()).covers_revision(revision_digest(workload or {}))
         return Recovery(f"{target.short} is healthy and no alert is firing.", may_flap)
 
     async def _store(self, incident: Incident, problem: Problem) -> None:

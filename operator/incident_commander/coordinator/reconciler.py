@@ -15,13 +15,13 @@ from incident_commander.api.incident import Incident, IncidentStatus, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
-from incident_commander.coordinator.archiving import Change, change
+from incident_commander.coordinator.archiving import Change, apply_label_change
 from incident_commander.coordinator.cascades import Topologies, may_have_late_root, read_effect, wait_for_root
 from incident_commander.coordinator.decide import decide, escalates_without_changes
 from incident_commander.coordinator.diagnosis_queue import DiagnosisQueue
 from incident_commander.coordinator.failures import Audience, FailureIndex, is_waiting
 from incident_commander.coordinator.gather import CoordinatorContext, gather_view, recheck_health
-from incident_commander.coordinator.phases.vote import votes_of
+from incident_commander.coordinator.phases.vote import get_votes
 from incident_commander.coordinator.shared_fixes import apply_shared_fix
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.coordinator.transition import Announcement, Transition
@@ -29,7 +29,7 @@ from incident_commander.coordinator.transition_metrics import count
 from incident_commander.coordinator.view import CoordinatorSettings, View
 from incident_commander.errors import AlreadyExists, ClusterError, Conflict, Forbidden, NotFound
 from incident_commander.history import feed
-from incident_commander.history.events import event
+from incident_commander.history.events import build_event
 from incident_commander.history.timeline import last_serial
 from incident_commander.ports import Clock, Cluster, Metrics, NullTelemetry, PatchType, Telemetry
 
@@ -189,7 +189,7 @@ class Coordinator:
         """Unarchive a reopened Incident so that it is listed after a restart. Return False if that is forbidden."""
         meta = incident.metadata
         try:
-            await change(
+            await apply_label_change(
                 self._context.cluster, Change(meta.namespace or "", meta.name, meta.resource_version, archived=False)
             )
         except Forbidden:
@@ -227,7 +227,7 @@ class Coordinator:
         if incident.status.phase is not Phase.VOTING:
             return
         uid, consensus = incident.metadata.uid, incident.status.consensus
-        for agent, envelope in votes_of(incident, (member.agent for member in consensus.members)).items():
+        for agent, envelope in get_votes(incident, (member.agent for member in consensus.members)).items():
             self._vote_cache.setdefault((uid, consensus.round, agent), envelope)
         while len(self._vote_cache) > MAX_CACHED_VOTES:
             self._vote_cache.popitem(last=False)
@@ -270,7 +270,7 @@ class Coordinator:
 
     async def _create_event(self, incident: Incident, announcement: Announcement, serial: int) -> None:
         """Create an Event with a deterministic name, so that a retry does not duplicate it."""
-        body = event(
+        body = build_event(
             incident,
             announcement.reason,
             announcement.message,

@@ -13,13 +13,19 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.names import LABEL_KEEP, LABEL_RESTORED
 from incident_commander.coordinator.accounts import MAX_RECOVERY_WAIT
-from incident_commander.coordinator.archiving import Change, change, needed_change, over_since, waits_to_be_stored
+from incident_commander.coordinator.archiving import (
+    Change,
+    apply_label_change,
+    get_archivable_time,
+    has_unstored_attempts,
+    needed_change,
+)
 from incident_commander.errors import Conflict, Forbidden, Invalid, NotFound
 from incident_commander.evidence import fields
 from incident_commander.guards.gather import read_stored_attempts
 from incident_commander.history.audit.pending import list_pending_sinks
 from incident_commander.ports import Clock, Cluster, Object
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 SWEEP_SECONDS = 3600.0
 STORED_SECONDS = 60.0
@@ -63,7 +69,7 @@ def to_deletion_candidate(
     incident: Object, stored: Collection[tuple[str, str]], now: datetime, sinks: Collection[str] = ()
 ) -> Ended | None:
     """Return a deletion candidate if the Incident is finished, recorded and not pinned, otherwise None."""
-    at = over_since(incident, stored, now)
+    at = get_archivable_time(incident, stored, now)
     if at is None or fields.text(incident, "metadata", "labels", LABEL_KEEP) == "true":
         return None
     if not fields.mapping(incident, "status", "impact") and now - at < 2 * MAX_RECOVERY_WAIT:
@@ -78,7 +84,7 @@ def to_deletion_candidate(
     return Ended(fields.namespace(incident), fields.name(incident), uid, version, at, settled, waits)
 
 
-def surplus(found: Sequence[Ended], now: datetime, rule: Rule) -> list[Ended]:
+def select_for_deletion(found: Sequence[Ended], now: datetime, rule: Rule) -> list[Ended]:
     """Return the Incidents to delete: expired ones, oldest first, then those over the count limit.
 
     Over the limit, settled Incidents go first, since the others may be firing or need an undo. Incidents with
@@ -141,7 +147,7 @@ class Retention:
         for _ in range(min(MAX_BATCH_SIZE, len(self._due))):
             item = self._due.popleft()
             try:
-                await (self._delete(item) if isinstance(item, Ended) else change(self._cluster, item))
+                await (self._delete(item) if isinstance(item, Ended) else apply_label_change(self._cluster, item))
             except (NotFound, Conflict, Invalid):
                 continue  # Changed concurrently, or stored before the schema became stricter.
             except Forbidden as error:
@@ -165,7 +171,7 @@ class Retention:
         finished: list[Ended] = []
         changes: list[Change] = []
         waiting = begun = False
-        async for page in pages(self._cluster, kinds.INCIDENT):
+        async for page in iter_pages(self._cluster, kinds.INCIDENT):
             if begun:
                 yield True
             begun = True
@@ -178,11 +184,11 @@ class Retention:
                 needed_change(incident, stored, self._get_pending_work, now, self._namespace) for incident in page
             )
             changes += [item for item in needed if item is not None]
-            waiting = waiting or any(waits_to_be_stored(incident, stored, now, self._namespace) for incident in page)
+            waiting = waiting or any(has_unstored_attempts(incident, stored, now, self._namespace) for incident in page)
         # Retry early only once: attempts that are still unstored then do not fit in the ConfigMap.
         self._next_sweep_seconds = STORED_SECONDS if waiting and not self._waited else SWEEP_SECONDS
         self._waited = waiting
-        to_delete = surplus(finished, now, self._rule)
+        to_delete = select_for_deletion(finished, now, self._rule)
         if to_delete:
             _log.info("Deleting finished Incidents", count=len(to_delete), kept=len(finished) - len(to_delete))
         deleted_keys = {(item.namespace, item.name) for item in to_delete}

@@ -18,7 +18,7 @@ from incident_commander.errors import ClusterError
 from incident_commander.evidence import fields
 from incident_commander.evidence.mounts import read_by
 from incident_commander.ports import Cluster
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 
 async def apply_shared_fix(outside: CoordinatorContext, view: View, transition: Transition) -> Transition:
@@ -41,7 +41,7 @@ async def _read_dependencies(cluster: Cluster, target: TargetRef, status: Incide
     """Return the target's configuration, the diagnosed object and the plan's objects, without the target itself."""
     references = {str(hypothesis.object) for hypothesis in status.hypotheses[:1] if hypothesis.object}
     references |= {str(step.target) for step in (status.plan.steps if status.plan else ())}
-    if (kind := kinds.kind_of(target.api_version, target.kind)) is not None:
+    if (kind := kinds.find_kind(target.api_version, target.kind)) is not None:
         spec = fields.mapping(await cluster.get(kind, target.namespace, target.name), "spec")
         spec = fields.mapping(spec, "jobTemplate", "spec") or spec
         pod_spec = fields.mapping(spec, "template", "spec") or spec
@@ -52,7 +52,7 @@ async def _read_dependencies(cluster: Cluster, target: TargetRef, status: Incide
 async def _read_acting_incidents(cluster: Cluster, namespace: str) -> list[Incident]:
     """List the namespace's unarchived Incidents that have an execution attempt."""
     incidents = []
-    async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
+    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
         for obj in page:
             if fields.items(obj, "status", "execution", "attempts"):
                 with suppress(ValidationError):

@@ -11,7 +11,7 @@ from incident_commander.api.onset import MIN_HEALTHY_RUN
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Cluster, Object
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 _MAX_POD_LISTS = 50
 
@@ -26,7 +26,7 @@ async def read_unready_workloads(
     candidates = [
         workload
         for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET)
-        async for page in pages(cluster, kind)
+        async for page in iter_pages(cluster, kind)
         for workload in page
         if desired_pods(workload) and not ready_pods(workload)
         if fields.namespace(workload) != own_namespace and reference(workload) not in excluded
@@ -44,8 +44,8 @@ def _find_readiness_loss(members: Sequence[Object]) -> datetime | None:
     times = []
     for pod in members:
         created, changed = fields.created(pod), fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime")
-        if created is None or changed is None or pods.ready(pod) or pods.finished(pod):
+        if created is None or changed is None or pods.is_ready(pod) or pods.is_finished(pod):
             continue
-        if changed - created >= MIN_HEALTHY_RUN and not pods.restarted_since(pod, changed - MIN_HEALTHY_RUN):
+        if changed - created >= MIN_HEALTHY_RUN and not pods.count_restarts_since(pod, changed - MIN_HEALTHY_RUN):
             times.append(changed)
     return min(times, default=None)

@@ -9,7 +9,7 @@ import structlog
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.errors import AlreadyExists
-from incident_commander.history.events import event_about
+from incident_commander.history.events import build_object_event
 from incident_commander.ports import Clock, Cluster
 
 _REPORT_INTERVAL_SECONDS = 86400.0
@@ -37,7 +37,7 @@ class InvalidSettingsReporter:
         now = self._clock.now()
         config_map = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": self._namespace, "name": self._name}
         key = f"{now:%Y-%m-%d}/{self._message}"
-        body = event_about(config_map, self._reason, self._message, key=key, now=now, warning=True)
+        body = build_object_event(config_map, self._reason, self._message, key=key, now=now, warning=True)
         with contextlib.suppress(AlreadyExists):  # Created before a restart.
             await self._cluster.create(kinds.EVENT, self._namespace, body, field_manager=FIELD_MANAGER_COORDINATOR)
         return _REPORT_INTERVAL_SECONDS

@@ -18,7 +18,7 @@ from incident_commander.api.statement import MIN_CONFIDENCE, Proposal, Statement
 from incident_commander.coordinator.failures import Correlation
 from incident_commander.forecasting.runway import Runway
 from incident_commander.intake.cascade import Effect
-from incident_commander.planning.policy import mode_of
+from incident_commander.planning.policy import get_mode
 from incident_commander.ports import Object
 from incident_commander.verification.observation import Observation
 
@@ -103,7 +103,7 @@ class View:
     @property
     def mode(self) -> Mode:
         """The mode of the effective policy."""
-        return mode_of(self.policy)
+        return get_mode(self.policy)
 
     def said(self, role: Role, type_: type[B]) -> B | None:
         """Return the body of the latest verified statement with this role and type, or None."""

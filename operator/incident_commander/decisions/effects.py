@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Phase, StepOutcome
 from incident_commander.api.plan import Verb
 from incident_commander.history.reports.verdicts import get_verification_result
-from incident_commander.history.words.differences import changes
+from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.plans import is_restart_only
 
 
@@ -47,7 +47,7 @@ def warn_about_fault(incident: Incident, attempt: Attempt) -> Iterator[str]:
     """Yield a warning if an undo reintroduces the diagnosed fault. Restarts and failed fixes need none."""
     status = incident.status
     patched = [step for step in attempt.steps if step.verb is Verb.PATCH and step.undo_possible]
-    diff = [change for step in patched for change in changes(step.operations, step.pre_image)]
+    diff = [change for step in patched for change in list_changes(step.operations, step.pre_image)]
     if not status.hypotheses or is_restart_only(diff) or get_verification_result(incident, attempt) is CheckResult.FAIL:
         return
     cause = status.plan.cause if status.plan is not None and status.plan.digest == attempt.plan_digest else None

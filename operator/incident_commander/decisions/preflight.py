@@ -27,7 +27,7 @@ _NO_DECISION_NEEDED = "no decision is needed; the Incident will close shortly"
 async def check_targets(cluster: Cluster, plan: Plan) -> None:
     """Raise ``StaleRequest`` if a target was deleted or replaced, or a field in its pre-image changed."""
     for step in plan.steps:
-        ref, kind = step.target, kinds.kind_of(step.target.api_version, step.target.kind)
+        ref, kind = step.target, kinds.find_kind(step.target.api_version, step.target.kind)
         if kind is None:
             continue
         try:

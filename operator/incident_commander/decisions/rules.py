@@ -23,7 +23,7 @@ from incident_commander.decisions.errors import (
     PlanRefused,
     StaleRequest,
 )
-from incident_commander.history.words.text import duration, moment
+from incident_commander.history.words.text import format_age, format_datetime
 
 DEFAULT_SNOOZE = timedelta(hours=1)
 MAX_SNOOZE = timedelta(days=7)
@@ -109,7 +109,7 @@ def get_pending_plan(incident: Incident, digest: str | None, now: datetime) -> P
     expires = status.approval.expires_at if status.approval is not None else None
     if expires is not None and now >= expires:
         advice = "fix the problem manually, or wait for the alert to fire again"
-        raise NotApplicable(f"the approval request expired at {moment(expires)}", advice, "")
+        raise NotApplicable(f"the approval request expired at {format_datetime(expires)}", advice, "")
     if (actual := plan_digest(plan)) != plan.digest:
         message = f"the plan was modified after the vote: its content has digest {actual}, not {plan.digest}"
         raise PlanRefused(message, "do not approve it; check its signatures", "verify")
@@ -170,7 +170,7 @@ def _claim(incident: Incident, request: DecisionRequest, now: datetime) -> SpecC
     if incident.status.phase in (Phase.RESOLVED, Phase.CLOSED):
         raise NotApplicable(f"the Incident has ended: {incident.status.outcome}")
     if claim is not None and claim.by == request.user:
-        message = f"you already claimed the Incident {duration(now - claim.at)} ago"
+        message = f"you already claimed the Incident {format_age(now - claim.at)} ago"
         raise AlreadyDecided(message, "to release it", "claim --release")
     if claim is not None and claim.by != request.take_over_from:
         raise ClaimHeld(f"the Incident is claimed by {claim.by}", "to take it over", "claim")
@@ -192,7 +192,9 @@ def _snooze(incident: Incident, request: DecisionRequest, now: datetime) -> Spec
     snooze, length = incident.spec.snooze, request.snooze_for
     if length is None:
         if snooze is not None and snooze.until > now:
-            raise AlreadyDecided(f"reminders are already paused until {moment(snooze.until)}", "to extend", "snooze")
+            raise AlreadyDecided(
+                f"reminders are already paused until {format_datetime(snooze.until)}", "to extend", "snooze"
+            )
         length = DEFAULT_SNOOZE
     if not timedelta() <= length <= MAX_SNOOZE:
         raise InvalidRequest(
@@ -201,5 +203,5 @@ def _snooze(incident: Incident, request: DecisionRequest, now: datetime) -> Spec
     if not length:
         return SpecChange("snooze", None, f"Recorded: {incident.key} is no longer snoozed.", "Reminders resume.")
     until = now + length
-    confirmation = f"Recorded: reminders and escalation for {incident.key} are paused until {moment(until)}."
+    confirmation = f"Recorded: reminders and escalation for {incident.key} are paused until {format_datetime(until)}."
     return SpecChange("snooze", Snooze(by=request.user, until=until), confirmation, "Remediation is not paused.")

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from functools import cached_property, lru_cache
 
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 
-CONNECTION_FAILURES = phrases(
+CONNECTION_FAILURES = get_phrases(
     "ConnectionRefused",
     "ConnectionLost",
     "ConnectionReset",
@@ -22,7 +22,7 @@ CONNECTION_FAILURES = phrases(
     "Unavailable",
 )
 """Log patterns of connection failures."""
-_UNRESOLVED = phrases("DNSFailure", "NoInstances")
+_UNRESOLVED = get_phrases("DNSFailure", "NoInstances")
 _NAME = r"[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,62}[a-zA-Z0-9])?(?:\.[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,62}[a-zA-Z0-9])?){0,8}"
 _NO_WORD = (
     r"(?!\w{1,20} (?:server|database)\b"
@@ -111,9 +111,9 @@ class LoggedConnectionError:
         return _UNRESOLVED.search(self.line) is not None
 
 
-def addresses(line: str) -> tuple[Address, ...]:
+def parse_error_addresses(line: str) -> tuple[Address, ...]:
     """Return the addresses in a connection error. Other lines, including quotes of such errors, have none."""
-    return hosts(line) if is_connection_failure(line) else ()
+    return parse_hosts(line) if is_connection_failure(line) else ()
 
 
 def is_connection_failure(line: str) -> bool:
@@ -121,7 +121,7 @@ def is_connection_failure(line: str) -> bool:
     return CONNECTION_FAILURES.match(line) is not None
 
 
-def hosts(line: str) -> tuple[Address, ...]:
+def parse_hosts(line: str) -> tuple[Address, ...]:
     """Return the addresses in a line, excluding the local end of a connection and source file names."""
     return _parse_hosts(line[:1000].lower())
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
-from incident_commander.evidence.documents import document, values
+from incident_commander.evidence.documents import iter_values, parse_document
 from incident_commander.evidence.placeholders import expand_placeholders, list_placeholder_variables
 
 _HOST = r"[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?"
@@ -36,7 +36,7 @@ def is_host_key(key: str) -> bool:
     return _HOST_KEY.search(key) is not None
 
 
-def address(key: str, value: str, services: Collection[str]) -> str:
+def extract_address(key: str, value: str, services: Collection[str]) -> str:
     """Return the address or port in a value, or an empty string.
 
     A bare hostname must be in ``services`` or have a host-like key. URLs lose their credentials and path.
@@ -55,13 +55,13 @@ def address(key: str, value: str, services: Collection[str]) -> str:
     return f"{match['before']}{match['at']}" if match is not None else ""
 
 
-def resolvers(key: str, text: str) -> list[str]:
+def extract_resolvers(key: str, text: str) -> list[str]:
     """Return the ``forward`` directives of a CoreDNS Corefile: https://coredns.io/plugins/forward/."""
     matches = _FORWARD.finditer(text[:_MAX_FILE_LENGTH]) if key == "Corefile" else ()
     return [f"forward {match['zone']} {match['to'].strip()}" for match in matches][:_MAX_ADDRESSES]
 
 
-def servers(text: str, services: Collection[str]) -> list[str]:
+def extract_servers(text: str, services: Collection[str]) -> list[str]:
     """Return the hosts in a configuration file that match one of the ``services``, in file order."""
     hosts = (match["url"] or match["port"] or match["key"] for match in _IN_FILE.finditer(text[:_MAX_FILE_LENGTH]))
     return list(dict.fromkeys(host for host in hosts if host.split(".", 1)[0] in services))[:_MAX_ADDRESSES]
@@ -70,7 +70,7 @@ def servers(text: str, services: Collection[str]) -> list[str]:
 _KEY = re.compile(r"[\w.\[\]-]{1,200}")
 
 
-def settings(text: str, services: Collection[str]) -> list[str]:
+def extract_address_settings(text: str, services: Collection[str]) -> list[str]:
     """Return a ``set KEY=ADDRESS`` line for each address and port in a configuration file.
 
     The line ends with ``unless VARIABLE`` if an environment variable can override the value.
@@ -78,8 +78,8 @@ def settings(text: str, services: Collection[str]) -> list[str]:
     if len(text) > _MAX_FILE_LENGTH or _ADDRESS_HINT.search(text) is None:
         return []
     lines = []
-    for key, value in values(document(text)):
-        endpoint = address(key, expand_placeholders(value, {}), services) if _KEY.fullmatch(key) else ""
+    for key, value in iter_values(parse_document(text)):
+        endpoint = extract_address(key, expand_placeholders(value, {}), services) if _KEY.fullmatch(key) else ""
         if endpoint:
             lines.append(
                 f"set {key}={endpoint}"

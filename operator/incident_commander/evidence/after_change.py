@@ -10,7 +10,7 @@ from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import Evidence, Log, QueryResult
 from incident_commander.evidence.health.batch import finished_at
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.times import find_time
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
@@ -47,7 +47,7 @@ def _occurred_since(event: Object, moment: datetime) -> bool:
 
 def _finished_before(pod: Object, moment: datetime) -> bool:
     ends = [fields.moment(c.status, "state", "terminated", "finishedAt") for c in pods.containers(pod) if c.status]
-    return pods.finished(pod) and all(end is not None and end < moment for end in ends)
+    return pods.is_finished(pod) and all(end is not None and end < moment for end in ends)
 
 
 def _clear_old_terminations(pod: Object, moment: datetime) -> Object:
@@ -80,11 +80,13 @@ def _trim_log(evidence: Evidence, log: Log, moment: datetime) -> Log | None:
     started = fields.moment(container.status, *state)
     if started is not None and started >= moment:
         return log
-    ready_at = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") if pod and pods.ready(pod) else None
+    ready_at = (
+        fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") if pod and pods.is_ready(pod) else None
+    )
     since = max(moment, ready_at or moment)
     first = len(log.lines)
     for index in range(len(log.lines) - 1, -1, -1):
-        at = time_in(log.lines[index].encode("utf-8", "replace"))
+        at = find_time(log.lines[index].encode("utf-8", "replace"))
         if at is not None and at < since:
             break
         first = index if at is not None else first

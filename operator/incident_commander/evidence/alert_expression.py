@@ -7,7 +7,7 @@ from urllib.parse import parse_qs
 
 from incident_commander.api.incident import Alert
 from incident_commander.errors import QueryRefused
-from incident_commander.evidence.promql import Selector, inject_label_matchers, selectors
+from incident_commander.evidence.promql import Selector, inject_label_matchers, parse_selectors
 from incident_commander.ports import Query
 
 ALERT_SERIES = "alert_series"
@@ -26,7 +26,7 @@ def get_expression(generator_url: str) -> str:
 def list_selectors(alert: Alert) -> tuple[Selector, ...]:
     """Return the expression's distinct selectors, or none if it is invalid or has too many."""
     try:
-        distinct = tuple(dict.fromkeys(selectors(get_expression(alert.generator_url))))
+        distinct = tuple(dict.fromkeys(parse_selectors(get_expression(alert.generator_url))))
     except QueryRefused:
         return ()
     return distinct if len(distinct) <= _MAX_SELECTORS else ()

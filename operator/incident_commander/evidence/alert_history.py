@@ -28,7 +28,7 @@ class Presence(enum.StrEnum):
     UNHEARD = "Unheard"
 
 
-async def history_of(metrics: Metrics, alert: Alert, target: TargetRef | None, now: datetime) -> list[Series]:
+async def query_history(metrics: Metrics, alert: Alert, target: TargetRef | None, now: datetime) -> list[Series]:
     """Query ``ALERTS`` for the last 30 minutes or, if that is empty, since the alert started.
 
     Past and current state come from one response. A load-balanced replica may never have seen the alert, and combining
@@ -43,7 +43,7 @@ async def history_of(metrics: Metrics, alert: Alert, target: TargetRef | None, n
     return await metrics.query_range(query, now - timedelta(seconds=step * _COARSE_POINTS), now, step)
 
 
-def active(history: Sequence[Series], now: datetime) -> list[Series]:
+def list_active_instances(history: Sequence[Series], now: datetime) -> list[Series]:
     """Return the alert instances that are firing or pending now.
 
     Caching query frontends (Thanos, Mimir) may move the last sample back by less than one step.
@@ -52,11 +52,11 @@ def active(history: Sequence[Series], now: datetime) -> list[Series]:
     return [series for series in history if series.points and series.points[-1][0] > since]
 
 
-def presence(history: Sequence[Series], now: datetime) -> Presence:
+def get_presence(history: Sequence[Series], now: datetime) -> Presence:
     """Return whether an alert is active, resolved (ABSENT) or unknown to this Prometheus (UNHEARD).
 
     An alert from another source, such as Grafana or another Prometheus, has no series here.
     """
-    if active(history, now):
+    if list_active_instances(history, now):
         return Presence.ACTIVE
     return Presence.ABSENT if any(series.points for series in history) else Presence.UNHEARD

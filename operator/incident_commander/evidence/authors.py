@@ -58,7 +58,7 @@ def last_alteration(obj: Object | None) -> Edit | None:
     return edit if edit is not None and (created is None or edit.at - created > CREATION_WINDOW) else None
 
 
-def tool(manager: str) -> str:
+def get_tool_name(manager: str) -> str:
     """Return the display name of the tool behind a field manager, or the manager's name if unrecognised."""
     known = _TOOLS.get(manager)
     # kubectl names itself after its command: kubectl-edit, kubectl-patch, kubectl-set, kubectl-rollout.

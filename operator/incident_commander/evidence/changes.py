@@ -11,12 +11,12 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.consensus.canonical import digest
+from incident_commander.consensus.canonical import compute_digest
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.differences import MAX_TEXT, Difference, diff_values
-from incident_commander.evidence.edited import ObjectChange, edits
+from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.evidence import Evidence, reference
-from incident_commander.evidence.revisions import Revision, revisions
+from incident_commander.evidence.revisions import Revision, list_revisions
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
@@ -67,7 +67,7 @@ class Change:
     """True if the entry records a new revision that replaced an earlier one."""
 
 
-def timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
+def build_timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
     """Return the changes and symptoms in the ``window`` before capture, oldest first, without duplicates."""
     since = evidence.captured_at - window
     entries = [c for c in _collect_entries(evidence) if since <= c.at <= evidence.captured_at + timedelta(minutes=5)]
@@ -85,8 +85,8 @@ def _collect_entries(evidence: Evidence) -> Iterator[Change]:
     """Yield unsorted timeline entries for rollouts, edits, node conditions, crashes, Events and alerts."""
     for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET):
         for workload in evidence.of(kind):
-            yield from _list_rollouts(workload, revisions(workload, evidence.objects))
-    journal_edits = edits(evidence.versions)
+            yield from _list_rollouts(workload, list_revisions(workload, evidence.objects))
+    journal_edits = list_edits(evidence.versions)
     for edit in journal_edits:
         if text := _describe_journal_edit(edit):
             yield Change(edit.version.at, edit.ref, text)
@@ -102,7 +102,7 @@ def _collect_entries(evidence: Evidence) -> Iterator[Change]:
         yield from _convert_event(event)
     for alert in evidence.alerts:
         subject = alert.labels.get("service") or alert.labels.get("pod") or alert.labels.get("namespace") or ""
-        yield Change(alert.starts_at, subject, f"alert {alert.name}", symptom=True, evidence=citing.of_alert(alert))
+        yield Change(alert.starts_at, subject, f"alert {alert.name}", symptom=True, evidence=citing.cite_alert(alert))
 
 
 def _list_rollouts(workload: Object, history: list[Revision]) -> Iterator[Change]:
@@ -110,7 +110,7 @@ def _list_rollouts(workload: Object, history: list[Revision]) -> Iterator[Change
         if newer.since is not None:
             text = f"rolled out revision {newer.number}" if newer.number else "rolled out a new revision"
             if all(fields.items(revision.template, "spec", "containers") for revision in (older, newer)):
-                text += f": {', '.join(differences(older.template, newer.template)) or 'the same template'}"
+                text += f": {', '.join(describe_differences(older.template, newer.template)) or 'the same template'}"
             yield Change(newer.since, reference(workload), text, rollout=True)
     if history and history[-1].since is not None and len(history) == 1:
         number = history[-1].number
@@ -118,7 +118,7 @@ def _list_rollouts(workload: Object, history: list[Revision]) -> Iterator[Change
         yield Change(history[-1].since, reference(workload), text, rollout=number > 1)
 
 
-def differences(old: Any, new: Any) -> list[str]:
+def describe_differences(old: Any, new: Any) -> list[str]:
     """Describe up to six differences between two pod templates as ``path: old → new``, with secrets redacted."""
     was, now = ({"annotations": fields.strings(template, "metadata", "annotations")} for template in (old, new))
     spec = diff_values(fields.mapping(old, "spec"), fields.mapping(new, "spec"))
@@ -167,7 +167,7 @@ def _format_content_hash(obj: Object) -> str:
     content = {part: data for part in ("data", "binaryData") if (data := fields.strings(obj, part))}
     if fields.text(obj, "kind") != kinds.CONFIG_MAP.kind or not content:
         return ""
-    return f", content {digest(content).removeprefix('sha256:')[:_HASH_LENGTH]}"
+    return f", content {compute_digest(content).removeprefix('sha256:')[:_HASH_LENGTH]}"
 
 
 def _list_node_transitions(node: Object) -> Iterator[Change]:
@@ -180,7 +180,7 @@ def _list_node_transitions(node: Object) -> Iterator[Change]:
         if at is None:
             continue
         unhealthy = status != ("True" if type_ == "Ready" else "False")
-        citation = citing.of_object(node, f"status.conditions[{index}].status")
+        citation = citing.cite_object(node, f"status.conditions[{index}].status")
         yield Change(
             at, reference(node), citing.redact_and_truncate(f"{type_} became {status}", _MAX_TEXT), unhealthy, citation
         )
@@ -202,7 +202,9 @@ def _list_terminations(pod: Object) -> Iterator[Change]:
         text = citing.redact_and_truncate(
             f"container {container.name} terminated: {reason}, exit code {code}", 2 * _MAX_TEXT
         )
-        yield Change(at, reference(pod), text, symptom=True, evidence=citing.of_object(pod, f"{termination[0]}.reason"))
+        yield Change(
+            at, reference(pod), text, symptom=True, evidence=citing.cite_object(pod, f"{termination[0]}.reason")
+        )
 
 
 def _convert_event(event: Object) -> Iterator[Change]:
@@ -212,7 +214,7 @@ def _convert_event(event: Object) -> Iterator[Change]:
     warning = fields.text(event, "type") == "Warning"
     if first is None or not (warning or reason in _CHANGE_REASONS):
         return
-    citation = citing.of_event(event)
+    citation = citing.cite_event(event)
     symptom = warning and reason not in _CHANGE_REASONS
     yield Change(
         first, citation.ref, citing.redact_and_truncate(f"{reason}: {citation.value}", 3 * _MAX_TEXT), symptom, citation

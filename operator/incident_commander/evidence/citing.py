@@ -42,7 +42,7 @@ def redact_and_truncate(text: str, limit: int = MAX_VALUE) -> str:
     return redacted[:limit]
 
 
-def setting(name: str, value: Any) -> str:
+def format_setting(name: str, value: Any) -> str:
     """Format the value of the field at path ``name`` on one line, hiding configuration that is not clearly harmless."""
     text = _serialize(mask_field(split_path(name), value))
     key = name.removesuffix(".value").rstrip("]").rsplit("[", 1)[-1]
@@ -74,7 +74,7 @@ def value_at(obj: Object, path: str) -> Any:
     return fields.value(obj, *steps)
 
 
-def of_object(obj: Object, path: str) -> Citation:
+def cite_object(obj: Object, path: str) -> Citation:
     """Cite a field of an object."""
     raw = _serialize(value_at(obj, path))
     shown = redact_and_truncate(_serialize(_mask_at(obj, path)))
@@ -89,7 +89,7 @@ def of_object(obj: Object, path: str) -> Citation:
     )
 
 
-def of_entry(obj: Object, key: str, text: str, within: str = "data") -> Citation:
+def cite_entry(obj: Object, key: str, text: str, within: str = "data") -> Citation:
     """Cite an excerpt of a map entry. Evidence retains only a hash of the rest of a ConfigMap value."""
     return Citation(
         kind=CitationKind.OBJECT,
@@ -99,7 +99,7 @@ def of_entry(obj: Object, key: str, text: str, within: str = "data") -> Citation
     )
 
 
-def of_event(event: Object) -> Citation:
+def cite_event(event: Object) -> Citation:
     """Cite an Event by its involved object, reason and message."""
     involved = fields.mapping(event, "involvedObject")
     parts = (fields.text(involved, key) for key in ("kind", "namespace", "name"))
@@ -111,12 +111,12 @@ def of_event(event: Object) -> Citation:
     )
 
 
-def of_metric(query: Query, value: str) -> Citation:
+def cite_metric(query: Query, value: str) -> Citation:
     """Cite a query and its result. ``value`` includes the unit."""
     return Citation(kind=CitationKind.METRIC, ref=query.promql[:1024], path=query.name[:256], value=value[:MAX_VALUE])
 
 
-def of_log(log: Log, line: str) -> Citation:
+def cite_log(log: Log, line: str) -> Citation:
     """Cite a container log line, with its line number if known."""
     previous = ":previous" if log.previous else ""
     ref = clean_line(f"Pod/{log.namespace}/{log.pod}/{log.container}{previous}")[:1024]
@@ -126,19 +126,19 @@ def of_log(log: Log, line: str) -> Citation:
     )
 
 
-def of_note(note: Note, line: str) -> Citation:
+def cite_note(note: Note, line: str) -> Citation:
     """Cite a line of another tool's saved output."""
     return Citation(kind=CitationKind.NOTE, ref=clean_line(note.name)[:1024], value=redact_and_truncate(line))
 
 
-def of_series(name: str, series: Series, value: str) -> Citation:
+def cite_series(name: str, series: Series, value: str) -> Citation:
     """Cite a recorded series by name and labels. ``value`` includes the unit."""
     labels = ",".join(f'{key}="{text}"' for key, text in sorted(series.labels.items()) if key != "__name__")
     ref = clean_line(f"{name}{{{labels}}}")[:1024]
     return Citation(kind=CitationKind.METRIC, ref=ref, path=clean_line(name)[:256], value=value[:MAX_VALUE])
 
 
-def of_alert(alert: Alert) -> Citation:
+def cite_alert(alert: Alert) -> Citation:
     """Cite an alert by its summary and description, or by its labels if it has neither."""
     summary, description = (alert.annotations.get(name, "").strip() for name in ("summary", "description"))
     heading = [summary.rstrip(".")] if summary and summary not in description else []

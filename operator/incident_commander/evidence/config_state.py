@@ -79,7 +79,7 @@ def relies_on_edit(
     specs = [pod_spec(obj) for obj in (reader.workload, *reader.pods)]
     if not any((read := keys_read(spec, source)) is None or not read.isdisjoint(keys) for spec in specs):
         return False
-    working = [pod for pod in reader.pods if pods.ready(pod) or pods.phase(pod) == "Succeeded"]
+    working = [pod for pod in reader.pods if pods.is_ready(pod) or pods.phase(pod) == "Succeeded"]
     working = [pod for pod in working if now is None or not _is_between_crashes(pod, at, now)]
     succeeded = fields.moment(reader.workload, "status", "lastSuccessfulTime")
     if any(has_started_since(pod, at) for pod in working) or (succeeded is not None and succeeded > at):
@@ -88,7 +88,7 @@ def relies_on_edit(
         pods.find_container_problems(pod) and has_started_since(pod, at) and (readiness_changed_at(pod) or at) >= at
         for pod in reader.pods
     )
-    return not broken and any(pods.ready(pod) and is_updated_in_place(pod_spec(pod), source) for pod in working)
+    return not broken and any(pods.is_ready(pod) and is_updated_in_place(pod_spec(pod), source) for pod in working)
 
 
 def _is_between_crashes(pod: Object, edited: datetime, now: datetime) -> bool:

@@ -22,7 +22,7 @@ STATUS_ANNOTATIONS = frozenset(
 _NODE_SPEC_KEYS = ("unschedulable", "taints")
 
 
-def content(kind: Kind, obj: Object) -> Object:
+def get_content(kind: Kind, obj: Object) -> Object:
     """Return the configurable part of an object. Identically configured objects give equal results."""
     meta = fields.mapping(obj, "metadata")
     metadata = {key: meta[key] for key in _METADATA_KEYS if meta.get(key)}
@@ -39,7 +39,7 @@ def content(kind: Kind, obj: Object) -> Object:
     return {**rest, "metadata": metadata}
 
 
-def digest_of(content: Object) -> str:
+def compute_digest(content: Object) -> str:
     """Return ``sha256:`` plus the content's hex digest.
 
     Uses sorted JSON because custom resources may contain floats, which the canonical encoding does not support.

@@ -11,7 +11,7 @@ from incident_commander.api.blast_radius import Dependency
 from incident_commander.evidence import fields, graph, pods
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.mounts import pod_spec, read_by
-from incident_commander.evidence.owners import Objects, claims_of, scale_target
+from incident_commander.evidence.owners import Objects, list_claims, scale_target
 from incident_commander.evidence.topology import Topology
 from incident_commander.ports import Object
 
@@ -44,7 +44,7 @@ def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
         readers = (obj for obj in active if (kinds.CONFIG_MAP, name) in read_by(pod_spec(obj)))
         return group_by_owner(readers, Dependency.READER, objects)
     if kind == "PersistentVolumeClaim":
-        users = (obj for obj in active if name in claims_of({"spec": pod_spec(obj)}))
+        users = (obj for obj in active if name in list_claims({"spec": pod_spec(obj)}))
         return group_by_owner(users, Dependency.VOLUME_USER, objects)
     if kind == "Service":
         backends = group_by_owner(Topology(objects).pods_of(target), Dependency.BACKEND, objects)
@@ -61,7 +61,7 @@ def find_clients(services: Collection[Object], objects: Objects, dependency: Dep
         return []
     objects = {**objects, kinds.SERVICE.resource: list(services)}
     topology = Topology(objects)
-    callers = {call.source for call in graph.calls(Evidence(None, _ANY_TIME, objects), topology)}
+    callers = {call.source for call in graph.iter_calls(Evidence(None, _ANY_TIME, objects), topology)}
     clients = (obj for obj in _active_workloads(objects) if reference(topology.top(obj)) in callers)
     return group_by_owner(clients, dependency, objects) if callers else []
 
@@ -84,4 +84,4 @@ def _is_retired(obj: Object) -> bool:
         return any(fields.condition(obj, end).get("status") == "True" for end in ("Complete", "Failed"))
     if obj["kind"] == "ReplicaSet":
         return fields.integer(obj, "spec", "replicas") == 0
-    return obj["kind"] == "Pod" and (pods.finished(obj) or pods.terminating(obj))
+    return obj["kind"] == "Pod" and (pods.is_finished(obj) or pods.is_terminating(obj))

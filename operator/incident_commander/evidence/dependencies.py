@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, graph, pods
 from incident_commander.evidence.evidence import Evidence, reference
-from incident_commander.evidence.owners import Objects, claims_of
+from incident_commander.evidence.owners import Objects, list_claims
 from incident_commander.evidence.topology import Topology
 from incident_commander.ports import Object
 
@@ -39,7 +39,7 @@ _ANY_TIME = datetime.min.replace(tzinfo=UTC)
 """Placeholder capture time: calls derived from objects do not depend on it."""
 
 
-def links(objects: Objects) -> tuple[Link, ...]:
+def list_links(objects: Objects) -> tuple[Link, ...]:
     """Return the distinct dependency links among the given objects."""
     topology = Topology(objects)
     all_links = [
@@ -47,7 +47,7 @@ def links(objects: Objects) -> tuple[Link, ...]:
         *_link_services(objects, topology),
         *_link_autoscalers(objects, topology),
     ]
-    all_links += calls(objects, topology)
+    all_links += iter_calls(objects, topology)
     return tuple({(link.effect, link.cause, link.relation): link for link in reversed(all_links)}.values())[::-1]
 
 
@@ -55,10 +55,10 @@ def _link_pods(objects: Objects, topology: Topology) -> Iterator[Link]:
     for pod in objects.get(kinds.POD.resource, ()):
         top = reference(topology.top(pod))
         node = fields.text(pod, "spec", "nodeName")
-        if node and not pods.ready(pod):
+        if node and not pods.is_ready(pod):
             # A ready pod is not affected by its node.
             yield Link(top, f"Node/{node}", Relation.RUNS_ON, f"its pod {fields.name(pod)} is not ready on node {node}")
-        for claim in claims_of(pod):
+        for claim in list_claims(pod):
             ref = f"PersistentVolumeClaim/{fields.namespace(pod)}/{claim}"
             yield Link(top, ref, Relation.MOUNTS, f"its pod {fields.name(pod)} mounts the claim {claim}")
 
@@ -77,10 +77,10 @@ def _link_autoscalers(objects: Objects, topology: Topology) -> Iterator[Link]:
             yield Link(reference(hpa), reference(target), Relation.SCALES, f"the HPA {fields.name(hpa)} scales it")
 
 
-def calls(objects: Objects, topology: Topology) -> Iterator[Link]:
+def iter_calls(objects: Objects, topology: Topology) -> Iterator[Link]:
     """Yield a link from each workload to the backends of the Services that it is configured to call."""
     services = {reference(service): service for service in objects.get(kinds.SERVICE.resource, ())}
-    for call in graph.calls(Evidence(None, _ANY_TIME, objects), topology):
+    for call in graph.iter_calls(Evidence(None, _ANY_TIME, objects), topology):
         service = services[call.target]
         for backend in _find_backends(service, topology):
             if backend != call.source:

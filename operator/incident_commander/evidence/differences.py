@@ -46,7 +46,7 @@ class Difference(NamedTuple):
         return self._replace(before=mask_field(path, self.before), after=mask_field(path, self.after))
 
     def _format_values(self, label: str) -> str:
-        old, new = (citing.setting(self.path, value)[:MAX_TEXT] for value in (self.before, self.after))
+        old, new = (citing.format_setting(self.path, value)[:MAX_TEXT] for value in (self.before, self.after))
         if self.before is None or self.after is None:
             text = f"{label}: {new} (new)" if self.before is None else f"{label}: removed, it was {old}"
             return citing.redact_and_truncate(text, 4 * MAX_TEXT)

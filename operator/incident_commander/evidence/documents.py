@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from incident_commander.evidence.placeholders import expand_known_placeholders, variable
+from incident_commander.evidence.placeholders import expand_known_placeholders, to_env_name
 
 _MAX_FILE_LENGTH, _MAX_DEPTH, _MAX_LINES = 400_000, 40, 4000
 _ANCHOR = re.compile(r"(?:^|[\s\[{,:-])&[A-Za-z0-9_]+(?:\s|$)", re.MULTILINE)
@@ -23,7 +23,7 @@ _COMMENTS = ("#", ";", "!", "//")
 
 
 @lru_cache(maxsize=2)
-def document(text: str) -> Any:
+def parse_document(text: str) -> Any:
     """Parse a configuration file and resolve its internal ``${...}`` references.
 
     Returns None for an unknown format, an oversized file or YAML with anchors, which can expand exponentially. Recent
@@ -33,7 +33,7 @@ def document(text: str) -> Any:
         return None
     parsed = _parse(text)
     if "${" in text:
-        literals = {variable(key): value for key, value in values(parsed) if "${" not in value}
+        literals = {to_env_name(key): value for key, value in iter_values(parsed) if "${" not in value}
         return _resolve_references(parsed, literals, 0)
     return parsed
 
@@ -102,7 +102,7 @@ def put(into: dict[Any, Any], steps: list[Any], value: str) -> None:
         into[steps[-1]] = value
 
 
-def values(written: Any, above: str = "", depth: int = 0) -> Iterator[tuple[str, str]]:
+def iter_values(written: Any, above: str = "", depth: int = 0) -> Iterator[tuple[str, str]]:
     """Yield each string and integer with its dotted path. A list of strings is joined with commas."""
     if isinstance(written, (str, int)) and not isinstance(written, bool):
         yield above, str(written)
@@ -110,7 +110,7 @@ def values(written: Any, above: str = "", depth: int = 0) -> Iterator[tuple[str,
         yield above, ",".join(written)
     elif depth < _MAX_DEPTH and isinstance(written, dict):
         for key, child in written.items():
-            yield from values(child, f"{above}.{key}" if above else str(key), depth + 1)
+            yield from iter_values(child, f"{above}.{key}" if above else str(key), depth + 1)
     elif depth < _MAX_DEPTH and isinstance(written, list):
         for child in written:
-            yield from values(child, above, depth + 1)
+            yield from iter_values(child, above, depth + 1)

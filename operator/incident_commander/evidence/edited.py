@@ -10,7 +10,7 @@ from typing import Any
 
 from incident_commander.api.kinds import SECRET
 from incident_commander.api.meta import format_time
-from incident_commander.evidence.authors import tool
+from incident_commander.evidence.authors import get_tool_name
 from incident_commander.evidence.differences import Difference, diff_values
 from incident_commander.evidence.revisions import RESTART_ANNOTATIONS
 from incident_commander.ports import Version
@@ -46,8 +46,8 @@ class ObjectChange:
         """The attribution, such as ``by kubectl edit`` or the user who requested an undo; empty if unknown."""
         version = self.version
         if version.undone_for:
-            return f"reverted for {version.undone_for} by {tool(version.by)}"
-        return f"by {tool(version.by)}" if version.by else ""
+            return f"reverted for {version.undone_for} by {get_tool_name(version.by)}"
+        return f"by {get_tool_name(version.by)}" if version.by else ""
 
     @property
     def said(self) -> str:
@@ -86,7 +86,7 @@ class ObjectChange:
             "namespace": version.namespace,
             "name": version.name,
             "manager": version.by,
-            "tool": tool(version.by),
+            "tool": get_tool_name(version.by),
             "undoneFor": version.undone_for,
             "confirmed": version.confirmed,
             "differences": [
@@ -97,7 +97,7 @@ class ObjectChange:
         }
 
 
-def edits(versions: Sequence[Version], since: datetime | None = None) -> list[ObjectChange]:
+def list_edits(versions: Sequence[Version], since: datetime | None = None) -> list[ObjectChange]:
     """Return the changes after ``since``. Both ``versions`` and the result are ordered newest first."""
     changes: list[ObjectChange] = []
     successor_index: dict[tuple[object, ...], int] = {}

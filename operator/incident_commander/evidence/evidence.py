@@ -130,7 +130,7 @@ def reference(obj: Object) -> str:
     return "/".join(str(p) for p in (obj.get("kind"), meta.get("namespace"), meta.get("name")) if p)
 
 
-def target_of(obj: Object) -> TargetRef:
+def build_target_ref(obj: Object) -> TargetRef:
     """Return a TargetRef pinned to the object's UID and generation."""
     meta = obj.get("metadata", {})
     return TargetRef(
@@ -143,4 +143,4 @@ def target_of(obj: Object) -> TargetRef:
     )
 
 
-__all__ = ["Citation", "Evidence", "Log", "Note", "QueryResult", "reference", "target_of"]
+__all__ = ["Citation", "Evidence", "Log", "Note", "QueryResult", "build_target_ref", "reference"]

@@ -23,22 +23,22 @@ from incident_commander.evidence.listing import (
     SELECTING_KINDS,
     SYSTEM,
     Listing,
+    build_list_requests,
     build_node_requests,
-    fewest_first,
     format_selector,
-    listings,
+    sort_by_group_size,
 )
 from incident_commander.evidence.log_reader import live_logs, recorded_logs
 from incident_commander.evidence.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.log_summaries import summarised_logs
 from incident_commander.evidence.namespace_queries import build_namespace_queries
 from incident_commander.evidence.narrowing import find_unrelated, get_subject
-from incident_commander.evidence.owners import custom_owner, pods_of
+from incident_commander.evidence.owners import custom_owner, list_pods
 from incident_commander.evidence.platform import waits_for_platform
 from incident_commander.evidence.query_selection import find_other_recent_rollouts, select_queries
 from incident_commander.evidence.request_budget import RequestBudget
 from incident_commander.evidence.scope import DEFAULT_LIMITS, FULL, Limits, Scope
-from incident_commander.evidence.trim import is_well_formed, relevant_first, size_of, trim
+from incident_commander.evidence.trim import estimate_size, is_well_formed, sort_by_relevance, trim
 from incident_commander.evidence.webhooks import find_webhook_namespaces
 from incident_commander.ports import (
     ChangeHistory,
@@ -169,7 +169,7 @@ class _Gathering:
     async def read_objects(self, scope: Scope) -> None:
         """Read all kinds in the scope, and the target's kind."""
         wanted = dict.fromkeys(scope.kinds)
-        target_kind = kinds.kind_of(self._target.api_version, self._target.kind) if self._target is not None else None
+        target_kind = kinds.find_kind(self._target.api_version, self._target.kind) if self._target is not None else None
         if target_kind is not None and target_kind != kinds.SECRET:
             wanted.setdefault(target_kind)
         by_kind = await self._list_own_objects(target_kind, scope) if scope.target_only else {}
@@ -261,7 +261,7 @@ class _Gathering:
 
     async def _list(self, kind: Kind, scope: Scope) -> list[Object] | None:
         """List the objects of a kind. Return None if the list for the requested namespace failed."""
-        wanted = listings(kind, self._namespace, self._target, system=scope.surroundings)
+        wanted = build_list_requests(kind, self._namespace, self._target, system=scope.surroundings)
         responses = await asyncio.gather(*(self._list_within_budget(listing) for listing in wanted))
         required = [responses[0]] if kind != kinds.LEASE else responses
         if all(response is None for response in required):
@@ -301,7 +301,7 @@ class _Gathering:
         calls = RequestBudget(self._clock, bounds, self._gaps)
         known = await calls.ask("custom resource discovery", cluster.custom_kinds) or ()
         known = [kind for kind in known if kind.resource not in self._objects]
-        wanted = fewest_first(known)[: limits.custom_kinds]
+        wanted = sort_by_group_size(known)[: limits.custom_kinds]
         if skipped := len(known) - len(wanted):
             self._gaps.add(f"{skipped} of {len(known)} kinds were skipped (limit reached)", "custom resources")
 
@@ -320,9 +320,9 @@ class _Gathering:
         if len(readable) < len(objects):
             self._gaps.add(f"{len(objects) - len(readable)} are not well-formed objects", kind.resource)
             self._partial.append(kind)
-        for obj in relevant_first(kind, [item for item in readable if not is_own(kind, item)], self._target):
+        for obj in sort_by_relevance(kind, [item for item in readable if not is_own(kind, item)], self._target):
             trimmed = trim(kind, obj, services)
-            size = size_of(trimmed)
+            size = estimate_size(trimmed)
             if len(retained) >= self._limits.objects_per_kind or self._bytes + size > self._limits.bytes:
                 self._gaps.add(f"only {len(retained)} of {len(objects)} were analysed (limit reached)", kind.resource)
                 self._partial.append(kind)
@@ -360,13 +360,13 @@ class _Gathering:
     def _pods_of_target(self) -> list[Object]:
         if self._target is None:
             return []
-        kind = kinds.kind_of(self._target.api_version, self._target.kind)
+        kind = kinds.find_kind(self._target.api_version, self._target.kind)
         if kind is None:
             return []
         for obj in self._objects.get(kind.resource, []):
             in_namespace = not kind.namespaced or fields.namespace(obj) == (self._target.namespace or "")
             if in_namespace and fields.name(obj) == self._target.name:
-                return pods_of(obj, self._objects)
+                return list_pods(obj, self._objects)
         return []
 
     async def read_metrics(self, alert_labels: Sequence[Mapping[str, str]], surroundings: bool) -> None:

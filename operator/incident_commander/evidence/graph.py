@@ -67,7 +67,7 @@ class Graph:
     sick: frozenset[str]
 
 
-def graph(evidence: Evidence) -> Graph:
+def build_graph(evidence: Evidence) -> Graph:
     """Build the graph of all objects in the evidence. Referenced objects that were not read are included."""
     seen: dict[tuple[str, Relation, str], Edge] = {}
     topology = Topology(evidence.objects)
@@ -76,7 +76,9 @@ def graph(evidence: Evidence) -> Graph:
             seen.setdefault((edge.source, edge.relation, edge.target), edge)
     edges = tuple(sorted(seen.values(), key=lambda e: (e.source, e.relation, e.target)))
     unhealthy = {
-        reference(topology.top(p)) for p in evidence.of(kinds.POD) if not pods.ready(p) and pods.phase(p) != "Succeeded"
+        reference(topology.top(p))
+        for p in evidence.of(kinds.POD)
+        if not pods.is_ready(p) and pods.phase(p) != "Succeeded"
     }
     nodes = {end for edge in edges for end in (edge.source, edge.target)}
     nodes |= {reference(topology.top(o)) for kind in (kinds.POD, *LONG_RUNNING_KINDS) for o in evidence.of(kind)}
@@ -98,18 +100,20 @@ def _build_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
         yield from _build_pod_edges(pod, reference(topology.top(pod)))
     for service in evidence.of(kinds.SERVICE):
         for backend in topology.pods_of(service) or topology.idle_of(service):
-            citation = citing.of_object(service, "spec.selector")
+            citation = citing.cite_object(service, "spec.selector")
             yield Edge(reference(service), Relation.SELECTS, reference(topology.top(backend)), citation)
     yield from _build_route_edges(evidence)
     for claim in evidence.of(kinds.PERSISTENT_VOLUME_CLAIM):
         if volume := fields.text(claim, "spec", "volumeName"):
-            citation = citing.of_object(claim, "spec.volumeName")
+            citation = citing.cite_object(claim, "spec.volumeName")
             yield Edge(reference(claim), Relation.BINDS, f"PersistentVolume/{volume}", citation)
     for hpa in evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
         if (scaled := topology.scale_target(hpa)) is not None:
-            yield Edge(reference(hpa), Relation.SCALES, reference(scaled), citing.of_object(hpa, "spec.scaleTargetRef"))
+            yield Edge(
+                reference(hpa), Relation.SCALES, reference(scaled), citing.cite_object(hpa, "spec.scaleTargetRef")
+            )
     yield from _build_policy_edges(evidence, topology)
-    yield from calls(evidence, topology)
+    yield from iter_calls(evidence, topology)
 
 
 def _build_policy_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
@@ -124,20 +128,20 @@ def _build_policy_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge
             selector = fields.strings(policy, "spec", "podSelector", "matchLabels")
             filtered = {reference(topology.top(pod)) for pod in topology.selected(namespace, selector)}
         for top in filtered:
-            yield Edge(reference(policy), Relation.FILTERS, top, citing.of_object(policy, "spec.podSelector"))
+            yield Edge(reference(policy), Relation.FILTERS, top, citing.cite_object(policy, "spec.podSelector"))
 
 
 def _build_pod_edges(pod: Object, top: str) -> Iterator[Edge]:
     namespace = fields.namespace(pod)
     if node := fields.text(pod, "spec", "nodeName"):
-        yield Edge(top, Relation.RUNS_ON, f"Node/{node}", citing.of_object(pod, "spec.nodeName"))
+        yield Edge(top, Relation.RUNS_ON, f"Node/{node}", citing.cite_object(pod, "spec.nodeName"))
     account = fields.text(pod, "spec", "serviceAccountName")
     if account and account != "default":
-        citation = citing.of_object(pod, "spec.serviceAccountName")
+        citation = citing.cite_object(pod, "spec.serviceAccountName")
         yield Edge(top, Relation.RUNS_AS, f"ServiceAccount/{namespace}/{account}", citation)
     for n, volume in enumerate(fields.items(pod, "spec", "volumes")):
         if claim := fields.text(volume, "persistentVolumeClaim", "claimName"):
-            citation = citing.of_object(pod, f"spec.volumes[{n}].persistentVolumeClaim.claimName")
+            citation = citing.cite_object(pod, f"spec.volumes[{n}].persistentVolumeClaim.claimName")
             yield Edge(top, Relation.MOUNTS, f"PersistentVolumeClaim/{namespace}/{claim}", citation)
         if "projected" not in volume:  # every pod has one, for its token
             yield from _build_config_edges(
@@ -153,7 +157,7 @@ def _build_pod_edges(pod: Object, top: str) -> Iterator[Edge]:
 def _build_config_edges(pod: Object, top: str, relation: Relation, at: str, uses: Iterator[Use]) -> Iterator[Edge]:
     for use in uses:
         used = f"{use.kind.kind}/{fields.namespace(pod)}/{use.name}"
-        yield Edge(top, relation, used, citing.of_object(pod, f"{at}.{use.path}"))
+        yield Edge(top, relation, used, citing.cite_object(pod, f"{at}.{use.path}"))
 
 
 def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
@@ -164,18 +168,18 @@ def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
             backends += [fields.mapping(path, "backend") for path in fields.items(rule, "http", "paths")]
         for backend in backends:
             if name := fields.text(backend, "service", "name"):
-                citation = citing.of_object(ingress, "spec.rules")
+                citation = citing.cite_object(ingress, "spec.rules")
                 yield Edge(reference(ingress), Relation.ROUTES, f"Service/{namespace}/{name}", citation)
     for route in evidence.of(kinds.HTTP_ROUTE):
         for rule in fields.items(route, "spec", "rules"):
             for backend in fields.items(rule, "backendRefs"):
                 if name := fields.text(backend, "name"):
                     namespace = fields.text(backend, "namespace") or fields.namespace(route)
-                    citation = citing.of_object(route, "spec.rules")
+                    citation = citing.cite_object(route, "spec.rules")
                     yield Edge(reference(route), Relation.ROUTES, f"Service/{namespace}/{name}", citation)
 
 
-def calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
+def iter_calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
     """Yield workload-to-Service call edges from configured and logged addresses and from metric labels."""
     services = {(fields.namespace(s), fields.name(s)): reference(s) for s in evidence.of(kinds.SERVICE)}
     distinct_pods = list(_skip_identical_replicas(evidence, topology))
@@ -186,12 +190,12 @@ def calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
                 name = fields.text(variable, "name")
                 for service in _resolve_setting(name, fields.text(variable, "value"), namespace, services):
                     path = f"spec.containers[{n}].env[{m}].value"
-                    yield Edge(top, Relation.CALLS, service, citing.of_object(pod, path))
+                    yield Edge(top, Relation.CALLS, service, citing.cite_object(pod, path))
             for part in ("command", "args"):
                 for m, word in enumerate(fields.get_strings(container, part)):
                     for service in _resolve_setting("", word, namespace, services):
                         path = f"spec.containers[{n}].{part}[{m}]"
-                        yield Edge(top, Relation.CALLS, service, citing.of_object(pod, path))
+                        yield Edge(top, Relation.CALLS, service, citing.cite_object(pod, path))
     uncited: dict[str, dict[tuple[str, str], str]] = {}
     for log in evidence.logs:
         source_pod = topology.find(kinds.POD, log.namespace, log.pod)
@@ -200,7 +204,7 @@ def calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
         top = reference(topology.top(source_pod))
         remaining = uncited.setdefault(top, dict(services))  # cite one line per Service
         for line, key in _find_logged_services(log, remaining):
-            yield Edge(top, Relation.CALLS, remaining.pop(key), citing.of_log(log, line))
+            yield Edge(top, Relation.CALLS, remaining.pop(key), citing.cite_log(log, line))
     yield from _find_metric_calls(evidence, services)
     yield from _find_config_map_calls(evidence, distinct_pods, topology, services)
 
@@ -260,12 +264,12 @@ def _find_config_map_calls(
             for called in (
                 _resolve_setting(key, text, fields.namespace(config_map), services) if "\n" not in text else ()
             ):
-                yield Edge(next(iter(tops)), Relation.CALLS, called, citing.of_entry(config_map, key, text))
+                yield Edge(next(iter(tops)), Relation.CALLS, called, citing.cite_entry(config_map, key, text))
             for line in text.splitlines():
                 match = _TRIMMED_ADDRESS.match(line)
                 namespace = (match["domain"] or fields.namespace(config_map)).lstrip(".").split(".")[0] if match else ""
                 if match and (service := services.get((namespace, match["name"]))):
-                    yield Edge(next(iter(tops)), Relation.CALLS, service, citing.of_entry(config_map, key, line))
+                    yield Edge(next(iter(tops)), Relation.CALLS, service, citing.cite_entry(config_map, key, line))
 
 
 _TRIMMED_ADDRESS = re.compile(
@@ -287,7 +291,7 @@ def _find_metric_calls(evidence: Evidence, services: dict[tuple[str, str], str])
                 if source and target:
                     namespace = target.split("/")[1]
                     yield Edge(
-                        f"Deployment/{namespace}/{source}", Relation.CALLS, target, citing.of_series(name, member, "")
+                        f"Deployment/{namespace}/{source}", Relation.CALLS, target, citing.cite_series(name, member, "")
                     )
 
 

@@ -7,7 +7,7 @@ from datetime import timedelta
 
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import last_alteration
-from incident_commander.evidence.revisions import Revision, releases
+from incident_commander.evidence.revisions import Revision, merge_restart_revisions
 from incident_commander.ports import Object
 
 MAX_UPGRADE_DURATION = timedelta(minutes=1)
@@ -18,7 +18,7 @@ def find_upgraded_release(config_map: Object, workload: Object, known: Sequence[
     release, owner = (
         fields.text(obj, "metadata", "annotations", "meta.helm.sh/release-name") for obj in (config_map, workload)
     )
-    edit, rollouts = last_alteration(config_map), releases(known)
+    edit, rollouts = last_alteration(config_map), merge_restart_revisions(known)
     since = rollouts[0].since if len(rollouts) > 1 else None
     if not release or release != owner or edit is None or edit.by != "helm" or since is None:
         return None

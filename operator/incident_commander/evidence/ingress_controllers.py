@@ -28,7 +28,7 @@ _UPSTREAM = re.compile(r'[\["]([a-z0-9-]{3,200})-[a-z0-9]{1,15}(?:\]|@kubernetes
 """``NAMESPACE-SERVICE-PORT``: https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/log-format/"""
 
 
-def controllers(found: Iterable[Object], namespace: str | None) -> list[Object]:
+def list_controllers(found: Iterable[Object], namespace: str | None) -> list[Object]:
     """Return the ingress controller pods that run outside the namespace."""
     labelled = (pod for pod in found if fields.text(pod, "metadata", "labels", _LABEL) in _NAMES)
     return [pod for pod in labelled if namespace not in (None, fields.namespace(pod))]
@@ -36,13 +36,13 @@ def controllers(found: Iterable[Object], namespace: str | None) -> list[Object]:
 
 def select_controller_pods(found: Iterable[Object], namespace: str | None) -> list[Object]:
     """Return a few ready ingress controller pods to read logs from."""
-    return [pod for pod in controllers(found, namespace) if pods.ready(pod)][:_MAX_PODS]
+    return [pod for pod in list_controllers(found, namespace) if pods.is_ready(pod)][:_MAX_PODS]
 
 
 def filter_logs_to_namespace(logs: Sequence[Log], objects: Objects, namespace: str | None) -> list[Log]:
     """Filter ingress controller logs to lines whose upstream is in the namespace. Other logs are unchanged."""
     all_pods = objects.get(kinds.POD.resource, ())
-    shared = {(fields.namespace(pod), fields.name(pod)) for pod in controllers(all_pods, namespace)}
+    shared = {(fields.namespace(pod), fields.name(pod)) for pod in list_controllers(all_pods, namespace)}
     local_pods = (pod for pod in all_pods if fields.namespace(pod) == namespace)
     addresses = {
         fields.text(pod, "status", "podIP") for pod in local_pods if not fields.flag(pod, "spec", "hostNetwork")

@@ -46,7 +46,7 @@ class Listing:
         return f"{self.kind.resource}{where}{f' ({selected})' if selected else ''}"
 
 
-def listings(kind: Kind, namespace: str | None, target: TargetRef | None, *, system: bool) -> list[Listing]:
+def build_list_requests(kind: Kind, namespace: str | None, target: TargetRef | None, *, system: bool) -> list[Listing]:
     """Return the list requests for a kind. A ``namespace`` of None means all namespaces.
 
     ``system`` adds the cluster DNS and control plane pods in kube-system.
@@ -80,14 +80,14 @@ def build_node_requests(found: Sequence[Object], namespace: str | None) -> list[
     if namespace in (None, SYSTEM):
         return []
     local_pods = [p for p in found if fields.namespace(p) == namespace]
-    names = dict.fromkeys(fields.text(p, "spec", "nodeName") for p in sorted(local_pods, key=pods.ready))
+    names = dict.fromkeys(fields.text(p, "spec", "nodeName") for p in sorted(local_pods, key=pods.is_ready))
     return [
         Listing(kinds.POD, SYSTEM, _NODE_NETWORKING, f"spec.nodeName={name}")
         for name in [n for n in names if n][:_MAX_NODES]
     ]
 
 
-def fewest_first(custom: Sequence[Kind]) -> list[Kind]:
+def sort_by_group_size(custom: Sequence[Kind]) -> list[Kind]:
     """Sort custom kinds so that API groups with few kinds come first.
 
     A group with hundreds of kinds usually mirrors a cloud API and is less useful for diagnosis.

@@ -12,8 +12,8 @@ from incident_commander.errors import LogsUnavailable
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.gaps import Gaps
 from incident_commander.evidence.lines import MAX_LINE, numbered_lines
-from incident_commander.evidence.log_refusals import normalise_log_error, nothing_written
-from incident_commander.evidence.logs import Excerpt, ExcerptLimits, excerpt, sample_lines
+from incident_commander.evidence.log_refusals import never_started, normalise_log_error
+from incident_commander.evidence.logs import Excerpt, ExcerptLimits, build_excerpt, sample_lines
 from incident_commander.evidence.request_budget import RequestBudget
 from incident_commander.evidence.scope import Limits
 from incident_commander.ports import Cluster, LogRef, Recording
@@ -36,7 +36,7 @@ async def live_logs(
         try:
             return await cluster.logs(*where, previous=source.previous, tail_lines=caps[0], limit_bytes=caps[1])
         except LogsUnavailable as error:
-            if nothing_written(str(error)):
+            if never_started(str(error)):
                 return None
             raise LogsUnavailable(normalise_log_error(str(error))) from error
 
@@ -132,7 +132,7 @@ def _read_recorded_log(
     seconds = calls.seconds_left() / max(1, budget.logs)
     reserved_seconds = calls.seconds_left() - seconds
     with recording.log(source) as file:
-        result = excerpt(
+        result = build_excerpt(
             sample_lines(file, size, max_bytes=max_read, in_time=lambda: calls.seconds_left() > reserved_seconds),
             size_limit,
         )

@@ -14,7 +14,7 @@ _NODE = re.compile(r'Get "?https?://(?P<node>[^/"\s]+?)(?::\d+)?/containerLogs/[
 _DIAL_PREFIX = re.compile(r"dial tcp \S+: (?:connect: )?")
 
 
-def nothing_written(refusal: str) -> bool:
+def never_started(refusal: str) -> bool:
     """Return True if the error means that the container never started, so no log is missing."""
     return _NOT_STARTED.search(refusal) is not None
 

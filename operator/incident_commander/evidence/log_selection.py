@@ -6,10 +6,10 @@ from collections.abc import Sequence
 
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, ingress_controllers, pods
-from incident_commander.evidence.dependencies import calls
+from incident_commander.evidence.dependencies import iter_calls
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.migrators import migrators
-from incident_commander.evidence.owners import Objects, controller
+from incident_commander.evidence.migrators import list_migrators
+from incident_commander.evidence.owners import Objects, find_controller
 from incident_commander.evidence.platform import is_platform_controller, waits_for_platform
 from incident_commander.evidence.scope import Limits
 from incident_commander.evidence.topology import Topology
@@ -54,7 +54,7 @@ def select_logs(
     )
     chosen += serving[: limits.other_pods]
     migrations = (
-        p for p in everything if fields.namespace(p) == namespace and pods.phase(p) == "Succeeded" and migrators(p)
+        p for p in everything if fields.namespace(p) == namespace and pods.phase(p) == "Succeeded" and list_migrators(p)
     )
     chosen += sorted(migrations, key=lambda p: fields.text(p, "metadata", "creationTimestamp"))[-_MAX_MIGRATIONS:]
     gaps = []
@@ -85,7 +85,7 @@ def find_called_pods(own: Sequence[Object], objects: Objects) -> list[Object]:
     if not own:
         return []
     topology = Topology(objects)
-    links = list(calls(objects, topology))
+    links = list(iter_calls(objects, topology))
     reached = list(dict.fromkeys(reference(topology.top(pod)) for pod in own))
     first = len(reached)
     for caller in reached:
@@ -103,19 +103,19 @@ def _one_per_controller(running: Sequence[Object]) -> list[Object]:
     """Return one pod per controller."""
     by_owner: dict[str, Object] = {}
     for pod in running:
-        owner = controller(pod)
+        owner = find_controller(pod)
         by_owner.setdefault(owner.name if owner is not None else fields.name(pod), pod)
     return list(by_owner.values())
 
 
 def _failure_score(pod: Object) -> int:
     """Score how likely a pod's logs are to explain a failure; 0 for a healthy pod."""
-    if pods.phase(pod) == "Succeeded" or pods.terminating(pod):
+    if pods.phase(pod) == "Succeeded" or pods.is_terminating(pod):
         return 0
     problems = pods.find_container_problems(pod)
     restarts = sum(c.restarts for c in pods.containers(pod))
     crashed = any(t.exit_code not in (None, 0) for t in problems)
-    return 4 * crashed + 2 * bool(problems) + (restarts > 0) + (not pods.ready(pod))
+    return 4 * crashed + 2 * bool(problems) + (restarts > 0) + (not pods.is_ready(pod))
 
 
 def _available_logs(container: pods.Container) -> tuple[bool, ...]:

@@ -12,7 +12,7 @@ _MIGRATES = re.compile(
 )
 
 
-def migrators(pod: Object) -> list[pods.Container]:
+def list_migrators(pod: Object) -> list[pods.Container]:
     """Return a pod's successfully completed migration containers.
 
     Only init containers qualify unless the pod has succeeded, in which case the pod's name is also matched.
@@ -28,7 +28,7 @@ def migrators(pod: Object) -> list[pods.Container]:
     ]
 
 
-def migrates(job: Object) -> bool:
+def is_migration_job(job: Object) -> bool:
     """Return True if a Job's name or containers indicate a data migration."""
     containers = pods.all_containers(fields.mapping(job, "spec", "template", "spec"))
     words = (word for spec in containers for word in (fields.text(spec, "name"), *_image_and_command(spec)))

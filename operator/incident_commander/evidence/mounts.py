@@ -107,7 +107,7 @@ def _is_sub_path(mount: Mapping[str, Any]) -> bool:
     return bool(mount.get("subPath") or mount.get("subPathExpr"))
 
 
-def readers(config_map: Object, objects: Objects) -> list[Object]:
+def list_readers(config_map: Object, objects: Objects) -> list[Object]:
     """Return the workloads whose pods read the ConfigMap."""
     source = (kinds.CONFIG_MAP, fields.name(config_map))
     return [

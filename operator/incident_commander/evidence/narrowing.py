@@ -29,9 +29,9 @@ def find_unrelated(target: TargetRef, objects: Objects) -> set[str]:
     depend on what healthy workloads use.
     """
     topology, all_pods = Topology(objects), objects.get(kinds.POD.resource, ())
-    kind = kinds.kind_of(target.api_version, target.kind)
+    kind = kinds.find_kind(target.api_version, target.kind)
     workload = topology.find(kind, target.namespace, target.name) if kind and kind in LONG_RUNNING_KINDS else None
-    if workload is None or all(map(pods.ready, topology.pods_of(workload))) or not all(map(_get_node, all_pods)):
+    if workload is None or all(map(pods.is_ready, topology.pods_of(workload))) or not all(map(_get_node, all_pods)):
         return set()
     warned = {
         fields.text(event, "involvedObject", "name")
@@ -93,7 +93,7 @@ def _list_healthy_family(deployment: Object, topology: Topology, warned: set[str
     statuses = (status for pod in members for status in fields.items(pod, "status", "containerStatuses"))
     is_healthy = (
         0 < len(members) == fields.integer(deployment, "spec", "replicas")
-        and all(map(pods.ready, members))
+        and all(map(pods.is_ready, members))
         and not any(status.get("restartCount") for status in statuses)
         and warned.isdisjoint(map(fields.name, family))
     )

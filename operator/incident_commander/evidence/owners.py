@@ -34,13 +34,13 @@ class Owner:
     uid: str
 
 
-def teams(obj: Object) -> list[str]:
+def list_teams(obj: Object) -> list[str]:
     """Return the owning teams named in an object's labels and annotations."""
     metadata = {**fields.strings(obj, "metadata", "annotations"), **fields.strings(obj, "metadata", "labels")}
     return [metadata[key] for key in TEAM_KEYS if metadata.get(key)]
 
 
-def controller(obj: Object) -> Owner | None:
+def find_controller(obj: Object) -> Owner | None:
     """Return the object's controller reference, or None."""
     for ref in fields.items(obj, "metadata", "ownerReferences"):
         if ref.get("controller") is True:
@@ -51,14 +51,14 @@ def controller(obj: Object) -> Owner | None:
 
 def custom_owner(obj: Object) -> tuple[Owner, Kind] | None:
     """Return the object's controller and its kind if it is a custom resource, otherwise None."""
-    ref = controller(obj)
+    ref = find_controller(obj)
     kind = kinds.custom_kind(ref.api_version, ref.kind) if ref is not None else None
     return (ref, kind) if ref is not None and kind is not None else None
 
 
 def owns(owner: Object, obj: Object) -> bool:
     """Return True if ``owner`` is the controller of ``obj``."""
-    ref = controller(obj)
+    ref = find_controller(obj)
     if ref is None or ref.kind != fields.text(owner, "kind") or ref.name != fields.name(owner):
         return False
     if fields.namespace(owner) and fields.namespace(owner) != fields.namespace(obj):
@@ -69,14 +69,14 @@ def owns(owner: Object, obj: Object) -> bool:
 
 def find_owner(obj: Object, objects: Objects) -> Object | None:
     """Return the object's controller from ``objects``, or None."""
-    ref = controller(obj)
-    kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
+    ref = find_controller(obj)
+    kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
     if kind is None:
         return None
     return next((o for o in objects.get(kind.resource, ()) if owns(o, obj)), None)
 
 
-def chain(obj: Object, objects: Objects) -> list[Object]:
+def list_owner_chain(obj: Object, objects: Objects) -> list[Object]:
     """Return the object followed by its chain of controllers, as far as ``objects`` contains them."""
     lineage = [obj]
     while len(lineage) <= MAX_OWNER_DEPTH and (owner := find_owner(lineage[-1], objects)) is not None:
@@ -84,7 +84,7 @@ def chain(obj: Object, objects: Objects) -> list[Object]:
     return lineage
 
 
-def pods_of(obj: Object, objects: Objects) -> list[Object]:
+def list_pods(obj: Object, objects: Objects) -> list[Object]:
     """Return the pods associated with an object.
 
     These are the pods that a workload controls, a Service selects, a node runs or an HPA scales, or that mount a PVC.
@@ -98,20 +98,20 @@ def pods_of(obj: Object, objects: Objects) -> list[Object]:
         return [p for p in pods if fields.text(p, "spec", "nodeName") == fields.name(obj)]
     if kind == "PersistentVolumeClaim":
         local_pods = (p for p in pods if fields.namespace(p) == fields.namespace(obj))
-        return [p for p in local_pods if fields.name(obj) in claims_of(p)]
+        return [p for p in local_pods if fields.name(obj) in list_claims(p)]
     if kind == "HorizontalPodAutoscaler":
         target = scale_target(obj, objects)
-        return pods_of(target, objects) if target is not None else []
+        return list_pods(target, objects) if target is not None else []
     if kind == "Deployment":
         return _find_deployment_pods(obj, pods, objects)
     if kind == "CronJob":
         jobs = {fields.name(j): j for j in objects.get(kinds.JOB.resource, ()) if owns(obj, j)}
-        owned = ((jobs.get(ref.name) if (ref := controller(p)) is not None else None, p) for p in pods)
+        owned = ((jobs.get(ref.name) if (ref := find_controller(p)) is not None else None, p) for p in pods)
         return [p for job, p in owned if job is not None and owns(job, p)]
     return [p for p in pods if owns(obj, p)]
 
 
-def claims_of(pod: Object) -> list[str]:
+def list_claims(pod: Object) -> list[str]:
     """Return the names of the PVCs that a pod mounts."""
     volumes = fields.items(pod, "spec", "volumes")
     return [c for v in volumes if (c := fields.text(v, "persistentVolumeClaim", "claimName"))]
@@ -120,7 +120,7 @@ def claims_of(pod: Object) -> list[str]:
 def scale_target(hpa: Object, objects: Objects) -> Object | None:
     """Return an HPA's scale target from ``objects``, or None."""
     ref = fields.mapping(hpa, "spec", "scaleTargetRef")
-    kind = kinds.kind_of(fields.text(ref, "apiVersion") or "apps/v1", fields.text(ref, "kind"))
+    kind = kinds.find_kind(fields.text(ref, "apiVersion") or "apps/v1", fields.text(ref, "kind"))
     if kind is None:
         return None
     return find(objects, kind, fields.namespace(hpa), fields.text(ref, "name"))
@@ -152,7 +152,7 @@ def _find_deployment_pods(deployment: Object, pods: Sequence[Object], objects: O
         if owns(deployment, pod):
             members.append(pod)  # bundles recorded without ReplicaSets link pods directly
             continue
-        ref = controller(pod)
+        ref = find_controller(pod)
         if ref is None or ref.kind != "ReplicaSet" or fields.namespace(pod) != namespace:
             continue
         replica_set = sets.get(ref.name)

@@ -21,14 +21,14 @@ def is_control_plane(node: Object) -> bool:
     )
 
 
-def labels_of(node: Object) -> dict[str, str]:
+def get_labels(node: Object) -> dict[str, str]:
     """Return the node's labels, defaulting a missing hostname label to the node's name."""
     return {"kubernetes.io/hostname": fields.name(node)} | fields.strings(node, "metadata", "labels")
 
 
 def matches_node_selector(pod: Object, node: Object) -> bool:
     """Return True if the node has every label in the pod's ``spec.nodeSelector``."""
-    labels = labels_of(node)
+    labels = get_labels(node)
     return all(labels.get(key) == value for key, value in fields.strings(pod, "spec", "nodeSelector").items())
 
 
@@ -51,7 +51,7 @@ def find_eligible_nodes(pod: Object, nodes: Sequence[Object]) -> list[Object]:
 
 def meets(term: dict[str, Any], node: Object) -> bool:
     """Return True if the node matches a node selector term."""
-    labels = labels_of(node)
+    labels = get_labels(node)
     wanted = fields.items(term, "matchExpressions")
     names = fields.items(term, "matchFields")
     if not wanted and not names:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object
 
 _NAMES = re.compile(
@@ -26,7 +26,7 @@ def waits_for_platform(found: Iterable[Object]) -> bool:
 
 def is_platform_controller(pod: Object) -> bool:
     """Return True if the pod runs a platform controller. DaemonSet pods are excluded."""
-    owner = controller(pod)
+    owner = find_controller(pod)
     return _NAMES.search(fields.name(pod)) is not None and (owner is None or owner.kind != "DaemonSet")
 
 

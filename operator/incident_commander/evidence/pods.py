@@ -105,7 +105,7 @@ def container(pod: Object, name: str) -> Container | None:
     return next((c for c in containers(pod) if c.name == name), None)
 
 
-def terminating(pod: Object) -> bool:
+def is_terminating(pod: Object) -> bool:
     """Return True if the pod is being deleted."""
     return bool(fields.text(pod, "metadata", "deletionTimestamp"))
 
@@ -124,12 +124,12 @@ def phase(pod: Object) -> str:
     return fields.text(pod, "status", "phase")
 
 
-def ready(pod: Object) -> bool:
+def is_ready(pod: Object) -> bool:
     """Return True if the pod is Ready and not being deleted.
 
     Falls back to container readiness if a recording omitted the Ready condition.
     """
-    if terminating(pod):
+    if is_terminating(pod):
         return False
     if status := fields.text(fields.condition(pod, "Ready"), "status"):
         return status == "True"
@@ -154,7 +154,7 @@ def _ports(container: dict[str, Any]) -> Iterator[Object]:
             yield fields.mapping(container, probe, handler)
 
 
-def finished(pod: Object) -> bool:
+def is_finished(pod: Object) -> bool:
     """Return True if the pod has succeeded or failed."""
     return phase(pod) in ("Succeeded", "Failed")
 
@@ -188,7 +188,7 @@ def was_oom_killed(pod: Object) -> bool:
     )
 
 
-def restarted_since(pod: Object, since: datetime) -> int:
+def count_restarts_since(pod: Object, since: datetime) -> int:
     """Count the containers that terminated at or after ``since`` and were restarted."""
     count = 0
     for c in containers(pod):

@@ -65,7 +65,7 @@ class Selector:
         return next((m.value for m in self.matchers if m.label == METRIC_NAME and m.operator == "="), None)
 
 
-def selectors(promql: str) -> tuple[Selector, ...]:
+def parse_selectors(promql: str) -> tuple[Selector, ...]:
     """Return the expression's selectors in order. Raises ``QueryRefused`` with the position of a parse error."""
     return tuple(site.selector for site in _Parser(promql).read())
 

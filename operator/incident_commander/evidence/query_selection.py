@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, queries
-from incident_commander.evidence.owners import Objects, controller
+from incident_commander.evidence.owners import Objects, find_controller
 from incident_commander.ports import Query
 
 _MAX_ALERTS = 4
@@ -80,7 +80,7 @@ def find_other_recent_rollouts(target: TargetRef | None, objects: Objects, now: 
         if fields.namespace(revision) == target.namespace
         and (created := fields.created(revision)) is not None
         and now - created <= _MAX_ROLLOUT_AGE
-        and (owner := controller(revision)) is not None
+        and (owner := find_controller(revision)) is not None
         and (owner.kind, owner.name) != (target.kind, target.name)
     ]
     newest = list(dict.fromkeys(rollout[1:] for rollout in sorted(new, reverse=True)))[:_MAX_ROLLOUTS]

@@ -12,13 +12,13 @@ from datetime import timedelta
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.evidence import Evidence, reference, target_of
-from incident_commander.evidence.graph import Edge, Relation, graph
-from incident_commander.evidence.health import workload_health
+from incident_commander.evidence.evidence import Evidence, build_target_ref, reference
+from incident_commander.evidence.graph import Edge, Relation, build_graph
+from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.owners import selects
 from incident_commander.evidence.rescalings import find_recent_scaling
-from incident_commander.evidence.revisions import revisions
-from incident_commander.evidence.sessions import holders
+from incident_commander.evidence.revisions import list_revisions
+from incident_commander.evidence.sessions import find_session_holders
 from incident_commander.evidence.topology import Topology
 from incident_commander.ports import Object
 
@@ -48,7 +48,7 @@ class Concern:
 
 def assess_relevance(evidence: Evidence, ref: TargetRef) -> Concern:
     """Check whether an object is part of the target, is unhealthy, or shares a dependency link with the target."""
-    kind = kinds.kind_of(ref.api_version, ref.kind)
+    kind = kinds.find_kind(ref.api_version, ref.kind)
     if kind is None or not evidence.asked(kind):
         return Concern(None, f"{ref} could not be read")
     target = evidence.target
@@ -57,14 +57,14 @@ def assess_relevance(evidence: Evidence, ref: TargetRef) -> Concern:
     ref_owner = _top_owner(topology, ref)
     if target_owner == ref_owner:
         return Concern(True, f"{ref} is the target, or belongs to it")
-    health = workload_health(ref, evidence.objects, since=evidence.captured_at - _RESTART_LOOKBACK)
+    health = assess_workload_health(ref, evidence.objects, since=evidence.captured_at - _RESTART_LOOKBACK)
     if health.exists and health.healthy is False:
         return Concern(True, f"{ref} is not healthy: {health.message}")
     if routing_fault := _describe_routing_fault(evidence, topology, ref):
         return Concern(True, routing_fault)
     if target is not None and _may_block_scheduling(topology, ref, target):
         return Concern(True, f"{ref} is cordoned, and {target} has unschedulable pods")
-    edges = [edge for edge in graph(evidence).edges if edge.relation in _DEPENDENCY_RELATIONS]
+    edges = [edge for edge in build_graph(evidence).edges if edge.relation in _DEPENDENCY_RELATIONS]
     if target_owner is not None and (
         _reaches(edges, target_owner, ref_owner) or _reaches(edges, ref_owner, target_owner)
     ):
@@ -84,7 +84,7 @@ def _describe_routing_fault(evidence: Evidence, topology: Topology, ref: TargetR
     obj = _find(topology, ref)
     if obj is not None and ref.kind == kinds.SERVICE.kind:
         ports = [port.get("targetPort", port.get("port")) for port in fields.items(obj, "spec", "ports")]
-        backends = [pod for pod in topology.pods_of(obj) if pods.ready(pod)]
+        backends = [pod for pod in topology.pods_of(obj) if pods.is_ready(pod)]
         declares = any(fields.items(container.spec, "ports") for pod in backends for container in pods.containers(pod))
         if declares and ports and not any(pods.exposes_port(pod, port) for pod in backends for port in ports):
             return f"{ref} targets no port that its pods expose"
@@ -94,7 +94,7 @@ def _describe_routing_fault(evidence: Evidence, topology: Topology, ref: TargetR
             candidate for candidate in evidence.of(kinds.SERVICE) if fields.namespace(candidate) == ref.namespace
         ):
             is_backend = selects(fields.strings(service, "spec", "selector"), labels)
-            if is_backend and workload_health(target_of(service), evidence.objects).healthy is False:
+            if is_backend and assess_workload_health(build_target_ref(service), evidence.objects).healthy is False:
                 return f"{ref} has no replicas, so that {reference(service)} has no ready endpoint"
     return ""
 
@@ -115,7 +115,7 @@ def _may_block_scheduling(topology: Topology, ref: TargetRef, target: TargetRef)
 
 def _find(topology: Topology, ref: TargetRef) -> Object | None:
     """Return the Kubernetes object that ``ref`` names, or None if it was not collected."""
-    kind = kinds.kind_of(ref.api_version, ref.kind)
+    kind = kinds.find_kind(ref.api_version, ref.kind)
     return topology.find(kind, ref.namespace, ref.name) if kind is not None else None
 
 
@@ -131,7 +131,7 @@ def _find_callees(edges: Iterable[Edge], caller: str) -> frozenset[str]:
 
 def _describe_contention(evidence: Evidence, topology: Topology, ref: TargetRef) -> str:
     """Explain why the workload may be exhausting a shared dependency, or return an empty string."""
-    if any(holder.name == ref.name and holder.leaks for holder in holders(evidence, ref.namespace or "")):
+    if any(holder.name == ref.name and holder.leaks for holder in find_session_holders(evidence, ref.namespace or "")):
         return "holds most of a database's sessions in open transactions"
     return "was recently started, rolled out or scaled" if _has_recent_change(evidence, topology, ref) else ""
 
@@ -141,7 +141,7 @@ def _has_recent_change(evidence: Evidence, topology: Topology, ref: TargetRef) -
     workload = _find(topology, ref)
     if workload is None or find_recent_scaling(evidence, workload) is not None:
         return workload is not None
-    history = revisions(workload, evidence.objects)
+    history = list_revisions(workload, evidence.objects)
     since = fields.created(workload) if ref.kind == "Job" else history[0].since if len(history) > 1 else None
     return since is not None and evidence.captured_at - since <= _RECENT_CHANGE_WINDOW
 

@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
-from incident_commander.evidence.edited import edits
+from incident_commander.evidence.edited import list_edits
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.versions import versions_of
+from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
 
 ACCIDENTAL_SCALE_WINDOW = timedelta(minutes=30)
@@ -31,12 +31,12 @@ class Rescaling(NamedTuple):
 
 def find_recent_scaling(evidence: Evidence, workload: Object) -> Rescaling | None:
     """Return the workload's latest change if it is recent and only moved between non-zero replica counts."""
-    kind = kinds.kind_named(fields.text(workload, "kind"))
-    history = versions_of(evidence.versions, kind, fields.namespace(workload), fields.name(workload)) if kind else []
+    kind = kinds.find_kind_by_name(fields.text(workload, "kind"))
+    history = list_versions(evidence.versions, kind, fields.namespace(workload), fields.name(workload)) if kind else []
     if len(history) < 2 or evidence.captured_at - history[0].at > ACCIDENTAL_SCALE_WINDOW:
         return None
     after, before = (fields.integer(version.content, "spec", "replicas") for version in history[:2])
-    replicas_only = [difference.path for difference in edits(history[:2])[0].differences] == ["spec.replicas"]
+    replicas_only = [difference.path for difference in list_edits(history[:2])[0].differences] == ["spec.replicas"]
     if replicas_only and before and after and after == fields.integer(workload, "spec", "replicas"):
         return Rescaling(history[0].at, before, after)
     return None

@@ -11,7 +11,7 @@ from typing import Any
 from incident_commander.api import kinds
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.owners import Objects, controller, owns
+from incident_commander.evidence.owners import Objects, find_controller, owns
 from incident_commander.ports import Object
 
 REVISION_ANNOTATION = "deployment.kubernetes.io/revision"
@@ -49,7 +49,7 @@ class Revision:
     """Whether this is an older revision that became current again, as after a rollback."""
 
 
-def revisions(workload: Object, objects: Objects) -> list[Revision]:
+def list_revisions(workload: Object, objects: Objects) -> list[Revision]:
     """Return the revisions of a Deployment, StatefulSet, DaemonSet or similar custom resource, newest first."""
     kind = fields.text(workload, "kind")
     if kind == "Deployment":
@@ -88,7 +88,7 @@ def has_same_template(one: Revision, other: Revision, *, content: bool = False) 
     return normalise_template(one.template, content=content) == normalise_template(other.template, content=content)
 
 
-def releases(known: Sequence[Revision]) -> list[Revision]:
+def merge_restart_revisions(known: Sequence[Revision]) -> list[Revision]:
     """Merge consecutive revisions that differ only by a restart into the newest, dated as the oldest."""
     merged: list[Revision] = []
     for revision in known:
@@ -107,8 +107,8 @@ def has_served_traffic(
     ``known`` is the workload's revision history and ``own`` its pods. Past availability is attributed to a revision
     only if it was the sole candidate, because a failed rollout leaves the previous pods running.
     """
-    alive = [pod for pod in pods_of_revision(revision, own) if not pods.terminating(pod)]
-    if any(pods.ready(pod) and not pods.find_container_problems(pod) for pod in alive):
+    alive = [pod for pod in pods_of_revision(revision, own) if not pods.is_terminating(pod)]
+    if any(pods.is_ready(pod) and not pods.find_container_problems(pod) for pod in alive):
         return True
     if alive:
         return False if all(pods.find_container_problems(pod) for pod in alive) else None
@@ -118,7 +118,7 @@ def has_served_traffic(
         # currentRevision advances only once all pods are updated and ready (`completeRollingUpdate`).
         complete, wanted = (fields.text(workload, "status", f"{name}Revision") for name in ("current", "update"))
         return True if complete == revision.name != wanted else None
-    newest, *earlier = releases(known)
+    newest, *earlier = merge_restart_revisions(known)
     is_only_predecessor = [old.name for old in earlier] == [revision.name] and min(old.number for old in known) == 1
     return True if is_only_predecessor and _was_available_before(workload, newest) else None
 
@@ -151,7 +151,7 @@ _MAX_KUBELET_LAG = timedelta(minutes=1)
 """Time that a busy kubelet may take to report a pod's termination."""
 
 
-def in_newest(pod: Object, workload: Object, known: Sequence[Revision]) -> bool | None:
+def is_in_newest_revision(pod: Object, workload: Object, known: Sequence[Revision]) -> bool | None:
     """Return whether the pod belongs to the workload's newest revision, or None if unknown."""
     kind = fields.text(workload, "kind")
     if kind not in ("Deployment", "StatefulSet", "DaemonSet") and not known:
@@ -163,7 +163,7 @@ def in_newest(pod: Object, workload: Object, known: Sequence[Revision]) -> bool 
         return None
     newest = known[0]
     if fields.text(newest.source, "kind") == "ReplicaSet":
-        ref = controller(pod)
+        ref = find_controller(pod)
         return ref is not None and ref.name == newest.name
     hashed = fields.text(newest.source, "metadata", "labels", _HASH)
     return pod_hash == hashed if pod_hash and hashed else None
@@ -172,7 +172,7 @@ def in_newest(pod: Object, workload: Object, known: Sequence[Revision]) -> bool 
 def pods_of_revision(revision: Revision, own: Sequence[Object]) -> list[Object]:
     """Return the pods in ``own`` that belong to the revision."""
     if fields.text(revision.source, "kind") == "ReplicaSet":
-        return [p for p in own if (ref := controller(p)) is not None and ref.name == revision.name]
+        return [p for p in own if (ref := find_controller(p)) is not None and ref.name == revision.name]
     hashed = fields.text(revision.source, "metadata", "labels", _HASH)
     return [p for p in own if hashed and fields.text(p, "metadata", "labels", _HASH) == hashed]
 

@@ -15,9 +15,9 @@ from incident_commander.api.prediction import PredictedSeries
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.gatherer import gather
-from incident_commander.evidence.health import workload_health
+from incident_commander.evidence.health import assess_workload_health
 from incident_commander.evidence.mounts import pod_spec, read_by
-from incident_commander.evidence.owners import Objects, find, pods_of
+from incident_commander.evidence.owners import Objects, find, list_pods
 from incident_commander.evidence.scope import build_polling_scope
 from incident_commander.forecasting.catalogue import Resource, load_catalogue
 from incident_commander.forecasting.result import Reason
@@ -60,7 +60,7 @@ async def read_runway(
         scope = build_polling_scope(target)
         evidence = await gather(target, cluster=cluster, metrics=None, clock=clock, namespace=namespace, scope=scope)
         names, capacity = _inspect_target(incident, resource, evidence.objects)
-        healthy = workload_health(target, evidence.objects).healthy
+        healthy = assess_workload_health(target, evidence.objects).healthy
         runway = replace(runway, healthy=healthy, measures_target=bool(names), claim_bytes=capacity)
         members = [pod for pod in evidence.of(kinds.POD) if fields.name(pod) in names]
         if names and resource.name == "served-certificate":
@@ -133,14 +133,16 @@ def _inspect_target(incident: Incident, resource: Resource, objects: Objects) ->
     The names replace the sender's label, so that one object's growth cannot justify a change to another.
     """
     target = incident.spec.target_ref
-    kind = kinds.kind_of(target.api_version, target.kind) if target else None
+    kind = kinds.find_kind(target.api_version, target.kind) if target else None
     obj = find(objects, kind, target.namespace, target.name) if target and kind and kind.namespaced else None
     if target is None or obj is None:
         return [], 0.0
     if resource.kind == target.kind:
         return [target.name], float(fields.quantity(obj, "status", "capacity", "storage") or 0)
-    members = pods_of(obj, objects) if resource.kind == "Pod" else []
-    live = (pod for pod in members if not pods.finished(pod) and not fields.text(pod, "metadata", "deletionTimestamp"))
+    members = list_pods(obj, objects) if resource.kind == "Pod" else []
+    live = (
+        pod for pod in members if not pods.is_finished(pod) and not fields.text(pod, "metadata", "deletionTimestamp")
+    )
     return sorted(map(fields.name, live)), 0.0
 
 

@@ -119,7 +119,7 @@ RECORDED = Scope(
 
 def build_polling_scope(target: TargetRef) -> Scope:
     """Return the minimal scope for polling the target's health, without logs or metrics."""
-    target_kind = kinds.kind_of(target.api_version, target.kind)
+    target_kind = kinds.find_kind(target.api_version, target.kind)
     needed = dict.fromkeys(((target_kind,) if target_kind is not None else ()) + _POLLED_WITH.get(target.kind, ()))
     return Scope(tuple(needed), logs=False, metrics=False, target_only=True)
 

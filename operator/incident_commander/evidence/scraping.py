@@ -11,7 +11,7 @@ from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import QueryRefused
 from incident_commander.evidence import queries
-from incident_commander.evidence.promql import Selector, selectors
+from incident_commander.evidence.promql import Selector, parse_selectors
 from incident_commander.ports import Metrics, Query
 
 _MAX_SELECTORS = 6
@@ -23,7 +23,7 @@ Source = tuple[str, ...]
 _RECORDED: Source = ("", "", "")
 
 
-async def lost_source(metrics: Metrics, alert: Alert, target: TargetRef | None, now: datetime) -> str:
+async def describe_lost_source(metrics: Metrics, alert: Alert, target: TargetRef | None, now: datetime) -> str:
     """Describe an input of the alert that has disappeared since it fired; empty if all are still present.
 
     Inputs come from the alert's expression. If that is unknown, every job that was up at the time is checked. Raises
@@ -70,7 +70,7 @@ def _build_input_queries(alert: Alert, target: TargetRef | None) -> Iterator[tup
     """
     expression = parse_qs(urlsplit(alert.generator_url).query).get("g0.expr", [""])[0]
     try:
-        parsed = selectors(expression) if expression else ()
+        parsed = parse_selectors(expression) if expression else ()
     except QueryRefused:
         return
     for selector in dict.fromkeys(parsed[:_MAX_SELECTORS]):

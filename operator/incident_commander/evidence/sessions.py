@@ -43,7 +43,7 @@ class Holder:
         return self.leaks and self.total >= share * self.limit > 0
 
 
-def holders(evidence: Evidence, namespace: str) -> Iterator[Holder]:
+def find_session_holders(evidence: Evidence, namespace: str) -> Iterator[Holder]:
     """Return, per database exporter, the client that holds over half of all connections in a single state."""
     by_pod: dict[str, list[tuple[str, Series]]] = {}
     since = (evidence.captured_at - _MAX_SAMPLE_AGE).timestamp()
@@ -80,5 +80,5 @@ def _find_holder(exporter: str, group: list[tuple[str, Series]]) -> Holder | Non
         total,
         limit=round(max((series.points[-1][1] for _, series in group if "state" not in series.labels), default=0)),
         leaks=sustained and largest.labels["state"].startswith(_IDLE_IN_TRANSACTION),
-        cited=citing.of_series(name, largest, f"{count} sessions"),
+        cited=citing.cite_series(name, largest, f"{count} sessions"),
     )

@@ -22,9 +22,9 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
 from incident_commander.evidence.listing import format_selector
 from incident_commander.evidence.mounts import Source, pod_spec, read_by
-from incident_commander.evidence.owners import MAX_OWNER_DEPTH, Objects, Owner, controller, selects
+from incident_commander.evidence.owners import MAX_OWNER_DEPTH, Objects, Owner, find_controller, selects
 from incident_commander.evidence.rescalings import may_be_manually_scaled
-from incident_commander.evidence.revisions import revisions
+from incident_commander.evidence.revisions import list_revisions
 from incident_commander.evidence.scope import VOTER_SCOPE
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
 
@@ -71,7 +71,7 @@ async def read_situation(
     Finding a workload's callers takes all pods of its namespace. Without ``with_callers``, the result is enough to
     compute a step, but not its blast radius.
     """
-    kind = kinds.kind_of(target.api_version, target.kind)
+    kind = kinds.find_kind(target.api_version, target.kind)
     if kind is None or (kind not in _READABLE_KINDS and kind.group != GROUP):
         return _build_metadata_only(target, kind)
     obj = await cluster.get(kind, target.namespace if kind.namespaced else None, target.name)
@@ -162,7 +162,7 @@ async def _read_switched_config(cluster: Cluster, workload: Object, related: Obj
     """
     current = set(read_by(pod_spec(workload)))
     switched = {
-        s for revision in revisions(workload, related) for s in current ^ set(read_by(pod_spec(revision.template)))
+        s for revision in list_revisions(workload, related) for s in current ^ set(read_by(pod_spec(revision.template)))
     }
     config_maps = await _read_config_maps(cluster, fields.namespace(workload), sorted(switched, key=lambda s: s[1]))
     return {fields.name(config): fields.strings(config, "data") for config in config_maps}
@@ -235,7 +235,7 @@ async def _read_owners(cluster: Cluster, obj: Object) -> list[tuple[Kind, Object
     owners: list[tuple[Kind, Object]] = []
     ref = _parent_reference(obj)
     while ref is not None and len(owners) < MAX_OWNER_DEPTH:
-        kind = kinds.kind_of(ref.api_version, ref.kind)
+        kind = kinds.find_kind(ref.api_version, ref.kind)
         if kind is None or not kind.namespaced:
             break  # a static pod is owned by its Node
         try:
@@ -244,7 +244,7 @@ async def _read_owners(cluster: Cluster, obj: Object) -> list[tuple[Kind, Object
             break
         owner = kind.body(**owner)
         owners.append((kind, owner))
-        ref = controller(owner)
+        ref = find_controller(owner)
     return owners
 
 
@@ -253,7 +253,7 @@ def _parent_reference(obj: Object) -> Owner | None:
     scaled = fields.mapping(obj, "spec", "scaleTargetRef")
     if fields.text(obj, "kind") == "HorizontalPodAutoscaler" and scaled:
         return Owner(fields.text(scaled, "apiVersion"), fields.text(scaled, "kind"), fields.text(scaled, "name"), "")
-    return controller(obj)
+    return find_controller(obj)
 
 
 async def _read_storage_class(cluster: Cluster, claim: Object) -> list[Object]:

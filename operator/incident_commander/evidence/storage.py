@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from incident_commander.evidence import fields
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.ports import Object
 
 _SCRATCH = re.compile(r"(?:^|/)\.?(?:tmp|temp|run|pids?|locks?|cache|scratch)(?:/|$)")
@@ -24,15 +24,17 @@ def is_scratch(folder: str) -> bool:
 
 def has_claims(obj: Object) -> bool:
     """Return True if the pod or workload mounts a PVC or has ``volumeClaimTemplates``."""
-    return bool(claims_of(_pod(obj)) or fields.items(obj, "spec", "volumeClaimTemplates"))
+    return bool(list_claims(_pod(obj)) or fields.items(obj, "spec", "volumeClaimTemplates"))
 
 
 def local_data(obj: Object) -> str:
     """Return an emptyDir mount path whose name suggests that it holds data, or an empty string."""
-    return only_copy(obj, alone=True) or next((path for path in _empty_dir_paths(obj) if not _DERIVED.search(path)), "")
+    return find_irreplaceable_mount(obj, alone=True) or next(
+        (path for path in _empty_dir_paths(obj) if not _DERIVED.search(path)), ""
+    )
 
 
-def only_copy(obj: Object, *, alone: bool) -> str:
+def find_irreplaceable_mount(obj: Object, *, alone: bool) -> str:
     """Return an emptyDir mount path that appears to hold irreplaceable data, or an empty string.
 
     Queues and journals always qualify. Data directories qualify if the pod is the only replica (``alone``).

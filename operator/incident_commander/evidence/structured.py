@@ -41,7 +41,7 @@ _MIN_VALUE_LENGTH = 24
 """Minimum length to which a value is shortened."""
 
 
-def message_of(line: str, limit: int = 400) -> str:
+def get_message(line: str, limit: int = 400) -> str:
     """Return a structured record's messages, innermost error first, or the line itself if it is unstructured.
 
     The result is shortened in the middle to ``limit`` characters.
@@ -51,7 +51,7 @@ def message_of(line: str, limit: int = 400) -> str:
     return truncate_middle("; ".join(messages) if messages else line.strip(), limit)
 
 
-def parts_of(line: str) -> list[str]:
+def list_message_lines(line: str) -> list[str]:
     """Return every line of a structured record's messages, errors first, or the line itself if unstructured."""
     record = record_of(line)
     texts = _walk_texts(record, 0) if record is not None else (line,)

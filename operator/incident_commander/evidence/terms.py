@@ -47,7 +47,7 @@ def strip_generated_ids(text: str) -> str:
     return _IDS.sub("", _GENERATED_SUFFIX.sub("", text))
 
 
-def terms(text: str) -> list[str]:
+def extract_terms(text: str) -> list[str]:
     """Return a text's lowercase singular terms, splitting CamelCase and dropping numbers."""
     return [_singular(word) for word in _tokenize(text)]
 
@@ -66,7 +66,7 @@ def build_search_query(text: str) -> str:
     return " ".join(dict.fromkeys([*known, *known.values()]))
 
 
-def rarity(term: str, texts: int, having: int) -> float:
+def compute_idf(term: str, texts: int, having: int) -> float:
     """Return the smoothed BM25 inverse document frequency of a term found in ``having`` of ``texts`` documents."""
     frequency = having + _PRIOR_DOCUMENTS * SHARES.get(term, 0) / 100
     return log(1 + (texts + _PRIOR_DOCUMENTS - frequency + 0.5) / (frequency + 0.5))

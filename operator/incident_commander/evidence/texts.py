@@ -14,7 +14,7 @@ from itertools import chain
 from math import fsum
 
 from incident_commander.api.pattern import Pattern
-from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, as_written, rarity, terms
+from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, as_written, compute_idf, extract_terms
 from incident_commander.ports import Similar
 
 _K1, _B = 1.2, 0.75
@@ -61,10 +61,10 @@ class Search:
 def find_similar_texts(text: str, past: Sequence[Pattern], least: float = MIN_TEXT_SIMILARITY) -> Iterator[Similar]:
     """Return the past incidents whose similarity to ``text`` is at least ``least``, unordered."""
     query = as_written(text)
-    documents = [Counter(terms(pattern.text)) for pattern in past]
+    documents = [Counter(extract_terms(pattern.text)) for pattern in past]
     incidents = _merge_recurrences(document.keys() & query.keys() for document in documents)
     frequency = Counter(chain.from_iterable(incidents))
-    weights = {term: rarity(term, len(incidents), frequency[term]) for term in query}
+    weights = {term: compute_idf(term, len(incidents), frequency[term]) for term in query}
     mean_length = sum(document.total() for document in documents) / max(len(documents), 1)
     return Search(query, weights, mean_length).among(zip(past, documents, strict=True), least)
 

@@ -12,9 +12,9 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import (
     MAX_OWNER_DEPTH,
     Objects,
-    claims_of,
-    controller,
     custom_owner,
+    find_controller,
+    list_claims,
     owns,
     selects,
 )
@@ -52,8 +52,8 @@ class Topology:
         return cached[1]
 
     def _find_owner(self, obj: Object) -> Object | None:
-        ref = controller(obj)
-        kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
+        ref = find_controller(obj)
+        kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
         if ref is None or kind is None:
             # A kind with its own rollout, such as a Deployment, is the workload even if a custom resource owns it.
             return self._custom_owner(obj) if fields.text(obj, "kind") in _WITHOUT_ROLLOUT else None
@@ -134,7 +134,7 @@ class Topology:
     def scale_target(self, hpa: Object) -> Object | None:
         """Return an HPA's scale target, or None."""
         ref = fields.mapping(hpa, "spec", "scaleTargetRef")
-        kind = kinds.kind_of(fields.text(ref, "apiVersion") or "apps/v1", fields.text(ref, "kind"))
+        kind = kinds.find_kind(fields.text(ref, "apiVersion") or "apps/v1", fields.text(ref, "kind"))
         return self.find(kind, fields.namespace(hpa), fields.text(ref, "name")) if kind is not None else None
 
     def autoscalers(self, workload: Object) -> list[Object]:
@@ -187,7 +187,7 @@ class Topology:
     def _by_claim(self) -> dict[tuple[str, str], list[Object]]:
         index: dict[tuple[str, str], list[Object]] = {}
         for pod in self._pods:
-            for claim in dict.fromkeys(claims_of(pod)):
+            for claim in dict.fromkeys(list_claims(pod)):
                 index.setdefault((fields.namespace(pod), claim), []).append(pod)
         return index
 

@@ -10,10 +10,15 @@ from typing import Any
 
 from incident_commander.api.kinds import ALL, CONFIG_MAP, EVENT, POD, SECRET, SERVICE, Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.consensus.canonical import digest
+from incident_commander.consensus.canonical import compute_digest
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.addressing import address, resolvers, servers, settings
-from incident_commander.evidence.routes import routes
+from incident_commander.evidence.addressing import (
+    extract_address,
+    extract_address_settings,
+    extract_resolvers,
+    extract_servers,
+)
+from incident_commander.evidence.routes import extract_routes
 from incident_commander.ports import Object
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
@@ -46,7 +51,7 @@ def trim(kind: Kind, obj: Object, services: Collection[str]) -> Object:
     """
     meta = dict(fields.mapping(obj, "metadata"))
     if "managedFields" in meta:
-        meta["managedFields"] = edits(kind, obj)
+        meta["managedFields"] = trim_managed_fields(kind, obj)
     annotations = fields.mapping(meta, "annotations")
     if kind == SECRET:
         meta.pop("annotations", None)
@@ -88,7 +93,7 @@ def applied_data(config_map: Object) -> dict[str, str]:
     return fields.strings(read_last_applied(config_map), "data")
 
 
-def edits(kind: Kind, obj: Object) -> list[dict[str, Any]]:
+def trim_managed_fields(kind: Kind, obj: Object) -> list[dict[str, Any]]:
     """Reduce ``managedFields`` to managers and times, plus annotation and spec keys for a custom resource."""
     keys = ("manager", "operation", "time", "subresource")
     entries = fields.items(obj, "metadata", "managedFields")[:_MAX_EDITS]
@@ -116,7 +121,7 @@ def _strip_secret_values(secret: Object) -> Object:
     return {**header, "data": dict.fromkeys(names, "")}
 
 
-def relevant_first(kind: Kind, objects: Sequence[Object], target: TargetRef | None) -> list[Object]:
+def sort_by_relevance(kind: Kind, objects: Sequence[Object], target: TargetRef | None) -> list[Object]:
     """Sort objects by retention priority: the target's first, then unready pods or the newest Events."""
     stem = target.name if target is not None else ""
 
@@ -125,7 +130,7 @@ def relevant_first(kind: Kind, objects: Sequence[Object], target: TargetRef | No
         if kind == EVENT:
             involved = fields.text(obj, "involvedObject", "name")
             return not (stem and involved.startswith(stem)), False, _reverse_sort_key(event_time(obj))
-        unready = kind == POD and not pods.ready(obj)
+        unready = kind == POD and not pods.is_ready(obj)
         return not (stem and fields.name(obj).startswith(stem)), not unready, ""
 
     return sorted(objects, key=rank)
@@ -143,7 +148,7 @@ def event_time(event: Object) -> str:
     return fields.text(event, "metadata", "creationTimestamp")
 
 
-def size_of(obj: Object) -> int:
+def estimate_size(obj: Object) -> int:
     """Return the object's approximate JSON size in bytes."""
     return len(json.dumps(obj, default=str))
 
@@ -151,18 +156,20 @@ def size_of(obj: Object) -> int:
 def _summarise_value(key: str, value: Any, services: Collection[str]) -> str:
     """Reduce a ConfigMap value to its digest and the addresses and routes in it. A bare address is unchanged."""
     text = value if isinstance(value, str) else ""
-    endpoint = address(str(key), text, services)
+    endpoint = extract_address(str(key), text, services)
     if endpoint and endpoint == text:
         return text
-    checksum = digest(text.encode("utf-8", "replace").decode("utf-8"))
+    checksum = compute_digest(text.encode("utf-8", "replace").decode("utf-8"))
     if endpoint:
         return f"{endpoint}\n{checksum}"
-    routed, assignments = routes(text), settings(text, services)
+    routed, assignments = extract_routes(text), extract_address_settings(text, services)
     if assignments and not any(line.startswith("path ") for line in routed):
         routed = []  # without paths, the setting names are more informative
     entries = [*routed, *(line for line in assignments if not any(_duplicates_route(route, line) for route in routed))]
-    others = (host for host in servers(text, services) if not any(_mentions_host(line, host) for line in entries))
-    return "\n".join([checksum, *resolvers(key, text), *entries, *(f"uses {host}" for host in others)])
+    others = (
+        host for host in extract_servers(text, services) if not any(_mentions_host(line, host) for line in entries)
+    )
+    return "\n".join([checksum, *extract_resolvers(key, text), *entries, *(f"uses {host}" for host in others)])
 
 
 def _duplicates_route(route: str, setting: str) -> bool:

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from incident_commander.api.kinds import Kind, kind_of
+from incident_commander.api.kinds import Kind, find_kind
 from incident_commander.api.meta import format_time
 from incident_commander.evidence import fields
-from incident_commander.evidence.content import digest_of
+from incident_commander.evidence.content import compute_digest
 from incident_commander.ports import Version
 
 _MAX_FIELD_LENGTH = 253
 
 
-def versions_of(versions: Iterable[Version], kind: Kind, namespace: str, name: str) -> list[Version]:
+def list_versions(versions: Iterable[Version], kind: Kind, namespace: str, name: str) -> list[Version]:
     """Return the versions of one object, preserving their order."""
     return [
         version for version in versions if (version.kind, version.namespace, version.name) == (kind, namespace, name)
@@ -59,7 +59,7 @@ def from_json(written: Any) -> Version:
     group, _, version = texts["apiVersion"].rpartition("/")
     plural = texts["resource"].partition(".")[0]
     return Version(
-        kind=kind_of(texts["apiVersion"], texts["kind"])
+        kind=find_kind(texts["apiVersion"], texts["kind"])
         or Kind(group, version, plural, texts["kind"], namespaced=namespace is not None),
         namespace=namespace,
         name=texts["name"],
@@ -67,7 +67,7 @@ def from_json(written: Any) -> Version:
         at=at,
         by=texts["by"][:_MAX_FIELD_LENGTH],
         content=content,
-        digest=digest_of(content) if content is not None else fields.text(written, "digest")[:_MAX_FIELD_LENGTH],
+        digest=compute_digest(content) if content is not None else fields.text(written, "digest")[:_MAX_FIELD_LENGTH],
         redacted=fields.flag(written, "redacted") is True,
         created=fields.flag(written, "created") is True,
         confirmed=not fields.flag(written, "unconfirmed"),

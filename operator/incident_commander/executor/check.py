@@ -19,7 +19,7 @@ from incident_commander.guards.chain import evaluate, first_denial, waiting_unti
 from incident_commander.guards.gather import TargetContext, read_breaker, read_runbook, read_target_context
 from incident_commander.guards.guard import Breaker, ClaimedIncident, GuardInput, PastAttempt
 from incident_commander.planning.blast_radius import compute_impact
-from incident_commander.planning.policy import bounds_of
+from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.provenance import require_provenance
 from incident_commander.planning.recompute import confirm_step
 from incident_commander.ports import ChangeHistory, Cluster, Object
@@ -76,13 +76,13 @@ async def verify_plan(cluster: Cluster, incident: Incident, now: datetime) -> Pl
     try:
         policy = (await read_target_context(cluster, incident, plan.steps[0].target)).policy
     except Refusal as refusal:
-        if refusal.reason != Reason.TARGET_DELETED or record.attempt_of(incident) is None:
+        if refusal.reason != Reason.TARGET_DELETED or record.find_attempt(incident) is None:
             raise
         # The executor may have deleted the target before a restart. The policy was checked before the intent was
         # stored.
         policy = None
     plan = certified_plan(incident, await gather.read_agents(cluster), policy, now)
-    if record.attempt_of(incident) is None:  # A started attempt is completed as certified.
+    if record.find_attempt(incident) is None:  # A started attempt is completed as certified.
         require_provenance(incident, plan, await read_runbook(cluster, plan.runbook))
     return plan
 
@@ -105,11 +105,11 @@ async def read_step(
         read_target_context(cluster, incident, step.target, history, with_config=with_config),
         read_breaker(cluster, operator_namespace),
     )
-    confirmed = confirm_step(plan, step, surroundings.situation, bounds_of(surroundings.policy))
+    confirmed = confirm_step(plan, step, surroundings.situation, get_bounds(surroundings.policy))
     return Reading(confirmed, surroundings, breaker)
 
 
-def judge(
+def evaluate_guards(
     found: Reading,
     incident: Incident,
     plan: Plan,
@@ -124,7 +124,7 @@ def judge(
     This is synchronous, so nothing can change between the verdict and the reservation. The current attempt is excluded
     from locks and limits.
     """
-    attempt, surroundings = record.attempt_of(incident), found.surroundings
+    attempt, surroundings = record.find_attempt(incident), found.surroundings
     uid, attempt_id = incident.metadata.uid, attempt.id if attempt is not None else None
     verdicts = evaluate(
         GuardInput(

@@ -11,7 +11,7 @@ from incident_commander.actions.helm_drift import find_outdated_release
 from incident_commander.api.incident import Attempt, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.executor import gather, record
-from incident_commander.executor.check import Cleared, Reading, dry_run_step, judge, read_step, verify_plan
+from incident_commander.executor.check import Cleared, Reading, dry_run_step, evaluate_guards, read_step, verify_plan
 from incident_commander.executor.claims import Claims
 from incident_commander.executor.cluster import cache_reads
 from incident_commander.executor.ledger import Ledger
@@ -132,4 +132,6 @@ class Clearance:
     def _evaluate_guards(self, reading: Reading, incident: Incident, plan: Plan) -> Cleared:
         history, now = self._ledger.history(), self._clock.now()
         taken_over = self._claims.standing(now)
-        return judge(reading, incident, plan, history, now, self._operator_namespace, self._disabled, taken_over)
+        return evaluate_guards(
+            reading, incident, plan, history, now, self._operator_namespace, self._disabled, taken_over
+        )

@@ -13,7 +13,7 @@ from incident_commander.api.names import ANNOTATION_MADE_BY, FIELD_MANAGER_HANDO
 from incident_commander.api.plan import Step, Verb
 from incident_commander.errors import ClusterError, Conflict, Forbidden, Invalid, NotFound
 from incident_commander.evidence import fields
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Cluster, Object
 
 _log = structlog.get_logger(__name__)
@@ -21,7 +21,7 @@ _log = structlog.get_logger(__name__)
 MAX_HANDOVER_TRIES = 10
 
 
-async def hand_over(cluster: Cluster, step: Step | StepRecord, current: Object | None) -> str:
+async def release_fields(cluster: Cluster, step: Step | StepRecord, current: Object | None) -> str:
     """Release the executor's fields of a step's target. Safe to repeat.
 
     Returns a warning to append to the step's message if the API server rejects the request: the write itself remains
@@ -54,7 +54,7 @@ def _build_request(step: Step | StepRecord, current: Object) -> Write | None:
         step.verb is Verb.DELETE
         and not is_target(step, current)
         and ANNOTATION_MADE_BY in fields.mapping(current, "metadata", "annotations")
-        and controller(current) is None
+        and find_controller(current) is None
     )
     patch = handover_patch(current, recreated=recreated) if patched or recreated else []
     return Write(Verb.PATCH, written_address(step), patch) if patch else None

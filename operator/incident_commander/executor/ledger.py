@@ -37,7 +37,7 @@ from incident_commander.guards.attempt_record import (
 from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP, list_attempts, read_stored_attempts
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.ports import Clock, Cluster, Object, PatchType
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 _log = structlog.get_logger(__name__)
 
@@ -79,7 +79,7 @@ class Ledger:
         """Load the attempts of archived Incidents about these objects. Raises ``ClusterError``."""
         for namespace, label in sorted({locate_incidents(target, self._namespace) for target in targets}):
             labels = f"{LABEL_TARGET_HASH}={label},{LABEL_ARCHIVED}"
-            async for page in pages(self._cluster, kinds.INCIDENT, labels, namespace):
+            async for page in iter_pages(self._cluster, kinds.INCIDENT, labels, namespace):
                 for past in (past for incident in page for past in past_attempts(incident)[0]):
                     known = self._attempts.get(past.incident_uid, [])  # The in-memory entry may be newer.
                     if is_relevant_attempt(past, self._clock.now()) and all(

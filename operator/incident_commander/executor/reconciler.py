@@ -123,7 +123,7 @@ class Executor:
 
     async def _execute(self, incident: Incident) -> float | None:
         """Start or resume the Incident's plan, and return the requeue delay in seconds, if any."""
-        attempt = record.attempt_of(incident)
+        attempt = record.find_attempt(incident)
         if attempt is not None and attempt.outcome is not StepOutcome.INTENDED:
             return None
         await self._ensure_ledger_loaded()

@@ -93,7 +93,7 @@ def finish(attempt: Attempt, outcome: StepOutcome, reason: str, message: str, no
     )
 
 
-def attempt_of(incident: Incident) -> Attempt | None:
+def find_attempt(incident: Incident) -> Attempt | None:
     """Return the attempt for the current round and plan, or None."""
     consensus = incident.status.consensus
     return next(

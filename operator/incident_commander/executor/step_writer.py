@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import structlog
 
-from incident_commander.actions.ownership import OwnershipKind, ownership_of
+from incident_commander.actions.ownership import OwnershipKind, get_ownership
 from incident_commander.api.incident import Attempt, Incident, Phase, StepOutcome, StepRecord
 from incident_commander.api.plan import Plan, Step, Verb
 from incident_commander.api.reasons import Reason
@@ -128,7 +128,7 @@ class StepWriter:
                 }
             return {
                 **_APPLIED,
-                "message": (step.summary + drift_of(cleared.target) + result.warning)[:1024],
+                "message": (step.summary + describe_drift(cleared.target) + result.warning)[:1024],
                 "result_generation": result.generation,
                 "observed_resource_version": cleared.target["metadata"].get("resourceVersion", ""),
             }
@@ -149,7 +149,7 @@ class StepWriter:
             and current.metadata.uid == incident.metadata.uid
             and current.status.phase is Phase.EXECUTING
         ):
-            attempt = record.attempt_of(current)
+            attempt = record.find_attempt(current)
             if attempt is not None and attempt.outcome is StepOutcome.INTENDED:
                 return current
         raise AttemptSuperseded(incident.key)
@@ -158,9 +158,9 @@ class StepWriter:
 _APPLIED = {"outcome": StepOutcome.APPLIED, "reason": "Applied"}
 
 
-def drift_of(target: Object) -> str:
+def describe_drift(target: Object) -> str:
     """Return a drift warning if Helm manages the target, since the next upgrade may revert the change."""
-    owner = ownership_of(target)
+    owner = get_ownership(target)
     if owner.kind is not OwnershipKind.HELM:
         return ""
     return f" (drift from {owner}: add the change to the chart's values, or the next upgrade may revert it)"

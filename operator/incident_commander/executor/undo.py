@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 
 import structlog
 
-from incident_commander.actions.authorship import changed_back_by, last_writer
+from incident_commander.actions.authorship import find_reverting_manager, last_writer
 from incident_commander.actions.json_patch import is_target
 from incident_commander.actions.send import fetch_object, send
 from incident_commander.actions.write import build_undo_request, is_undone, written_address
@@ -17,7 +17,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
 from incident_commander.executor import journal, record
-from incident_commander.executor.handover import hand_over
+from incident_commander.executor.handover import release_fields
 from incident_commander.executor.write import already_written
 from incident_commander.guards.claim import describe_claim
 from incident_commander.ports import Clock, Cluster, Object
@@ -150,7 +150,7 @@ async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> Non
         if undo_result is None:
             return
         reason, message, reverter = undo_result
-        message += await hand_over(cluster, step, current)
+        message += await release_fields(cluster, step, current)
         attempt = record.with_step(
             attempt,
             index,
@@ -203,7 +203,7 @@ def _check_undone(
     if current is None or step.verb is not Verb.PATCH or not is_target(step, current):
         return *undo_result, None
     anonymous = reverted_earlier and not last_writer(current, [operation.path for operation in step.operations])[0]
-    writer = changed_back_by(step, current)
+    writer = find_reverting_manager(step, current)
     if writer is None and not anonymous:
         return *undo_result, None
     reverter = writer.manager[:256] if writer is not None else "another client"
@@ -220,7 +220,7 @@ async def _undo_step(
             current = await fetch_object(cluster, ref)
             if (undo_result := _check_undone(step, current, reverted_earlier)) is not None:
                 reason, message, reverter = undo_result
-                return StepOutcome.UNDONE, reason, message + await hand_over(cluster, step, current), reverter
+                return StepOutcome.UNDONE, reason, message + await release_fields(cluster, step, current), reverter
             try:
                 await send(
                     cluster, build_undo_request(step, current), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR

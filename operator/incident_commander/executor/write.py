@@ -11,7 +11,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import AlreadyExists, DisruptionRefused, Refusal
-from incident_commander.executor.handover import hand_over
+from incident_commander.executor.handover import release_fields
 from incident_commander.ports import Cluster, Object
 
 
@@ -41,7 +41,7 @@ async def write(cluster: Cluster, step: Step, current: Object, *, dry_run: bool)
         raise Refusal(
             "NameTaken", f"{written_address(step)} already exists and was not created by this plan: {error}"
         ) from error
-    return replace(_parse_write_result(result), warning="" if dry_run else await hand_over(cluster, step, result))
+    return replace(_parse_write_result(result), warning="" if dry_run else await release_fields(cluster, step, result))
 
 
 async def already_written(
@@ -56,7 +56,7 @@ async def already_written(
     if is_ours(step, current):
         generation = _parse_write_result(current or {}).generation if is_done(step, current) else None
         summary = step.summary if isinstance(step, Step) else step.message
-        message = summary + await hand_over(cluster, step, current)
+        message = summary + await release_fields(cluster, step, current)
         return {
             "outcome": StepOutcome.APPLIED,
             "reason": "Applied",

@@ -28,7 +28,7 @@ from incident_commander.gateway.rest.listing import build_page
 from incident_commander.gateway.rest.models import NAME_PATTERN, IncidentQuery, Namespace
 from incident_commander.gateway.rest.reader import Reader
 from incident_commander.gateway.truncation import truncate_json
-from incident_commander.history.reports.markdown import markdown
+from incident_commander.history.reports.markdown import render_markdown
 from incident_commander.views.detail import build_detail, build_timeline
 from incident_commander.views.playback import list_timeline_gaps
 from incident_commander.views.summary import build_summary
@@ -139,7 +139,7 @@ class Tools:
     async def get_report(self, namespace: Namespace, name: Name) -> Json:
         """Return the post-incident report as Markdown."""
         report = await self.reader.read_report(await self.reader.read_incident(namespace, name))
-        return {"markdown": markdown(report)} | self._build_link(namespace, name)
+        return {"markdown": render_markdown(report)} | self._build_link(namespace, name)
 
     def _build_link(self, namespace: str, name: str) -> Json:
         return {"url": f"{self.console_url.rstrip('/')}/incidents/{namespace}/{name}"} if self.console_url else {}

@@ -25,7 +25,7 @@ from incident_commander.intake.predictions import (
     is_same_resource,
 )
 from incident_commander.intake.storm import StormControl
-from incident_commander.intake.target import candidates
+from incident_commander.intake.target import get_candidates
 from incident_commander.ports import Clock, Cluster
 
 PREDICTIONS_PATH = "/api/v1/predictions"
@@ -48,7 +48,7 @@ class PredictionReceiver:
         """
         # These are series labels, so a container named like an exporter is still the subject.
         labels = {key: value for key, value in series.labels.items() if key != "container"}
-        lane = await self._targets.lane(replace(candidates(labels), suggested=()), series.labels)
+        lane = await self._targets.lane(replace(get_candidates(labels), suggested=()), series.labels)
         now = self._clock.now()
         predictions = await self._cluster.list(INCIDENT, lane.namespace, labels=LABEL_PREDICTED_TARGET)
         for incident in predictions:

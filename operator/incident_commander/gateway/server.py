@@ -110,7 +110,7 @@ class BoundedConnection(HttpToolsProtocol):
             self._close_timer = None
 
 
-def server(app: FastAPI, settings: GatewaySettings, certificate: Certificate | None = None) -> uvicorn.Server:
+def build_server(app: FastAPI, settings: GatewaySettings, certificate: Certificate | None = None) -> uvicorn.Server:
     """Build a server without starting it. Setting ``should_exit`` stops it after in-flight requests finish."""
 
     class Connection(BoundedConnection):

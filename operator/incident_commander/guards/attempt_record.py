@@ -16,7 +16,11 @@ from incident_commander.evidence import fields
 from incident_commander.guards import loop
 from incident_commander.guards.guard import PastAttempt
 from incident_commander.guards.past_attempts import last_activity_time
-from incident_commander.guards.undone_by_person import PRE_IMAGE_RETENTION, digests, find_manual_reverter
+from incident_commander.guards.undone_by_person import (
+    PRE_IMAGE_RETENTION,
+    compute_pre_image_digests,
+    find_manual_reverter,
+)
 from incident_commander.intake.naming import target_hash
 from incident_commander.ports import Object
 
@@ -56,7 +60,10 @@ def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
         requested = undone and undo.get("planDigest") == attempt.plan_digest
         undone_by = fields.text(undo, "requester") if requested else find_manual_reverter(recorded)
         terminal = not is_known_phase or Phase(phase).terminal
-        uid, before = fields.text(incident, "metadata", "uid"), digests(fields.items(recorded, "steps"))
+        uid, before = (
+            fields.text(incident, "metadata", "uid"),
+            compute_pre_image_digests(fields.items(recorded, "steps")),
+        )
         attempts.append(PastAttempt(uid, incident_key, terminal, attempt, undone_by, before))
     return attempts, problem
 

@@ -7,7 +7,7 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 from incident_commander.guards.past_attempts import list_incident_attempts
 
 
-def attempts_left(given: GuardInput) -> GuardVerdict:
+def check_max_attempts(given: GuardInput) -> GuardVerdict:
     """Enforce ``spec.limits.maxAttempts``, counting no-op, refused and inconclusive attempts too."""
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_attempts
     made = len(list_incident_attempts(given))

@@ -10,7 +10,7 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.planning.blast_radius import find_unrecorded, summarize_impacts
 from incident_commander.planning.data import require_no_data_loss
-from incident_commander.planning.policy import mode_of
+from incident_commander.planning.policy import get_mode
 
 
 def check_blast_radius(given: GuardInput) -> GuardVerdict:
@@ -25,13 +25,13 @@ def check_blast_radius(given: GuardInput) -> GuardVerdict:
         require_no_data_loss(given.impact, given.policy)
     except Refusal as refusal:
         return deny(refusal.reason, str(refusal))
-    needs_approval = mode_of(given.policy) is Mode.APPROVE or bool(given.plan.approval_reason)
+    needs_approval = get_mode(given.policy) is Mode.APPROVE or bool(given.plan.approval_reason)
     for dependant in given.impact.direct_dependants:
         policy = given.policy_for(dependant.workload)
         # A policy may select only pods, claims or autoscalers. A shared ConfigMap needs one for each reader.
         if policy is None and dependant.dependency is not Dependency.READER:
             continue
-        mode = mode_of(policy)
+        mode = get_mode(policy)
         if mode is Mode.OBSERVE or (mode is Mode.APPROVE and not needs_approval):
             return deny(
                 "DependantRestricted",

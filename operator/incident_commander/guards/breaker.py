@@ -10,7 +10,7 @@ from incident_commander.evidence import fields
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, allow, deny
 
 
-def breaker_closed(given: GuardInput) -> GuardVerdict:
+def check_breaker(given: GuardInput) -> GuardVerdict:
     """Deny the step if a circuit breaker is tripped. There is no retry time, because resets are manual."""
     if given.breaker.tripped:
         # The Incidents that tripped it belong to other namespaces, so their names are dropped.

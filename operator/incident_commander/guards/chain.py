@@ -9,49 +9,49 @@ from datetime import datetime
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.approval import check_approval
-from incident_commander.guards.attempts import attempts_left
+from incident_commander.guards.attempts import check_max_attempts
 from incident_commander.guards.blast_radius import check_blast_radius
-from incident_commander.guards.breaker import breaker_closed
-from incident_commander.guards.claim import unclaimed
-from incident_commander.guards.concurrency import slot_free
-from incident_commander.guards.cooldown import cooled_down
-from incident_commander.guards.deny_list import not_denied
-from incident_commander.guards.disruption_budget import within_disruption_budgets
-from incident_commander.guards.enabled import enabled
-from incident_commander.guards.freeze import not_frozen
-from incident_commander.guards.gitops import not_reverted
+from incident_commander.guards.breaker import check_breaker
+from incident_commander.guards.claim import check_claims
+from incident_commander.guards.concurrency import check_concurrency
+from incident_commander.guards.cooldown import check_cooldown
+from incident_commander.guards.deny_list import check_deny_list
+from incident_commander.guards.disruption_budget import check_disruption_budgets
+from incident_commander.guards.enabled import check_action_enabled
+from incident_commander.guards.freeze import check_freeze_windows
+from incident_commander.guards.gitops import check_gitops
 from incident_commander.guards.guard import Guard, GuardInput, GuardVerdict, allow
-from incident_commander.guards.hourly_budget import within_budget
-from incident_commander.guards.loop import no_loop
-from incident_commander.guards.min_healthy import enough_healthy
-from incident_commander.guards.opt_in import opted_in
-from incident_commander.guards.policy_mode import policy_allows
+from incident_commander.guards.hourly_budget import check_hourly_budget
+from incident_commander.guards.loop import check_loop
+from incident_commander.guards.min_healthy import check_min_healthy
+from incident_commander.guards.opt_in import check_opt_in
+from incident_commander.guards.policy_mode import check_policy
 from incident_commander.guards.prevention import check_prevention_enabled
-from incident_commander.guards.scope import in_scope
-from incident_commander.guards.target_lock import unlocked
-from incident_commander.guards.undone_by_person import not_undone
+from incident_commander.guards.scope import check_scope
+from incident_commander.guards.target_lock import check_target_lock
+from incident_commander.guards.undone_by_person import check_user_undo
 
 CHAIN: tuple[tuple[str, Guard], ...] = (
-    ("enabled", enabled),
-    ("opt-in", opted_in),
-    ("scope", in_scope),
-    ("deny-list", not_denied),
-    ("policy", policy_allows),
+    ("enabled", check_action_enabled),
+    ("opt-in", check_opt_in),
+    ("scope", check_scope),
+    ("deny-list", check_deny_list),
+    ("policy", check_policy),
     ("prevention", check_prevention_enabled),
     ("blast-radius", check_blast_radius),
-    ("undone", not_undone),
-    ("target-lock", unlocked),
-    ("cooldown", cooled_down),
-    ("attempts", attempts_left),
-    ("concurrency", slot_free),
-    ("hourly-budget", within_budget),
-    ("min-healthy", enough_healthy),
-    ("disruption-budget", within_disruption_budgets),
-    ("freeze", not_frozen),
-    ("circuit-breaker", breaker_closed),
-    ("loop", no_loop),
-    ("gitops", not_reverted),
-    ("claim", unclaimed),
+    ("undone", check_user_undo),
+    ("target-lock", check_target_lock),
+    ("cooldown", check_cooldown),
+    ("attempts", check_max_attempts),
+    ("concurrency", check_concurrency),
+    ("hourly-budget", check_hourly_budget),
+    ("min-healthy", check_min_healthy),
+    ("disruption-budget", check_disruption_budgets),
+    ("freeze", check_freeze_windows),
+    ("circuit-breaker", check_breaker),
+    ("loop", check_loop),
+    ("gitops", check_gitops),
+    ("claim", check_claims),
     ("approval", check_approval),
 )
 """The guards by name. Permanent denials come before temporary ones."""
@@ -62,12 +62,14 @@ TEMPORARY_REASONS = frozenset(
 )
 """Denial reasons that expire with time and do not indicate a problem with the plan."""
 BEFORE_APPROVAL: tuple[tuple[str, Guard], ...] = tuple(
-    entry for entry in CHAIN if entry[1] not in (check_approval, unclaimed)
+    entry for entry in CHAIN if entry[1] not in (check_approval, check_claims)
 )
 """The guards that can be evaluated before the vote: all except approval and claim."""
 
 
-_UNDO_GUARDS = frozenset({enabled, opted_in, in_scope, not_denied, policy_allows, unlocked})
+_UNDO_GUARDS = frozenset(
+    {check_action_enabled, check_opt_in, check_scope, check_deny_list, check_policy, check_target_lock}
+)
 """The guards that apply to an undo. The others could be triggered by the change that is being undone."""
 
 

@@ -16,7 +16,7 @@ _RETRY_INTERVAL = timedelta(minutes=1)
 """Retry interval. A claim has no expiry, and the coordinator suspends the plan within seconds."""
 
 
-def unclaimed(given: GuardInput) -> GuardVerdict:
+def check_claims(given: GuardInput) -> GuardVerdict:
     """Deny the step while a user has claimed this Incident or one about an affected object.
 
     Admission control guarantees that ``spec.claim.by`` is the user who made the request.

@@ -8,19 +8,19 @@ from datetime import timedelta
 from incident_commander.api.policy import Limits
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import being_written, list_other_attempts
+from incident_commander.guards.past_attempts import is_being_written, list_other_attempts
 
 RETRY_INTERVAL = timedelta(seconds=30)
 
 
-def slot_free(given: GuardInput) -> GuardVerdict:
+def check_concurrency(given: GuardInput) -> GuardVerdict:
     """Enforce ``spec.limits.maxConcurrent`` across all Incidents, regardless of their policy.
 
     An attempt under verification uses no slot. It only locks its own target (guard ``target-lock``).
     """
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_concurrent
     uid = given.incident.metadata.uid
-    busy = sorted({p.incident for p in list_other_attempts(given) if being_written(p) and p.incident_uid != uid})
+    busy = sorted({p.incident for p in list_other_attempts(given) if is_being_written(p) and p.incident_uid != uid})
     if len(busy) < limit:
         return allow("SlotFree", f"{len(busy)} of {limit} slots in use")
     return deny(

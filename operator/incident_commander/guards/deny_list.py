@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_commander.api.kinds import kind_named
+from incident_commander.api.kinds import find_kind_by_name
 from incident_commander.api.names import GROUP
 from incident_commander.api.plan import ActionName
 from incident_commander.evidence import fields
@@ -44,7 +44,7 @@ _OPERATOR_NAME = "incident-commander"
 _NODE_ACTIONS = frozenset({ActionName.CORDON_NODE, ActionName.UNCORDON_NODE, ActionName.DRAIN_NODE})
 
 
-def not_denied(given: GuardInput) -> GuardVerdict:
+def check_deny_list(given: GuardInput) -> GuardVerdict:
     """Check both the live object and the step's declared target against the deny list."""
     claimed, target = given.step.target, given.target
     for api_version, kind in ((claimed.api_version, claimed.kind), _get_target_type(given)):
@@ -70,7 +70,7 @@ def not_denied(given: GuardInput) -> GuardVerdict:
 
 def _get_target_type(given: GuardInput) -> tuple[str, str]:
     kind = fields.text(given.target, "kind")
-    known = kind_named(kind)
+    known = find_kind_by_name(kind)
     return fields.text(given.target, "apiVersion") or (known.api_version if known else ""), kind
 
 

@@ -48,7 +48,7 @@ class Unknown:
     message: str
 
 
-def disruption_of(given: GuardInput) -> Disruption | Unknown | None:
+def estimate_disruption(given: GuardInput) -> Disruption | Unknown | None:
     """Estimate the step's worst-case disruption, or return None if it takes no pod down."""
     target, action = given.target, given.step.action
     kind = fields.text(target, "kind")
@@ -72,9 +72,9 @@ def disruption_of(given: GuardInput) -> Disruption | Unknown | None:
 
 def _is_readiness_transient(given: GuardInput, left: int) -> bool:
     """Return True if some pods crashed recently and at most ``left`` of the others are ready."""
-    active = [pod for pod in given.related.get(kinds.POD.resource, ()) if not pods.terminating(pod)]
+    active = [pod for pod in given.related.get(kinds.POD.resource, ()) if not pods.is_terminating(pod)]
     steady = [pod for pod in active if not _has_crashed_recently(pod, given.now)]
-    return len(steady) < len(active) and sum(map(pods.ready, steady)) <= left
+    return len(steady) < len(active) and sum(map(pods.is_ready, steady)) <= left
 
 
 def _has_crashed_recently(pod: Object, now: datetime) -> bool:
@@ -96,9 +96,9 @@ def _estimate_pod_removal(given: GuardInput) -> Disruption | Unknown:
     pod, siblings = given.target, given.related.get(kinds.POD.resource)
     if siblings is None:
         return Unknown(f"the other pods of the controller of {reference(pod)} could not be read")
-    serving = [p for p in siblings if pods.ready(p) and not pods.terminating(p)]
+    serving = [p for p in siblings if pods.is_ready(p) and not pods.is_terminating(p)]
     owner = find_owner(pod, given.related)
-    active = [p for p in siblings if not pods.finished(p) and not pods.terminating(p)]
+    active = [p for p in siblings if not pods.is_finished(p) and not pods.is_terminating(p)]
     desired = rollouts.desired_pods(owner) if owner is not None else len(active)
     left = [p for p in serving if fields.name(p) != fields.name(pod)]
     return Disruption(len(serving), max(desired, 1), len(left))

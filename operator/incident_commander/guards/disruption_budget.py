@@ -8,7 +8,7 @@ from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.selectors import matches_selector
-from incident_commander.guards.disruption import TAKES_ONE_POD, Disruption, Unknown, disruption_of
+from incident_commander.guards.disruption import TAKES_ONE_POD, Disruption, Unknown, estimate_disruption
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.ports import Object
 
@@ -16,14 +16,14 @@ _OPERATORS = frozenset({"In", "NotIn", "Exists", "DoesNotExist"})
 """The operators of a ``metav1.LabelSelector``."""
 
 
-def within_disruption_budgets(given: GuardInput) -> GuardVerdict:
+def check_disruption_budgets(given: GuardInput) -> GuardVerdict:
     """Deny a step that would violate a PodDisruptionBudget.
 
     A pod deletion follows the rules of the eviction API (Kubernetes docs, "API-initiated Eviction"). A rollout may not
     reduce the ready pods below ``status.desiredHealthy``, and is allowed if it takes none down. Retries work as in
     guard ``min-healthy``.
     """
-    disruption = disruption_of(given)
+    disruption = estimate_disruption(given)
     if disruption is None:
         return allow("NotDisruptive")
     budgets = given.related.get(kinds.POD_DISRUPTION_BUDGET.resource)
@@ -59,7 +59,7 @@ def _check_budget(given: GuardInput, budget: Object, disruption: Disruption) -> 
                 retry_at=disruption.retry_at,
             )
         return None
-    if not pods.ready(given.target) and _can_evict_unready(given.target, budget, healthy, required):
+    if not pods.is_ready(given.target) and _can_evict_unready(given.target, budget, healthy, required):
         return None
     if allowed > 0:
         return None

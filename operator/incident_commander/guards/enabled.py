@@ -9,7 +9,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def enabled(given: GuardInput) -> GuardVerdict:
+def check_action_enabled(given: GuardInput) -> GuardVerdict:
     """Deny a disabled action. Undoing a change made while the action was enabled is still allowed."""
     problem = "" if given.undoing else explain_disabled_action(given.step, given.disabled_actions)
     return deny(Reason.ACTION_DISABLED, problem) if problem else allow("ActionEnabled")

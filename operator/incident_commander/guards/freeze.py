@@ -22,7 +22,7 @@ class Frozen:
     until: datetime
 
 
-def not_frozen(given: GuardInput) -> GuardVerdict:
+def check_freeze_windows(given: GuardInput) -> GuardVerdict:
     """Deny the step during a freeze window. An invalid window also denies it, to fail safe."""
     policies = [given.policy, *(given.policy_for(entry.workload) for entry in given.impact.direct_dependants)]
     windows = [window for policy in policies if policy is not None for window in policy.spec.freeze_windows]

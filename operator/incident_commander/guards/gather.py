@@ -27,9 +27,9 @@ from incident_commander.guards.attempt_record import from_text, past_attempts
 from incident_commander.guards.breaker import parse_breaker
 from incident_commander.guards.guard import Breaker, PastAttempt
 from incident_commander.planning.policy import parse_stored_policy, select_policy
-from incident_commander.planning.runbooks import packaged_runbook, runbooks_of
+from incident_commander.planning.runbooks import packaged_runbook, parse_runbooks
 from incident_commander.ports import ChangeHistory, Cluster, Object
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 BREAKER_CONFIG_MAP = "incident-commander-circuit-breaker"
 """The breaker's persistent state, in the operator's namespace.
@@ -120,7 +120,7 @@ async def read_history(cluster: Cluster, operator_namespace: str = "") -> list[P
 async def read_runbook(cluster: Cluster, name: str) -> Runbook | None:
     """Read a Runbook from the cluster, falling back to the packaged one. Return None if neither exists."""
     try:
-        runbooks, _ = runbooks_of([await cluster.get(kinds.RUNBOOK, None, name)])
+        runbooks, _ = parse_runbooks([await cluster.get(kinds.RUNBOOK, None, name)])
     except NotFound:
         runbooks = []
     except Forbidden as error:
@@ -133,7 +133,7 @@ async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[Pas
     for _ in range(_MAX_LIST_TRIES):
         history: list[PastAttempt] = []
         try:
-            async for page in pages(cluster, kinds.INCIDENT, labels):
+            async for page in iter_pages(cluster, kinds.INCIDENT, labels):
                 for obj in page:
                     attempts, problem = past_attempts(obj)
                     history += attempts
@@ -160,7 +160,7 @@ async def read_stored_attempts(cluster: Cluster, namespace: str) -> list[PastAtt
         return None
 
 
-def attempts_of(incident: Incident) -> list[PastAttempt]:
+def list_recorded_attempts(incident: Incident) -> list[PastAttempt]:
     """Return the attempts recorded in one Incident."""
     return past_attempts(incident.to_json())[0]
 

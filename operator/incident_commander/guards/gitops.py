@@ -8,7 +8,7 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def not_reverted(given: GuardInput) -> GuardVerdict:
+def check_gitops(given: GuardInput) -> GuardVerdict:
     """Deny a patch that Argo CD, Flux or an owning controller would revert, unless ``spec.gitOps`` is Patch."""
     managed, owner = find_declared_owner(given.target, given.related)
     patch = given.policy is not None and given.policy.spec.git_ops is GitOps.PATCH

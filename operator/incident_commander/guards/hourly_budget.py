@@ -7,17 +7,19 @@ from datetime import timedelta
 from incident_commander.api.policy import Limits
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import list_other_attempts, wrote
+from incident_commander.guards.past_attempts import list_other_attempts, may_have_written
 
 HOUR = timedelta(hours=1)
 
 
-def within_budget(given: GuardInput) -> GuardVerdict:
+def check_hourly_budget(given: GuardInput) -> GuardVerdict:
     """Allow at most ``spec.limits.maxPerHour`` attempts with writes in any sliding hour."""
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_per_hour
     since = given.now - HOUR
     times = sorted(
-        p.attempt.started_at for p in list_other_attempts(given) if wrote(p.attempt) and p.attempt.started_at > since
+        p.attempt.started_at
+        for p in list_other_attempts(given)
+        if may_have_written(p.attempt) and p.attempt.started_at > since
     )
     if len(times) < limit:
         return allow("WithinBudget", f"{len(times)} of {limit} this hour")

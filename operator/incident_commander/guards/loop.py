@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
-from incident_commander.actions.authorship import editors
+from incident_commander.actions.authorship import list_editors
 from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.evidence import fields
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
@@ -17,7 +17,7 @@ WINDOW = timedelta(days=7)
 """Long enough to catch nightly recurrences, yet short enough to allow a fix that last ran months ago."""
 
 
-def no_loop(given: GuardInput) -> GuardVerdict:
+def check_loop(given: GuardInput) -> GuardVerdict:
     """Deny a fix that has already run twice in seven days, with any outcome except Refused.
 
     The annotation ``incidentcommander.io/allowed-since`` on the target resets the count.
@@ -43,7 +43,7 @@ def no_loop(given: GuardInput) -> GuardVerdict:
 
 
 def _is_same_fix(given: GuardInput, attempt: Attempt) -> bool:
-    """Return True if a past attempt ran the same Runbook for the same alert or target (see ``no_loop``)."""
+    """Return True if a past attempt ran the same Runbook for the same alert or target (see ``check_loop``)."""
     if attempt.runbook != given.plan.runbook:
         return False
     fingerprints = {alert.fingerprint for alert in given.incident.spec.alerts}
@@ -56,5 +56,5 @@ def _is_same_fix(given: GuardInput, attempt: Attempt) -> bool:
 
 def _was_edited_since(target: Object, since: datetime) -> bool:
     """Return True if a user or a deployment tool has changed the object since the given time."""
-    times = (fields.parse_moment(holder.time) for holder in editors(target) if not holder.of_controllers)
+    times = (fields.parse_moment(holder.time) for holder in list_editors(target) if not holder.of_controllers)
     return any(time is not None and time > since for time in times)

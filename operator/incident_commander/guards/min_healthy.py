@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from incident_commander.api.policy import Limits
-from incident_commander.guards.disruption import Unknown, disruption_of
+from incident_commander.guards.disruption import Unknown, estimate_disruption
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def enough_healthy(given: GuardInput) -> GuardVerdict:
+def check_min_healthy(given: GuardInput) -> GuardVerdict:
     """Require ``spec.limits.minHealthyPercent`` of the desired pods to remain ready.
 
     A step that takes down no ready pod is always allowed. A rollout waits for ready pods that crashed recently: they
     either crash again or are considered stable after a minute.
     """
-    disruption = disruption_of(given)
+    disruption = estimate_disruption(given)
     if disruption is None:
         return allow("NotDisruptive")
     if isinstance(disruption, Unknown):

@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from incident_commander.api.blast_radius import Dependency
-from incident_commander.api.kinds import kind_of
+from incident_commander.api.kinds import find_kind
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.evidence import fields
 from incident_commander.evidence.dependants import find_dependants
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import chain, controller, scale_target
+from incident_commander.evidence.owners import find_controller, list_owner_chain, scale_target
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.ports import Object
 
 
-def opted_in(given: GuardInput) -> GuardVerdict:
+def check_opt_in(given: GuardInput) -> GuardVerdict:
     """Require ``incidentcommander.io/managed=true`` on the workload or its namespace, and no opt-out on an owner.
 
     An opt-out on any direct dependant refuses the write. Unless the namespace is opted in, each workload that shares a
@@ -51,16 +51,16 @@ def opted_in(given: GuardInput) -> GuardVerdict:
 
 def _resolve_owner_chain(given: GuardInput) -> list[Object] | GuardVerdict:
     """Return the target, its owners of known kinds and an HPA's scale target, or a denial if one is unreadable."""
-    objects = chain(given.target, given.related)
-    top = controller(objects[-1])
-    if top is not None and kind_of(top.api_version, top.kind) is not None and top.kind != "Node":
+    objects = list_owner_chain(given.target, given.related)
+    top = find_controller(objects[-1])
+    if top is not None and find_kind(top.api_version, top.kind) is not None and top.kind != "Node":
         return deny("OwnerUnknown", f"{top.kind} {top.name}, which owns {reference(objects[-1])}, could not be read")
     if fields.text(given.target, "kind") == "HorizontalPodAutoscaler":
         scaled = scale_target(given.target, given.related)
         ref = fields.mapping(given.target, "spec", "scaleTargetRef")
         if scaled is not None:
             objects.append(scaled)
-        elif kind_of(fields.text(ref, "apiVersion"), fields.text(ref, "kind")) is not None:
+        elif find_kind(fields.text(ref, "apiVersion"), fields.text(ref, "kind")) is not None:
             scaled_name = f"{fields.text(ref, 'kind')} {fields.text(ref, 'name')}"
             return deny("OwnerUnknown", f"{scaled_name}, which {reference(given.target)} scales, could not be read")
     return objects

@@ -30,20 +30,20 @@ def list_incident_attempts(given: GuardInput) -> list[Attempt]:
     return [p.attempt for p in list_other_attempts(given) if p.incident_uid == given.incident.metadata.uid]
 
 
-def being_written(past: PastAttempt) -> bool:
+def is_being_written(past: PastAttempt) -> bool:
     """Return True if the attempt is being executed or undone."""
     return not past.terminal and past.attempt.outcome in _BEING_WRITTEN
 
 
-def under_way(past: PastAttempt) -> bool:
+def is_in_progress(past: PastAttempt) -> bool:
     """Return True if the attempt's Incident is open and its writes are in progress or still applied."""
     applied = past.attempt.outcome is StepOutcome.APPLIED or (
         past.attempt.outcome is StepOutcome.FAILED and any(s.outcome is StepOutcome.APPLIED for s in past.attempt.steps)
     )
-    return being_written(past) or (applied and not past.terminal)
+    return is_being_written(past) or (applied and not past.terminal)
 
 
-def wrote(attempt: Attempt) -> bool:
+def may_have_written(attempt: Attempt) -> bool:
     """Return True if the attempt wrote, or may have written, to the cluster. Escalations write nothing."""
     if attempt.outcome in NOT_WRITTEN:
         return False

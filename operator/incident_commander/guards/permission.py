@@ -9,7 +9,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import Verb
 from incident_commander.evidence import fields
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.guards.guard import GuardInput, PastAttempt
 from incident_commander.guards.past_attempts import last_activity_time
 from incident_commander.ports import Object
@@ -19,7 +19,11 @@ def allowed_since(given: GuardInput, target: TargetRef) -> str:
     """Return the target's ``allowed-since`` annotation, or an empty string if it is unset or was not read."""
     related: list[Object] = [obj for objects in given.related.values() for obj in objects]
     match = next(
-        (obj for obj in (given.target, *related) if fields.text(obj, "kind") and same_object(target_of(obj), target)),
+        (
+            obj
+            for obj in (given.target, *related)
+            if fields.text(obj, "kind") and same_object(build_target_ref(obj), target)
+        ),
         {},
     )
     return fields.strings(match, "metadata", "annotations").get(ANNOTATION_ALLOWED_SINCE, "")
@@ -44,7 +48,7 @@ def same_object(one: TargetRef, other: TargetRef) -> bool:
 
 def format_allow_command(target: TargetRef) -> str:
     """Return the kubectl command that re-enables remediation of the target."""
-    kind = kinds.kind_of(target.api_version, target.kind)
+    kind = kinds.find_kind(target.api_version, target.kind)
     namespace_flag = f" -n {target.namespace}" if target.namespace else ""
     return (
         f"kubectl annotate {kind.plural if kind else target.kind} {target.name}{namespace_flag} --overwrite"

@@ -6,7 +6,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def policy_allows(given: GuardInput) -> GuardVerdict:
+def check_policy(given: GuardInput) -> GuardVerdict:
     """Require a policy that allows the action. No policy means Observe, and an empty action list allows nothing."""
     policy, action = given.policy, given.step.action
     if given.undoing:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from incident_commander.api.policy import Mode
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.planning.policy import mode_of, needs_approval
+from incident_commander.planning.policy import get_mode, needs_approval
 from incident_commander.planning.prevention import allows_prevention, is_preventive
 
 
@@ -17,6 +17,6 @@ def check_prevention_enabled(given: GuardInput) -> GuardVerdict:
         name = f"RemediationPolicy {policy.metadata.name}" if policy else "the default policy"
         if policy is None or not allows_prevention(policy):
             return deny("PreventionDisabled", f"{name} does not allow acting on a forecast; set spec.prevention")
-        if policy.spec.prevention is Mode.APPROVE and not needs_approval(mode_of(given.policy), given.plan):
+        if policy.spec.prevention is Mode.APPROVE and not needs_approval(get_mode(given.policy), given.plan):
             return deny("PreventionNeedsApproval", f"{name} requires an approval that the plan does not request")
     return allow("PreventionEnabled")

@@ -9,7 +9,7 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def in_scope(given: GuardInput) -> GuardVerdict:
+def check_scope(given: GuardInput) -> GuardVerdict:
     """Check the target's identity and namespace. Only Incidents in the operator's namespace may act outside it."""
     step, target, incident_namespace = given.step, given.target, given.incident.metadata.namespace
     action = CATALOGUE.get(step.action)

@@ -6,19 +6,19 @@ from datetime import timedelta
 
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
-from incident_commander.guards.past_attempts import list_other_attempts, target_uids, touches, under_way
+from incident_commander.guards.past_attempts import is_in_progress, list_other_attempts, target_uids, touches
 
 RETRY_INTERVAL = timedelta(seconds=30)
 
 
-def unlocked(given: GuardInput) -> GuardVerdict:
+def check_target_lock(given: GuardInput) -> GuardVerdict:
     """Deny a write or an undo while another open Incident is changing or verifying the same object."""
     incident_uid, uids = given.incident.metadata.uid, target_uids(given)
     holder = next(
         (
             p
             for p in list_other_attempts(given)
-            if p.incident_uid != incident_uid and under_way(p) and touches(p.attempt, uids)
+            if p.incident_uid != incident_uid and is_in_progress(p) and touches(p.attempt, uids)
         ),
         None,
     )

@@ -28,7 +28,7 @@ PRE_IMAGE_RETENTION = timedelta(days=30)
 """How long pre-image digests are retained, to detect a manual revert."""
 
 
-def not_undone(given: GuardInput) -> GuardVerdict:
+def check_user_undo(given: GuardInput) -> GuardVerdict:
     """Deny changes to an object whose earlier fix a user undid or reverted manually.
 
     This still applies after the Incident is deleted or the object is recreated. The annotation
@@ -58,7 +58,7 @@ def not_undone(given: GuardInput) -> GuardVerdict:
     return allow("NotUndone")
 
 
-def digests(steps: Iterable[Mapping[str, Any]]) -> tuple[str, ...]:
+def compute_pre_image_digests(steps: Iterable[Mapping[str, Any]]) -> tuple[str, ...]:
     """Return a digest of the previous value of each field that the steps (as JSON) write."""
     entries = set()
     for step in steps:
@@ -100,7 +100,7 @@ def _find_user_revert(given: GuardInput, past: PastAttempt) -> tuple[str, dateti
     at = last_activity_time(past.attempt)
     if past.undone_by:
         return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at
-    current = set(digests([given.step.to_json(), _with_literal_pre_image(given.step, given.target)]))
+    current = set(compute_pre_image_digests([given.step.to_json(), _with_literal_pre_image(given.step, given.target)]))
     restored = set(past.before) & current
     if past.attempt.outcome is not StepOutcome.APPLIED or not restored:
         return None

@@ -13,7 +13,7 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
 
 
-def event(
+def build_event(
     incident: Incident, reason: Reason, message: str, *, key: str, now: datetime, warning: bool = False
 ) -> Object:
     """Build an Event about an Incident. Its name is derived from ``key``, so a retry creates no duplicate."""
@@ -26,10 +26,14 @@ def event(
         "uid": meta.uid,
         "resourceVersion": meta.resource_version,
     }
-    return event_about(reference, reason.value, message, key=f"{meta.uid}/{key}/{reason}", now=now, warning=warning)
+    return build_object_event(
+        reference, reason.value, message, key=f"{meta.uid}/{key}/{reason}", now=now, warning=warning
+    )
 
 
-def event_about(about: Object, reason: str, message: str, *, key: str, now: datetime, warning: bool = False) -> Object:
+def build_object_event(
+    about: Object, reason: str, message: str, *, key: str, now: datetime, warning: bool = False
+) -> Object:
     """Build an Event about any object. ``key`` must be unique to the object and the occurrence."""
     at = format_time(now)[:19] + "Z"
     suffix = hashlib.sha256(key.encode()).hexdigest()[:12]

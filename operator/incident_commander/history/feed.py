@@ -21,7 +21,7 @@ from incident_commander.api.incident import (
     TimelineEntry,
 )
 from incident_commander.api.reasons import Reason
-from incident_commander.history.timeline import last_serial, since
+from incident_commander.history.timeline import last_serial, list_entries_after
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,7 +114,7 @@ def derive_events(incident: Incident, after: IncidentStatus, now: datetime) -> I
 
 def list_new_entries(before: IncidentStatus, after: IncidentStatus) -> list[TimelineEntry]:
     """Return the timeline entries that a write added."""
-    return since(after.timeline, last_serial(before.timeline))
+    return list_entries_after(after.timeline, last_serial(before.timeline))
 
 
 def _seconds_in_phase(incident: Incident, now: datetime) -> float | None:

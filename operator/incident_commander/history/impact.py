@@ -46,7 +46,7 @@ class _Sample:
     """True if ``lost`` comes from request metrics and is not inferred from pod readiness."""
 
 
-def profile_of(
+def select_profile(
     target: TargetRef | None, labels: Mapping[str, str], known: Sequence[ServiceProfile]
 ) -> ServiceProfile | None:
     """Select the target's ServiceProfile: a match by name wins over a label selector, then over a catch-all."""
@@ -65,7 +65,7 @@ def profile_of(
     return min(candidates, key=lambda pair: pair[0])[1] if candidates else None
 
 
-def impact(
+def estimate_impact(
     began: datetime, until: datetime, signals: Signals, profile: ServiceProfile | None, *, alerted: bool = True
 ) -> Impact:
     """Estimate the impact from the first alert, or from the earlier start of user impact, to ``until``."""

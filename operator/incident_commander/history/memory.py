@@ -13,12 +13,12 @@ from incident_commander.api.incident import Attempt, CheckResult, Incident, Step
 from incident_commander.api.pattern import MAX_PATTERN_NAMES, MAX_TRIALS, Pattern, Trial
 from incident_commander.api.plan import Step, Verb
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.terms import strip_generated_ids
 from incident_commander.history.audience import may_recall
 from incident_commander.history.reports.verdicts import get_outage_end, get_verification_result
-from incident_commander.history.words.differences import changes
+from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.plans import describe_changes
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import Similar
@@ -31,7 +31,7 @@ _OBJECTS = frozenset({CitationKind.OBJECT, CitationKind.EVENT})
 _REDACTOR = Redactor()
 
 
-def pattern_of(incident: Incident, *, followed: bool | None = None) -> Pattern | None:
+def build_pattern(incident: Incident, *, followed: bool | None = None) -> Pattern | None:
     """Build the summary (Pattern) used to find similar Incidents; return None if the start time is unknown.
 
     ``followed`` is whether users applied the recommended fix manually.
@@ -42,7 +42,9 @@ def pattern_of(incident: Incident, *, followed: bool | None = None) -> Pattern |
         return None
     top = status.hypotheses[0] if status.hypotheses else None
     citations = top.evidence if top is not None else []
-    log_summary = next((gist(citation.value) for citation in citations if citation.kind is CitationKind.LOG), "")
+    log_summary = next(
+        (extract_message(citation.value) for citation in citations if citation.kind is CitationKind.LOG), ""
+    )
     reasons = (decision.reason for decision in (spec.undo, spec.approval) if decision is not None)
     return Pattern(
         uid=meta.uid,
@@ -63,7 +65,7 @@ def pattern_of(incident: Incident, *, followed: bool | None = None) -> Pattern |
 
 def build_search_pattern(incident: Incident) -> Pattern | None:
     """Build a search pattern for the Incident, with a longer description to match against post-mortems."""
-    pattern = pattern_of(incident)
+    pattern = build_pattern(incident)
     return pattern and pattern.model_copy(
         update={"story": _REDACTOR.text(_summarise_cause(incident))[:_MAX_QUERY_LENGTH]}
     )
@@ -99,7 +101,7 @@ def _iter_trials(incident: Incident, followed: bool | None) -> Iterator[Trial]:
 
 def _build_trial(step: Step | StepRecord, helped: bool | None, runbook: str) -> Trial:
     """Build the redacted record of a remediation step: its action, what it changed and whether it helped."""
-    change = describe_changes(changes(step.operations, step.pre_image)) if step.operations else ""
+    change = describe_changes(list_changes(step.operations, step.pre_image)) if step.operations else ""
     return Trial(action=step.action, change=_REDACTOR.text(change)[:_MAX_TEXT_LENGTH], helped=helped, runbook=runbook)
 
 
@@ -130,7 +132,7 @@ _WORD = re.compile(r"(?<!\w)[^\W\d_]{4,}(?!\w)")
 """Words without digits, because image tags and timestamps do not recur."""
 
 
-def similar(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
+def rank_visible_incidents(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
     """Rank the past Incidents that the namespace of ``to`` may see."""
     return rank_similar(to, [pattern for pattern in past if may_recall(pattern, to)])
 

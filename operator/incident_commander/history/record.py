@@ -13,8 +13,13 @@ from incident_commander.api.pattern import Pattern
 from incident_commander.api.reasons import Reason
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.api.statement import Decision
-from incident_commander.history.memory import pattern_of
-from incident_commander.history.reports.verdicts import first_end, get_outage_end, involves_human, list_involved_users
+from incident_commander.history.memory import build_pattern
+from incident_commander.history.reports.verdicts import (
+    get_original_end_time,
+    get_outage_end,
+    involves_human,
+    list_involved_users,
+)
 from incident_commander.intake.predictions import classify_prediction
 
 
@@ -64,7 +69,11 @@ def record_of(
     incident: Incident, impact: Impact, profile: ServiceProfile | None, *, followed: bool | None
 ) -> Record | None:
     """Build the record of a finished Incident; return None if it is still open."""
-    status, ended, pattern = incident.status, first_end(incident), pattern_of(incident, followed=followed)
+    status, ended, pattern = (
+        incident.status,
+        get_original_end_time(incident),
+        build_pattern(incident, followed=followed),
+    )
     if status.outcome is None or pattern is None or ended is None:
         return None
     plan, attempts = status.plan, status.execution.attempts

@@ -19,10 +19,10 @@ from incident_commander.evidence.texts import find_similar_texts
 from incident_commander.history.audience import may_recall
 from incident_commander.history.imported import Imported
 from incident_commander.history.meaning import rerank_by_embedding
-from incident_commander.history.memory import build_search_pattern, pattern_of, similar
-from incident_commander.history.records import month_of, months_until, read_records
+from incident_commander.history.memory import build_pattern, build_search_pattern, rank_visible_incidents
+from incident_commander.history.records import format_month, months_until, read_records
 from incident_commander.ports import Cluster, PatternStore, Recalled, Similar
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 _MAX_STORE_RESULTS = 10
 """Results used from a local store, which may hold 100,000 patterns."""
@@ -55,7 +55,9 @@ class RecordedMemory:
 
     async def similar(self, to: Pattern) -> Recalled:
         """Return similar Incidents of the same namespace, and shared post-mortems. Raises ``ClusterError``."""
-        records, incomplete = await read_records(self._cluster, self._namespace, months_until(month_of(self._now())))
+        records, incomplete = await read_records(
+            self._cluster, self._namespace, months_until(format_month(self._now()))
+        )
         gaps = [f"the records of {', '.join(incomplete)} are incomplete"] if incomplete else []
         imported: Sequence[Pattern] = []
         try:
@@ -64,7 +66,7 @@ class RecordedMemory:
             gaps.append(f"imported post-mortems were not searched: {error}")
         recorded_uids = {record.uid for record in records}
         recent = [entry for entry in self._recent if entry.uid not in recorded_uids]
-        matches = [*similar(to, [*records, *recent, *imported]), *find_similar_texts(to.text, imported)]
+        matches = [*rank_visible_incidents(to, [*records, *recent, *imported]), *find_similar_texts(to.text, imported)]
         if self._store is not None:
             try:
                 nearest = await self._store.nearest(to.text, MAX_STORE_CANDIDATES)
@@ -100,7 +102,7 @@ async def search_similar_incidents(
     except Forbidden:
         role = f"Role incident-commander-records-reader in namespace {operator_namespace}"
         gap = f"only recent Incidents in this namespace were searched; {role} grants access to a year of history"
-        result = Recalled(similar(query, recent), [gap])
+        result = Recalled(rank_visible_incidents(query, recent), [gap])
     if (memory := incident.status.memory) is None:
         return result
     known = {match.pattern.uid for match in result.similar}
@@ -114,10 +116,10 @@ async def search_similar_incidents(
 async def _list_recent_patterns(cluster: Cluster, namespace: str | None) -> list[Pattern]:
     """Return searchable summaries of the namespace's finished Incidents that are not yet archived."""
     patterns = []
-    async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
+    async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
         for stored in page:
             with suppress(ValidationError):
                 incident = Incident.model_validate(stored)
-                if incident.status.outcome is not None and (pattern := pattern_of(incident)) is not None:
+                if incident.status.outcome is not None and (pattern := build_pattern(incident)) is not None:
                     patterns.append(pattern)
     return patterns

@@ -24,7 +24,7 @@ NAMES = tuple(f"incident-commander-record-{month:02d}" for month in range(1, 13)
 MONTH, INCOMPLETE = f"{GROUP}/month", f"{GROUP}/incomplete"
 
 
-def month_of(at: datetime) -> str:
+def format_month(at: datetime) -> str:
     """Format the month, for example ``2026-11``."""
     return at.strftime("%Y-%m")
 
@@ -53,7 +53,7 @@ class Records:
 
     async def add(self, record: Record) -> None:
         """Store a record, unless its ConfigMap is full or was reused for a later year. Raises ``ClusterError``."""
-        month = month_of(record.ended)
+        month = format_month(record.ended)
         if month not in self._prepared_months and not await self._prepare_month(month):
             return
         line = json.dumps(record.model_dump(mode="json", by_alias=True, exclude_defaults=True), ensure_ascii=False)
@@ -69,7 +69,7 @@ class Records:
         """Delete records, ignoring missing ones. Raises ``ClusterError``."""
         months: defaultdict[str, dict[str, None]] = defaultdict(dict)
         for record in records:
-            months[month_of(record.ended)][record.uid] = None
+            months[format_month(record.ended)][record.uid] = None
         for month, uids in months.items():
             await self._patch(month, {"data": uids})
 

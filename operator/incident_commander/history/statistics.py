@@ -36,10 +36,10 @@ class Standing:
     @property
     def interval(self) -> tuple[float, float]:
         """The 95% confidence interval of the success rate."""
-        return wilson(self.right, self.judged)
+        return compute_wilson_interval(self.right, self.judged)
 
 
-def wilson(good: int, all_: int) -> tuple[float, float]:
+def compute_wilson_interval(good: int, all_: int) -> tuple[float, float]:
     """Return the Wilson score interval, which suits small samples: 3 of 3 gives 0.44 to 1."""
     if not all_:
         return 0.0, 1.0
@@ -81,7 +81,7 @@ def find_unreliable_runbooks(past: Iterable[Pattern]) -> dict[str, frozenset[str
                 results[pattern.cause, runbook][helped] += 1
     unreliable: defaultdict[str, set[str]] = defaultdict(set)
     for (cause, runbook), count in results.items():
-        if wilson(count[True], count.total())[1] < _MIN_SUCCESS_RATE:
+        if compute_wilson_interval(count[True], count.total())[1] < _MIN_SUCCESS_RATE:
             unreliable[cause].add(runbook)
     return {cause: frozenset(runbooks) for cause, runbooks in unreliable.items()}
 

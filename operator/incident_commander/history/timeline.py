@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from incident_commander.api.incident import TimelineEntry
-from incident_commander.consensus.canonical import digest
+from incident_commander.consensus.canonical import compute_digest
 
 MAX_TIMELINE_ENTRIES = 64
 _RETAINED_HEAD_ENTRIES = 16
@@ -17,7 +17,7 @@ def append_entry(timeline: Sequence[TimelineEntry], entry: TimelineEntry) -> lis
     previous = timeline[-1] if timeline else None
     linked = {
         "serial": last_serial(timeline) + 1,
-        "previous_digest": digest(previous.to_json()) if previous is not None else None,
+        "previous_digest": compute_digest(previous.to_json()) if previous is not None else None,
     }
     retained = (
         list(timeline)
@@ -32,6 +32,6 @@ def last_serial(timeline: Sequence[TimelineEntry]) -> int:
     return (timeline[-1].serial or len(timeline)) if timeline else 0
 
 
-def since(timeline: Sequence[TimelineEntry], serial: int) -> list[TimelineEntry]:
+def list_entries_after(timeline: Sequence[TimelineEntry], serial: int) -> list[TimelineEntry]:
     """Return the entries after ``serial``. Entries without a serial number are treated as older."""
     return [entry for entry in timeline if entry.serial is not None and entry.serial > serial]

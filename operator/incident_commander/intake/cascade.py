@@ -65,7 +65,7 @@ Needs = Mapping[str, Sequence[Link]]
 """Each object's links to its dependencies."""
 
 
-def effect_of(member: Member, others: Iterable[Member], links: Sequence[Link] | Needs) -> Effect | None:
+def find_root_cause(member: Member, others: Iterable[Member], links: Sequence[Link] | Needs) -> Effect | None:
     """Return the Incident's root cause among ``others``, or None if it should be diagnosed separately.
 
     A root is not itself an effect. Prefer the root that explains the most Incidents, then the shortest chain, then the
@@ -91,7 +91,7 @@ def effect_of(member: Member, others: Iterable[Member], links: Sequence[Link] | 
 
 
 def needs_of(links: Sequence[Link]) -> Needs:
-    """Index links by dependent object, for reuse across calls to ``effect_of``."""
+    """Index links by dependent object, for reuse across calls to ``find_root_cause``."""
     index: dict[str, list[Link]] = {}
     for link in links:
         index.setdefault(link.effect, []).append(link)

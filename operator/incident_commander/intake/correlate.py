@@ -10,12 +10,12 @@ from typing import Any
 
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.draft import Draft, incident_of, patch_of
+from incident_commander.intake.draft import Draft, build_incident, patch_of
 from incident_commander.intake.early_warning import parse_early_warning
 from incident_commander.intake.fingerprint import firing_key
-from incident_commander.intake.known import StoredIncident, home_of
+from incident_commander.intake.known import StoredIncident, find_primary_incident
 from incident_commander.intake.naming import STORM_PREFIX, incident_names
-from incident_commander.intake.severity import highest, severity_of
+from incident_commander.intake.severity import get_highest_severity, get_severity
 from incident_commander.intake.skew import sent_start
 from incident_commander.ports import Object
 
@@ -112,7 +112,7 @@ def decide(
     """
     knowns = [_exclude_from_outage(known, arrivals) for known in knowns]
     stored = [Draft.of(known, lane) for known in knowns]
-    home = home_of(knowns, lane.hash)
+    home = find_primary_incident(knowns, lane.hash)
     fresh = Draft.of(None, lane)
     counting = next((draft for draft in stored if draft.base is home and home is not None), fresh)
     receiving = counting if home is not None and home.open else fresh
@@ -184,7 +184,7 @@ def _is_same_fault(alert: Alert, known: StoredIncident) -> bool:
     """Return True if the terminal Incident's cause also explains this new alert."""
     if known.explained_until is None or alert.starts_at - known.explained_until > AFTERMATH:
         return False
-    return highest((known.severity, severity_of(alert.labels))) is known.severity
+    return get_highest_severity((known.severity, get_severity(alert.labels))) is known.severity
 
 
 def _is_refiring(alert: Alert, known: StoredIncident) -> bool:
@@ -198,7 +198,7 @@ def _is_refiring(alert: Alert, known: StoredIncident) -> bool:
     others = any(other.firing for other in known.alerts.values() if other is not entry)
     if others and (known.explained_until is None or alert.starts_at - known.explained_until <= AFTERMATH):
         return False
-    more_severe = highest((known.severity, severity_of(alert.labels))) is not known.severity
+    more_severe = get_highest_severity((known.severity, get_severity(alert.labels))) is not known.severity
     return not more_severe and alert.starts_at - (entry.ends_at or entry.starts_at) <= RECURRENCE_WINDOW
 
 
@@ -209,7 +209,7 @@ def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
     """
     if not known.goes_on or not known.alerts or known.finished_at is None or alert.starts_at <= known.finished_at:
         return False
-    if highest((known.severity, severity_of(alert.labels))) is not known.severity:
+    if get_highest_severity((known.severity, get_severity(alert.labels))) is not known.severity:
         return False
     entries = known.alerts.values()
     recovered = not any(entry.firing for entry in entries)
@@ -330,4 +330,4 @@ def _build_create(
     names = incident_names(prefix, lane.hash, lead.group_key, sent_start(lead.alert), lead.alert.fingerprint)
     name = next(name for name in names if name not in taken)
     group_key = lead.group_key or next(iter(truncated), "")
-    return Create(name, incident_of(draft, lane, name, group_key), fates)
+    return Create(name, build_incident(draft, lane, name, group_key), fates)

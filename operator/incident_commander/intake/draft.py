@@ -19,7 +19,7 @@ from incident_commander.intake.fingerprint import firing_key
 from incident_commander.intake.known import StoredAlert, StoredIncident
 from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
 from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
-from incident_commander.intake.severity import highest, severity_of
+from incident_commander.intake.severity import get_highest_severity, get_severity
 from incident_commander.intake.skew import describe_skew, sent_start, skewed_fields
 from incident_commander.ports import Object
 
@@ -113,7 +113,7 @@ class Draft:
 
     def _raise_severity(self, alert: Alert) -> None:
         if alert.status is AlertStatus.FIRING and (self.base is None or self.base.open):
-            self.severity = highest((self.severity, severity_of(alert.labels)))
+            self.severity = get_highest_severity((self.severity, get_severity(alert.labels)))
 
 
 def _estimate_bytes(alert: Alert) -> int:
@@ -164,7 +164,7 @@ def _build_resolve_operations(alert: Alert, recorded: StoredAlert) -> list[dict[
     return operations
 
 
-def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
+def build_incident(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
     """Build the body of a new Incident."""
     alerts = list(draft.added.values())
     labels = {LABEL_TARGET_HASH: lane.hash} | ({LABEL_STORM: "true"} if lane.storm else {})

@@ -16,7 +16,7 @@ _SEPARATOR = b"\xff"
 KEY_BYTES = 6
 
 
-def fingerprint(labels: Mapping[str, str]) -> str:
+def compute_fingerprint(labels: Mapping[str, str]) -> str:
     """Compute Alertmanager's fingerprint: FNV-1a (64 bit) over the sorted labels, 16 hex digits.
 
     Source: prometheus/common, model/signature.go (``labelSetToFingerprint``).

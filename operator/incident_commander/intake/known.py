@@ -103,7 +103,7 @@ class StoredIncident:
         return f"{self.namespace}/{self.name}"
 
 
-def known_incident(obj: Object) -> StoredIncident:
+def summarise_incident(obj: Object) -> StoredIncident:
     """Summarise an Incident object. Malformed fields are treated as absent."""
     meta, spec = fields.mapping(obj, "metadata"), fields.mapping(obj, "spec")
     gone = bool(meta.get("deletionTimestamp")) or LABEL_RESTORED in fields.mapping(meta, "labels")
@@ -204,7 +204,7 @@ def _get_explained_end(obj: Object) -> datetime | None:
     return None if vague else fields.moment(status, "finishedAt")
 
 
-def home_of(knowns: Sequence[StoredIncident], lane: str) -> StoredIncident | None:
+def find_primary_incident(knowns: Sequence[StoredIncident], lane: str) -> StoredIncident | None:
     """Return the oldest open Incident with this correlation key, else the oldest escalated one, or None.
 
     That Incident counts the alerts that Alertmanager truncated from a notification.

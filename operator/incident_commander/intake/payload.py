@@ -4,7 +4,7 @@ Senders do not retry after a 4xx, so parsing is lenient: a malformed field loses
 Incident.
 
 Source: prometheus/alertmanager, notify/webhook/webhook.go and template/template.go. Versions 3 and 4 differ only in
-``groupKey`` and ``fingerprint``, and Grafana's version 1 has more fields.
+``groupKey`` and ``compute_fingerprint``, and Grafana's version 1 has more fields.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ from incident_commander.api.evaluation import STATE_REASON
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import InvalidPayload
 from incident_commander.intake.bounds import LABELS_LIMIT, bounded_maps, sanitize_text
-from incident_commander.intake.fingerprint import fingerprint
-from incident_commander.intake.senders import webhook_of
+from incident_commander.intake.fingerprint import compute_fingerprint
+from incident_commander.intake.senders import to_webhook
 from incident_commander.intake.skew import OWN_ANNOTATIONS, SENT_START, correct_timestamps
 from incident_commander.intake.spelling import parse_label_name
 from incident_commander.intake.target import TARGET_LABELS
@@ -57,7 +57,7 @@ def parse_notification(body: bytes, now: datetime, *, alerts: int | None = None)
     strings are shortened without changing the fingerprint. Impossible timestamps are corrected and annotated. Raises
     ``InvalidPayload`` with the field's path if the body has no usable alert.
     """
-    webhook = webhook_of(_parse_json(body, cut=alerts is not None))
+    webhook = to_webhook(_parse_json(body, cut=alerts is not None))
     entries = webhook["alerts"]
     if not isinstance(entries, list):
         type_name = "null" if entries is None else type(entries).__name__
@@ -123,7 +123,7 @@ def _parse_alert(raw: object, status: object, common: Mapping[str, str], now: da
     alert = Alert(
         fingerprint=raw_fingerprint
         if isinstance(raw_fingerprint, str) and _is_valid_fingerprint(raw_fingerprint)
-        else fingerprint(raw_labels),
+        else compute_fingerprint(raw_labels),
         status=state,
         labels=labels,
         annotations=annotations,

@@ -13,7 +13,7 @@ from typing import Any
 
 from incident_commander.errors import InvalidPayload
 from incident_commander.evidence import fields
-from incident_commander.intake.target import candidates
+from incident_commander.intake.target import get_candidates
 
 _AZURE = "azureMonitorCommonAlertSchema"
 _SNS_ADVICE = (
@@ -22,7 +22,7 @@ _SNS_ADVICE = (
 )
 
 
-def webhook_of(document: object) -> dict[str, Any]:
+def to_webhook(document: object) -> dict[str, Any]:
     """Convert a document to Alertmanager's webhook format.
 
     Raises ``InvalidPayload`` if it has no alerts, with a workaround if one exists.
@@ -34,7 +34,7 @@ def webhook_of(document: object) -> dict[str, Any]:
     if "alerts" in document:
         return document
     if "SubscribeURL" in document or document.get("Type") == "Notification":
-        return webhook_of(_unwrap_sns(document))
+        return to_webhook(_unwrap_sns(document))
     if document.get("schemaId") == _AZURE:
         return {"alerts": [_convert_azure(fields.mapping(document, "data"))]}
     if "evalMatches" in document or "ruleName" in document:
@@ -78,7 +78,7 @@ def _convert_legacy_grafana(document: Mapping[str, Any]) -> dict[str, Any]:
     label_sets = [common | fields.mapping(match, "tags") for match in fields.items(document, "evalMatches")] or [common]
     resolved = document.get("state") == "ok"
     if not resolved and not any(
-        targets.refs or targets.guesses for targets in map(candidates, map(_to_string_map, label_sets))
+        targets.refs or targets.guesses for targets in map(get_candidates, map(_to_string_map, label_sets))
     ):
         raise InvalidPayload(
             "alerts",

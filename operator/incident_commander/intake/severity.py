@@ -23,7 +23,7 @@ _TOKEN = re.compile(r"[a-z]+[0-9]*|[0-9]+")
 _RANK = {Severity.INFO: 0, Severity.WARNING: 1, Severity.CRITICAL: 2}
 
 
-def severity_of(labels: Mapping[str, str]) -> Severity:
+def get_severity(labels: Mapping[str, str]) -> Severity:
     """Return the severity in the labels, or Warning if it is missing or unknown."""
     value = (labels.get("severity") or find_label_value(labels, "severity")).strip().lower()
     if value in _ALIASES:
@@ -34,6 +34,6 @@ def severity_of(labels: Mapping[str, str]) -> Severity:
     return next((_ALIASES[token] for token in (*joined, *tokens) if token in _ALIASES), Severity.WARNING)
 
 
-def highest(severities: Iterable[Severity]) -> Severity:
+def get_highest_severity(severities: Iterable[Severity]) -> Severity:
     """Return the highest severity, or Info if there are none."""
     return max(severities, key=_RANK.__getitem__, default=Severity.INFO)

@@ -90,7 +90,7 @@ class Candidates:
     address: str = ""
 
 
-def candidates(labels: Mapping[str, str]) -> Candidates:
+def get_candidates(labels: Mapping[str, str]) -> Candidates:
     """Return the objects that the labels name."""
     subject = _drop_exporter_labels(labels)
     namespace = subject.get("namespace") or subject.get("place", "")
@@ -116,7 +116,7 @@ def find_alert_targets(alert: Alert) -> Candidates:
 
     An alert that resolves for lack of data keeps its targets, so that it reaches its Incident.
     """
-    targets = candidates(alert.labels)
+    targets = get_candidates(alert.labels)
     if not (targets.refs or targets.guesses or targets.address):
         targets = _infer_from_expression(alert, targets)
     is_unevaluated = is_data_source_alert(alert) or (alert.status is AlertStatus.FIRING and not is_measured(alert))
@@ -129,7 +129,7 @@ def _infer_from_expression(alert: Alert, labelled: Candidates) -> Candidates:
     The expression never moves an alert out of the namespace in its labels.
     """
     inferred = {
-        candidates(alert.labels | {m.label: m.value for m in selector.matchers if m.operator == "="})
+        get_candidates(alert.labels | {m.label: m.value for m in selector.matchers if m.operator == "="})
         for selector in list_selectors(alert)
     }
     namespaces = {entry.namespace for entry in inferred}

@@ -42,14 +42,14 @@ several.
 )
 
 
-def likeliest(incident: Incident, workloads: Iterable[TargetRef]) -> list[TargetRef]:
+def rank_candidates(incident: Incident, workloads: Iterable[TargetRef]) -> list[TargetRef]:
     """Return the workloads that the model may choose as the target, ranked by terms shared with the alerts."""
     alert_terms = _tokenise(" ".join(_format_alerts(incident)))
     overlap = {ref: len(alert_terms & _tokenise(ref.name)) for ref in workloads}
     return sorted(overlap, key=lambda ref: (-overlap[ref], str(ref)))[:MAX_CHOICES]
 
 
-def workload_of(choice: str) -> TargetRef:
+def parse_workload(choice: str) -> TargetRef:
     """Parse a recorded choice such as ``Deployment/shop/web``."""
     kind, namespace, name = choice.split("/")
     return TargetRef(api_version=_KINDS[kind].api_version, kind=kind, namespace=namespace, name=name)

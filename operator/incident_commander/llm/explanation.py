@@ -8,9 +8,9 @@ from incident_commander.llm.facts import (
     UNTRUSTED,
     ClaimFilter,
     Sentence,
-    evidence_of,
+    cite_evidence,
+    find_target,
     format_evidence,
-    target_of,
 )
 from incident_commander.llm.inquiry import (
     Inquiry,
@@ -54,12 +54,12 @@ def _is_applicable(incident: Incident, context: InquiryContext) -> bool:
 
 def _build_evidence(incident: Incident, _: InquiryContext) -> str:
     """Return the Incident's evidence as JSON for the prompt."""
-    return format_evidence(incident, evidence_of(incident))
+    return format_evidence(incident, cite_evidence(incident))
 
 
 def _validate_response(answer: Sentences, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
     """Accept only the sentences of the model's explanation that pass the checks against their cited evidence."""
-    sieve = ClaimFilter(evidence_of(incident), MAX_CLAIMS, about=target_of(incident))
+    sieve = ClaimFilter(cite_evidence(incident), MAX_CLAIMS, about=find_target(incident))
     claims = [claim for sentence in answer.claims for claim in sieve.keep(sentence)]
     return ValidatedResponse({"claims": claims, "dropped": len(sieve.dropped)}, len(claims), sieve.dropped)
 

@@ -38,17 +38,17 @@ class Sentence(Shape):
     facts: list[int]
 
 
-def evidence_of(incident: Incident) -> list[Citation]:
+def cite_evidence(incident: Incident) -> list[Citation]:
     """Return citations from the ranked hypotheses, the assessment and the alerts."""
     status = incident.status
     cited = [citation for hypothesis in status.hypotheses for citation in hypothesis.evidence]
     if status.assessment is not None:
         cited += status.assessment.evidence
-    cited += [citing.of_alert(alert) for alert in incident.spec.alerts[:5]]
+    cited += [citing.cite_alert(alert) for alert in incident.spec.alerts[:5]]
     return list(dict.fromkeys(cited))[:_MAX_FACTS]
 
 
-def course_of(incident: Incident) -> list[Citation]:
+def cite_timeline(incident: Incident) -> list[Citation]:
     """Return citations for the timeline up to the Incident's end, followed by its evidence."""
     end = incident.status.finished_at
     entries = [entry for entry in incident.status.timeline if end is None or entry.at <= end]
@@ -61,10 +61,10 @@ def course_of(incident: Incident) -> list[Citation]:
         )
         for index, entry in enumerate(entries, 1)
     ]
-    return [*timeline[-_MAX_FACTS // 2 :], *evidence_of(incident)][:_MAX_FACTS]
+    return [*timeline[-_MAX_FACTS // 2 :], *cite_evidence(incident)][:_MAX_FACTS]
 
 
-def target_of(incident: Incident) -> str:
+def find_target(incident: Incident) -> str:
     """Return the target's reference, or an empty string if it is unknown."""
     seen = incident.status.assessment.target if incident.status.assessment is not None else None
     target = incident.spec.target_ref or seen
@@ -121,7 +121,7 @@ class ClaimFilter:
     def keep(self, answer: Sentence, *, advises: bool = False) -> Iterator[Claim]:
         """Yield a model-written sentence as a Claim if it passes validation. ``advises`` permits recommendations."""
         text, numbers = sanitise_text(answer.sentence), list(dict.fromkeys(answer.facts))
-        if why := self._find_rejection_reason(text, numbers) or ("" if advises else orders.objection(text)):
+        if why := self._find_rejection_reason(text, numbers) or ("" if advises else orders.find_objection(text)):
             self.drop(why, text)
             return
         self._remaining -= 1
@@ -142,7 +142,7 @@ class ClaimFilter:
         if not self._remaining:
             return "exceeds the sentence limit"
         cited = (f"{fact.kind} {fact.ref} {fact.path} {fact.value}" for fact in self._evidence(numbers))
-        return wording.flaw(text, "\n".join((self._about, *cited)))
+        return wording.find_flaw(text, "\n".join((self._about, *cited)))
 
     def _evidence(self, numbers: Sequence[int]) -> list[Citation]:
         """Return the cited facts, limited to the number shown to users."""

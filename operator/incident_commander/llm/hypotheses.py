@@ -16,10 +16,10 @@ from incident_commander.llm.facts import (
     UNTRUSTED,
     ClaimFilter,
     Sentence,
-    evidence_of,
+    cite_evidence,
+    find_target,
     format_evidence,
     sanitise_text,
-    target_of,
 )
 from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, cause_unknown
 from incident_commander.llm.task import Shape, Task
@@ -69,12 +69,12 @@ def get_suggestion_confidence(supposed: Suggestion, rules: Sequence[Hypothesis])
 
 def _build_evidence(incident: Incident, _: InquiryContext) -> str:
     """Return the Incident's evidence as JSON for the prompt."""
-    return format_evidence(incident, evidence_of(incident))
+    return format_evidence(incident, cite_evidence(incident))
 
 
 def _validate_response(answer: Supposition, model: str, incident: Incident, _: InquiryContext) -> ValidatedResponse:
     """Accept the model's hypotheses that have an allowed cause and valid citations, one per cause."""
-    sieve = ClaimFilter(evidence_of(incident), MAX_SUGGESTIONS, about=target_of(incident))
+    sieve = ClaimFilter(cite_evidence(incident), MAX_SUGGESTIONS, about=find_target(incident))
     accepted: dict[Cause, Suggestion] = {}
     for hypothesis in answer.hypotheses:
         if why := _find_rejection_reason(hypothesis.cause, accepted):

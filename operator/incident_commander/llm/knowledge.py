@@ -7,7 +7,7 @@ from functools import partial
 from incident_commander.api.explanation import MAX_KNOWLEDGE_SENTENCES
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.llm import orders, wording
-from incident_commander.llm.facts import UNTRUSTED, evidence_of, format_evidence, sanitise_text
+from incident_commander.llm.facts import UNTRUSTED, cite_evidence, format_evidence, sanitise_text
 from incident_commander.llm.inquiry import (
     Inquiry,
     InquiryContext,
@@ -36,7 +36,7 @@ def _is_applicable(incident: Incident, context: InquiryContext) -> bool:
 
 
 def _build_evidence(incident: Incident, _: InquiryContext) -> str:
-    return format_evidence(incident, evidence_of(incident))
+    return format_evidence(incident, cite_evidence(incident))
 
 
 def _validate_response(
@@ -50,7 +50,9 @@ def _validate_response(
         elif len(accepted) == MAX_KNOWLEDGE_SENTENCES:
             reason = "exceeds the sentence limit"
         else:
-            reason = wording.order(text) or (orders.objection(text) if task == RECALL.task.name else "")
+            reason = wording.find_link_or_command(text) or (
+                orders.find_objection(text) if task == RECALL.task.name else ""
+            )
         if reason:
             dropped.append(f"{reason}: {text}")
         else:

@@ -75,7 +75,7 @@ _JOINED = re.compile(r"(,\s*(?:and|or|but|so|then)?\s+|\s(?:and|or|but|so|then)\
 _WORD = re.compile(r"[^\s,;:!?()\"“”]+")
 
 
-def objection(sentence: str) -> str:
+def find_objection(sentence: str) -> str:
     """Return why the sentence is not a plain statement, or an empty string if it is."""
     sentence = _GLUED.sub(r"\g<0> ", unicodedata.normalize("NFKC", sentence))
     if _DUTY.search(sentence):

@@ -8,11 +8,11 @@ from pydantic import ValidationError
 
 from incident_commander.api.explanation import Answer, Explanation
 from incident_commander.api.incident import Incident
-from incident_commander.llm.classification import workload_of
+from incident_commander.llm.classification import parse_workload
 from incident_commander.llm.comparison import COMPARISON
 from incident_commander.llm.inquiries import INQUIRIES
 from incident_commander.llm.inquiry import InquiryContext, ValidatedResponse
-from incident_commander.llm.record import Exchange, digest, record_exchange
+from incident_commander.llm.record import Exchange, compute_digest, record_exchange
 from incident_commander.ports import Reply
 
 _INQUIRIES = {inquiry.task.name: inquiry for inquiry in INQUIRIES}
@@ -40,12 +40,12 @@ def _replay_answer(incident: Incident, answer: Answer, stored: Explanation | Non
     if inquiry is None:
         return incident.status.explanation
     language, *workloads = answer.context or [""]
-    context = InquiryContext(language, [workload_of(choice) for choice in workloads], sources=answer.sources)
+    context = InquiryContext(language, [parse_workload(choice) for choice in workloads], sources=answer.sources)
     try:
         validated = inquiry.take(inquiry.task.read(answer.said), answer.model, incident, context)
     except ValidationError:
         validated = ValidatedResponse(dropped=["does not match the current schema"])
-    evidence = digest(inquiry.evidence(incident, context))
+    evidence = compute_digest(inquiry.evidence(incident, context))
     if inquiry is COMPARISON and stored is not None:  # the stored patterns may have changed
         validated, evidence = (
             ValidatedResponse({"likenesses": stored.likenesses}, answer.used, answer.dropped),

@@ -116,7 +116,7 @@ def _sum_cost(incident: Incident, calls: Sequence[Unanswered], dollars: Decimal 
     return format_dollars(known + dollars + sum((Decimal(call.cost) for call in calls), Decimal(0)))
 
 
-def digest(evidence: str) -> str:
+def compute_digest(evidence: str) -> str:
     """Return the SHA-256 digest that identifies the evidence."""
     return f"sha256:{hashlib.sha256(evidence.encode()).hexdigest()}"
 

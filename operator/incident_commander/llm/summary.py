@@ -11,9 +11,9 @@ from incident_commander.llm.facts import (
     UNTRUSTED,
     ClaimFilter,
     Sentence,
-    course_of,
+    cite_timeline,
+    find_target,
     format_evidence,
-    target_of,
 )
 from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, is_reviewable
 from incident_commander.llm.task import Shape, Task
@@ -55,12 +55,12 @@ fact shows.
 
 def _build_evidence(incident: Incident, _: InquiryContext) -> str:
     """Return the Incident's timeline and evidence as JSON for the prompt."""
-    return format_evidence(incident, course_of(incident))
+    return format_evidence(incident, cite_timeline(incident))
 
 
 def _validate_response(answer: Draft, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
     """Accept the sentences of the model's post-mortem draft that pass validation, ordered by section."""
-    sieve = ClaimFilter(course_of(incident), MAX_SENTENCES, cited=2, about=target_of(incident))
+    sieve = ClaimFilter(cite_timeline(incident), MAX_SENTENCES, cited=2, about=find_target(incident))
     passages = [passage for sentence in answer.sentences for passage in _build_passages(sentence, sieve)]
     passages.sort(key=lambda passage: list(Part).index(passage.part))
     return ValidatedResponse({"summary": passages}, len(passages), sieve.dropped)

@@ -59,7 +59,7 @@ class Task(Generic[Answer]):
             task=self.name,
             system=self.system,
             evidence=f"<evidence>\n{evidence.replace('<', _ESCAPED)}\n</evidence>",
-            schema=schema(self.answer),
+            schema=build_schema(self.answer),
             max_tokens=self.max_tokens,
             seconds=self.seconds,
         )
@@ -79,7 +79,7 @@ def _redact_json_string(match: re.Match[str]) -> str:
     return match[0] if redacted == text else json.dumps(redacted, ensure_ascii=False)
 
 
-def schema(shape: type[Shape]) -> dict[str, Any]:
+def build_schema(shape: type[Shape]) -> dict[str, Any]:
     """Return the shape as JSON Schema without references and titles."""
     raw = shape.model_json_schema()
     plain: dict[str, Any] = _simplify_schema(raw, raw.get("$defs", {}))

@@ -13,7 +13,7 @@ from incident_commander.evidence import citing
 from incident_commander.llm.facts import UNTRUSTED, as_json
 from incident_commander.llm.inquiry import Inquiry, InquiryContext, ValidatedResponse, is_reviewable
 from incident_commander.llm.task import Shape, Task
-from incident_commander.llm.wording import order
+from incident_commander.llm.wording import find_link_or_command
 
 _MAX_TEXT_LENGTH = 1000
 _PIECE = re.compile(r"`[^`]+`|\"[^\"]+\"|[^\s\"`]+|[\"`]")
@@ -127,7 +127,7 @@ def _find_errors(original: Gapped, translated: Sequence[str]) -> Iterator[str]:
             yield f"changes names, commands or numbers: {text}"
         elif not text or _FOREIGN.search(_GAP.sub("", text)):
             yield f"adds names, commands or numbers: {text}"
-        elif (why := order(_GAP.sub("", text))) and not order(_GAP.sub("", before)):
+        elif (why := find_link_or_command(_GAP.sub("", text))) and not find_link_or_command(_GAP.sub("", before)):
             yield f"{why}: {text}"
 
 

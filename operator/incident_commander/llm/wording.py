@@ -65,16 +65,16 @@ _AFTER_A_KIND = re.compile(
 )
 
 
-def flaw(sentence: str, facts: str) -> str:
+def find_flaw(sentence: str, facts: str) -> str:
     """Return why a sentence must be dropped, or an empty string. ``facts`` is the text that it cites."""
     text, known = _normalise(sentence), _normalise(facts).casefold()
-    if why := order(text, known):
+    if why := find_link_or_command(text, known):
         return why
     made_up = next((name for name in _extract_names(text) if not _is_supported(known, name.casefold())), "")
     return f"names {made_up}, which is not in the cited facts" if made_up else ""
 
 
-def order(sentence: str, facts: str = "") -> str:
+def find_link_or_command(sentence: str, facts: str = "") -> str:
     """Return a rejection reason if the sentence has a link or command. Images cited in the facts are not links."""
     text = _normalise(sentence)
     links = (match[0].rstrip(".:").casefold() for match in _ADDRESS.finditer(text))

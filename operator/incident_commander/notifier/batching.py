@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Collection
 from datetime import datetime, timedelta
 
-from incident_commander.api.notification_policy import Digest, duration_of
+from incident_commander.api.notification_policy import Digest, parse_duration
 
 Key = tuple[str, str]
 """An Incident by namespace and name."""
@@ -32,7 +32,7 @@ class DigestBatcher:
             return _IN_FLIGHT_DELAY
         if digest is None:
             return None
-        within = duration_of(digest.within)
+        within = parse_duration(digest.within)
         if self._until is None:
             while self._sent and now - self._sent[0] >= within:
                 self._sent.popleft()

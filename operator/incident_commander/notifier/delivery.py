@@ -20,7 +20,7 @@ from incident_commander.notifier.batching import DigestBatcher
 from incident_commander.notifier.digest_pages import DigestPages
 from incident_commander.notifier.last_change import last_changes
 from incident_commander.notifier.ledger import Ledger, Mark
-from incident_commander.notifier.messages import digest_of, digest_recovery, notice_of
+from incident_commander.notifier.messages import build_digest, build_notice, digest_recovery
 from incident_commander.notifier.schedule import (
     Rules,
     ScheduledNotification,
@@ -169,7 +169,7 @@ class Delivery:
         key = f"{incident.metadata.uid}/{call.serial}{call.key_suffix}"
         history = self._history if call.event in ACTIONABLE_EVENTS else None
         changed = await last_changes(history, incident) if history is not None else ()
-        notice = notice_of(incident, call.serial, call.event, self._clock.now(), self._links, changed)
+        notice = build_notice(incident, call.serial, call.event, self._clock.now(), self._links, changed)
         return _Message(notice, key, ((incident, call),))
 
     async def _send_digest(self, rules: Rules, now: datetime) -> float:
@@ -198,7 +198,7 @@ class Delivery:
                 members += [(incident, due[-1])] if incident and due and self._can_digest(incident) else []
         if len(members) < 2:
             return await self._build_message(*members[0]) if members else None
-        notice = digest_of([(incident, call.serial, call.event) for incident, call in members], now)
+        notice = build_digest([(incident, call.serial, call.event) for incident, call in members], now)
         paged = [self._ledger.mark(incident).told.digest for incident, c in members if c.effect is PageState.TRIGGERED]
         # A digest that adds no Incident repeats an open page: a new page would have no member to resolve it.
         page = paged[0] if paged and all(paged) else None

@@ -8,7 +8,7 @@ from incident_commander.errors import NotFound
 from incident_commander.evidence import fields
 from incident_commander.notifier.batching import Key
 from incident_commander.ports import Cluster, Object
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 
 class DigestPages:
@@ -33,7 +33,7 @@ class DigestPages:
     async def _rebuild(self) -> None:
         """List all Incidents to rebuild the index of which ones belong to each batched notification."""
         members: dict[str, set[Key]] = {}
-        async for page in pages(self._cluster, kinds.INCIDENT):
+        async for page in iter_pages(self._cluster, kinds.INCIDENT):
             for body in page:
                 if digest := self._digest_of(body):
                     members.setdefault(digest, set()).add((fields.namespace(body), fields.name(body)))

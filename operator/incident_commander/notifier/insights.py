@@ -23,7 +23,7 @@ from incident_commander.errors import NotDelivered, NotFound
 from incident_commander.evidence import fields
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.timeline import last_serial
-from incident_commander.notifier.messages import notice_of
+from incident_commander.notifier.messages import build_notice
 from incident_commander.notifier.quiet_hours import next_delivery_time
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import Clock, Cluster, Destination, Notice, PatchType
@@ -111,7 +111,7 @@ class InsightDelivery:
 def _build_notice(incident: Incident, now: datetime) -> Notice:
     insights = redact_for_audience(list_insights(incident), incident)
     return replace(
-        notice_of(incident, last_serial(incident.status.timeline), INSIGHTS, now),
+        build_notice(incident, last_serial(incident.status.timeline), INSIGHTS, now),
         message="Background from language models or past incidents. It is not reviewed and does not affect the plan.",
         evidence=tuple(
             f"{item.label}: {item.text[:_MAX_TEXT_LENGTH]} ({', '.join(item.sources)})" for item in insights

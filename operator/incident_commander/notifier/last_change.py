@@ -11,11 +11,11 @@ from incident_commander.api.incident import Incident
 from incident_commander.errors import ClusterError
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.history.audience import select_related_edits
-from incident_commander.history.reports.surroundings import changed_before
+from incident_commander.history.reports.surroundings import read_preceding_changes
 from incident_commander.history.words.differences import Change
 from incident_commander.history.words.plans import describe_changes
 from incident_commander.history.words.story import began_at
-from incident_commander.history.words.text import span
+from incident_commander.history.words.text import format_duration
 from incident_commander.ports import ChangeHistory
 
 _TIMEOUT_SECONDS = 3.0
@@ -33,7 +33,7 @@ async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str,
         return ()
     try:
         async with asyncio.timeout(_TIMEOUT_SECONDS):
-            edits = await changed_before(history, incident)
+            edits = await read_preceding_changes(history, incident)
     except (ClusterError, TimeoutError):
         return ()
     return tuple(describe_last_edits(select_related_edits(edits, incident), str(incident.spec.target_ref), began))
@@ -55,7 +55,9 @@ def describe_last_edits(found: Sequence[ObjectChange], ref: str, began: datetime
 def _describe_edit(edit: ObjectChange, began: datetime) -> str:
     by = f"{edit.by} " if edit.version.by not in _ANONYMOUS_MANAGERS else ""
     before = began - edit.version.at
-    when = f"{span(before)} before the first alert" if before.total_seconds() >= 0 else "after the first alert"
+    when = (
+        f"{format_duration(before)} before the first alert" if before.total_seconds() >= 0 else "after the first alert"
+    )
     fields = [field.mask_values() for field in edit.differences if not _METADATA_FIELDS & {*field.path.split(".")}]
     changes = [Change(field.path, _to_json(field.before), _to_json(field.after)) for field in fields]
     summary = (

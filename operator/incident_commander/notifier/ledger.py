@@ -12,7 +12,7 @@ from incident_commander.api.incident import DestinationStatus, Incident
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import ClusterError, Conflict, NotFound
-from incident_commander.history.events import event
+from incident_commander.history.events import build_event
 from incident_commander.history.timeline import last_serial
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 
@@ -82,7 +82,7 @@ class Ledger:
         """Post a best-effort Event about a failed delivery. The status also records the failure."""
         message = f"delivery to destination {self._destination} failed: {problem}"
         key, now = f"{serial}/{self._destination}", self._clock.now()
-        body = event(incident, Reason.NOT_DELIVERED, message, key=key, now=now, warning=True)
+        body = build_event(incident, Reason.NOT_DELIVERED, message, key=key, now=now, warning=True)
         with contextlib.suppress(ClusterError):
             await self._cluster.create(
                 kinds.EVENT, incident.metadata.namespace, body, field_manager=FIELD_MANAGER_COORDINATOR

@@ -13,7 +13,7 @@ PLACEHOLDERS = ("namespace", "name", "kind", "target", "alert", "runbook")
 _PLACEHOLDER = re.compile(r"\{(\w+)\}")
 
 
-def links_of(incident: Incident, addresses: Mapping[str, str]) -> tuple[tuple[str, str], ...]:
+def expand_links(incident: Incident, addresses: Mapping[str, str]) -> tuple[tuple[str, str], ...]:
     """Expand the URL templates into pairs of name and URL, skipping any with a placeholder that has no value."""
     status = incident.status
     kind, _, target = status.target.partition("/")

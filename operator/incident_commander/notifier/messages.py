@@ -23,16 +23,16 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence.fields import parse_moment
-from incident_commander.guards.past_attempts import wrote
+from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.commands import format_commands
-from incident_commander.history.words.differences import changes
+from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_changes, describe_step, describe_votes
-from incident_commander.history.words.text import duration
-from incident_commander.notifier.links import links_of
+from incident_commander.history.words.text import format_age
+from incident_commander.notifier.links import expand_links
 from incident_commander.notifier.pages import RECOVERED, REMINDER, SILENCED, USER_DECISIONS, page_effect
 from incident_commander.ports import Notice
 from incident_commander.views.blockers import list_blocking_reasons
@@ -54,7 +54,7 @@ _ATTEMPT_PREFIXES = {
 }
 
 
-def notice_of(
+def build_notice(
     incident: Incident,
     serial: int,
     event: str,
@@ -109,15 +109,15 @@ def notice_of(
         if is_current
         else "",
         blast_radius=describe_blast_radius(plan) if open_plan else "",
-        links=links_of(incident, links),
+        links=expand_links(incident, links),
         decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
     )
     return redact_for_audience(notice, incident)
 
 
-def digest_of(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Notice:
+def build_digest(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Notice:
     """Build one notice for several Incidents, each given with its timeline serial and event."""
-    notices = [notice_of(incident, serial, event, now) for incident, serial, event in about]
+    notices = [build_notice(incident, serial, event, now) for incident, serial, event in about]
     notices.sort(key=lambda notice: (list(Severity).index(Severity(notice.severity)), notice.at))
     events = Counter(notice.event for notice in notices)
     names = "".join(sorted(f"{incident.metadata.uid}/{serial}" for incident, serial, _ in about))
@@ -210,7 +210,7 @@ def _describe_escalation(entry: TimelineEntry, cause: str, message: str) -> str:
 
 def _has_written(incident: Incident) -> bool:
     """Return True if any remediation attempt wrote to the cluster."""
-    return any(attempt.steps and wrote(attempt) for attempt in incident.status.execution.attempts)
+    return any(attempt.steps and may_have_written(attempt) for attempt in incident.status.execution.attempts)
 
 
 def _describe_next_step(
@@ -222,7 +222,7 @@ def _describe_next_step(
     if entry.phase is Phase.CLOSED and entry.outcome in USER_DECISIONS:
         return "No further automatic remediation will be attempted. Open pages resolve when the workload recovers."
     claim, plan = incident.spec.claim, incident.status.plan
-    reminder = f"No response for {duration(now - entry.at)}. " if event == REMINDER and claim is None else ""
+    reminder = f"No response for {format_age(now - entry.at)}. " if event == REMINDER and claim is None else ""
     if claim is not None and (event == Event.CLAIMED or act_by or entry.phase is Phase.ESCALATED):
         return f"Claimed by {claim.by}; automatic remediation is paused."
     if act_by is not None:
@@ -245,7 +245,7 @@ def _describe_next_step(
             f"Nothing was changed. Apply the plan manually{_format_manual_fix(plan)}, or fix the problem another way."
         )
     if event == Event.ACTING and plan is not None:
-        verification = f"verified for {duration(timedelta(seconds=plan.verification.window_seconds))}"
+        verification = f"verified for {format_age(timedelta(seconds=plan.verification.window_seconds))}"
         undone = ", and undone if it does not help" if all(step.undo.possible for step in plan.steps) else ""
         return f"No action needed: the fix is applied now, then {verification}{undone}."
     return "No action needed yet: diagnosis is in progress." if event == Event.OPENED else ""
@@ -276,7 +276,7 @@ def _describe_plan(incident: Incident, plan: Plan) -> str:
 
 def _list_other_changes(plan: Plan, plan_text: str) -> Iterator[str]:
     """Yield the changed fields that the plan's description does not already mention."""
-    diff = [change for step in plan.steps for change in changes(step.operations, step.pre_image)]
+    diff = [change for step in plan.steps for change in list_changes(step.operations, step.pre_image)]
     descriptions = [
         describe_changes([change]) for change in diff if ANNOTATION_RESTARTED_AT not in f"{change.path}{change.after}"
     ]

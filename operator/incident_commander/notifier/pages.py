@@ -10,7 +10,7 @@ from incident_commander.api.notification_policy import ACTIONABLE_EVENTS
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
-from incident_commander.intake.severity import highest, severity_of
+from incident_commander.intake.severity import get_highest_severity, get_severity
 
 REMINDER, RECOVERED, SILENCED = "Reminder", "Recovered", "Silenced"
 USER_DECISIONS = (Outcome.REJECTED, Outcome.ROLLED_BACK)
@@ -86,9 +86,9 @@ def severity_raised_at(incident: Incident) -> datetime | None:
     """Return when the severity rose above the initial one, but no earlier than the start of the current phase."""
     initial, current = (incident.status.problem or Problem()).initial_severity, incident.spec.severity
     entry = last_phase_entry(incident)
-    if entry is None or initial is None or highest((initial, current)) is initial:
+    if entry is None or initial is None or get_highest_severity((initial, current)) is initial:
         return None
-    starts = [alert.starts_at for alert in incident.spec.alerts if severity_of(alert.labels) is current]
+    starts = [alert.starts_at for alert in incident.spec.alerts if get_severity(alert.labels) is current]
     return max(entry.at, min(starts, default=entry.at))
 
 

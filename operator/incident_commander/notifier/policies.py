@@ -18,14 +18,14 @@ from incident_commander.api.notification_policy import (
     NotificationPolicySpec,
     NotificationPolicyStatus,
     Notify,
-    duration_of,
     list_destinations,
+    parse_duration,
 )
 from incident_commander.api.reasons import NotificationReason
 from incident_commander.api.statement import Severity
 from incident_commander.errors import Forbidden, NotFound
 from incident_commander.evidence import fields
-from incident_commander.notifier.quiet_hours import next_delivery_time, zone_of
+from incident_commander.notifier.quiet_hours import find_zone, next_delivery_time
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 
@@ -157,9 +157,9 @@ def find_policy_errors(policy: NotificationPolicy, destinations: Collection[str]
         advice = f"add it to the chart's notifications.destinations,{alternatives}"
         yield f"unknown destination {', '.join(unknown)}: {advice}"
     for window in spec.quiet_hours:
-        if zone_of(window) is None:
+        if find_zone(window) is None:
             yield f"spec.quietHours: timezone {window.timezone!r} is unknown; use an IANA name such as Europe/Vienna"
     if muted := [severity for severity in Severity if next_delivery_time(spec.quiet_hours, severity, now) is None]:
         yield f"spec.quietHours cover the whole week, so severity {', '.join(muted)} is never notified"
-    if any(not duration_of(step.after) for step in spec.escalation):
+    if any(not parse_duration(step.after) for step in spec.escalation):
         yield "spec.escalation: after is 0; name that destination in spec.notify"

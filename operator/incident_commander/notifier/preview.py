@@ -51,7 +51,7 @@ def replay_last_event(incident: Incident, destinations: Collection[str], now: da
     return incident.model_copy(update={"status": status.model_copy(update=marks)})
 
 
-def example(event: NotificationEvent, severity: Severity, namespace: str, now: datetime) -> Incident:
+def build_example(event: NotificationEvent, severity: Severity, namespace: str, now: datetime) -> Incident:
     """Build an example Incident in which ``event`` has just happened."""
     phase, outcome, reason = EXAMPLES[event]
     ref = TargetRef(api_version="apps/v1", kind="Deployment", namespace=namespace, name="example")

@@ -28,7 +28,7 @@ def next_delivery_time(windows: Sequence[QuietHours], severity: Severity, moment
     return None
 
 
-def zone_of(window: QuietHours) -> tzinfo | None:
+def find_zone(window: QuietHours) -> tzinfo | None:
     """Return the window's time zone, or None if it is unknown."""
     try:
         return UTC if window.timezone == "UTC" else ZoneInfo(window.timezone)
@@ -38,7 +38,7 @@ def zone_of(window: QuietHours) -> tzinfo | None:
 
 def _get_window_end(window: QuietHours, moment: datetime) -> datetime | None:
     """Return when the window ends, or None if it is not active at ``moment``."""
-    if (zone := zone_of(window)) is None:
+    if (zone := find_zone(window)) is None:
         return None
     local = moment.astimezone(zone)
     clock, overnight = f"{local:%H:%M}", window.to <= window.from_

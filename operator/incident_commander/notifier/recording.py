@@ -17,8 +17,8 @@ from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_RESTOR
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import ClusterError, NotDelivered, NotFound
 from incident_commander.evidence import fields
-from incident_commander.history.audit.pending import WAITING, has_pending_events, mark_of, next_audit_step
-from incident_commander.history.events import event
+from incident_commander.history.audit.pending import WAITING, get_cursor, has_pending_events, next_audit_step
+from incident_commander.history.events import build_event
 from incident_commander.notifier.backoff import DeliveryBackoff
 from incident_commander.ports import Clock, Cluster, EventSink, Object, PatchType, Telemetry
 
@@ -136,7 +136,9 @@ class Recorder:
         """Post one best-effort Event per outage, on the first affected Incident. Metrics also report the outage."""
         message = WAITING.format(self._name) + problem
         subject = Incident(metadata=ObjectMeta.model_validate(incident["metadata"]))
-        body = event(subject, Reason.NOT_RECORDED, message, key=f"{self._name}/{now:%Y%m%d%H}", now=now, warning=True)
+        body = build_event(
+            subject, Reason.NOT_RECORDED, message, key=f"{self._name}/{now:%Y%m%d%H}", now=now, warning=True
+        )
         with contextlib.suppress(ClusterError):
             await self._cluster.create(
                 kinds.EVENT, fields.namespace(incident), body, field_manager=FIELD_MANAGER_COORDINATOR
@@ -144,13 +146,13 @@ class Recorder:
 
     def _get_cursor(self, incident: Object) -> AuditSinkStatus:
         """Return the later of the cached and the persisted cursor."""
-        stored = mark_of(incident, self._name)
+        stored = get_cursor(incident, self._name)
         cached = self._cursors.get(fields.text(incident, "metadata", "uid"), stored)
         return cached if cached.number > stored.number else stored
 
     async def _store(self, incident: Object) -> None:
         """Persist the cursor when needed, usually once per Incident to save writes. Raises ``ClusterError``."""
-        uid, stored = fields.text(incident, "metadata", "uid"), mark_of(incident, self._name)
+        uid, stored = fields.text(incident, "metadata", "uid"), get_cursor(incident, self._name)
         mark = self._get_cursor(incident)
         if mark.state != stored.state or mark.at != stored.at or mark.serial - stored.serial >= _MAX_UNSTORED_ENTRIES:
             # The map is bounded, so remove the cursors of sinks that are no longer configured.
@@ -165,7 +167,7 @@ class Recorder:
                     subresource="status",
                     field_manager=FIELD_MANAGER_COORDINATOR,
                 )
-                if mark_of(now_stored, self._name).number != mark.number:
+                if get_cursor(now_stored, self._name).number != mark.number:
                     _log.error("The API server dropped status.recorded; upgrade the CRDs to this version")
                     return
             self._cursors.pop(uid, None)

@@ -16,7 +16,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.errors import NotDelivered, NotFound
 from incident_commander.notifier.backoff import DeliveryBackoff
-from incident_commander.notifier.messages import notice_of
+from incident_commander.notifier.messages import build_notice
 from incident_commander.notifier.schedule import REMINDER, Rules, list_pending_notifications
 from incident_commander.ports import Clock, Cluster, File, PatchType, TakesFiles
 
@@ -75,7 +75,7 @@ class Reporting:
             return max((min(pending) - now).total_seconds(), _NOT_READY_SECONDS)
         thread = incident.status.told[self._name].thread
         entry = next(entry for entry in reversed(incident.status.timeline) if entry.phase is not None)
-        notice = notice_of(incident, entry.serial or 0, REPORT, now)
+        notice = build_notice(incident, entry.serial or 0, REPORT, now)
         notice = replace(notice, wanted="See the attached report for details.", evidence=(), decisions=())
         try:
             if self._pending_report is None or self._pending_report[0] != notice.uid:

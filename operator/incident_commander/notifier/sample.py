@@ -14,7 +14,7 @@ DIGEST = "test"
 _BUTTONS = {Event.APPROVAL_REQUIRED: ("Approve", "Reject", "Claim", "Snooze"), Event.ESCALATED: ("Claim", "Snooze")}
 
 
-def sample(event: Event, severity: Severity, now: datetime) -> Notice:
+def build_sample(event: Event, severity: Severity, now: datetime) -> Notice:
     """Build a notice that is clearly labelled as a test."""
     phase, outcome, _ = EXAMPLES[event]
     needs_approval = event is Event.APPROVAL_REQUIRED

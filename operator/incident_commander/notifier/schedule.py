@@ -18,14 +18,14 @@ from incident_commander.api.notification_policy import (
     NotificationPolicy,
     Notify,
     Unless,
-    duration_of,
     list_destinations,
+    parse_duration,
 )
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
-from incident_commander.history.timeline import last_serial, since
-from incident_commander.intake.severity import highest
+from incident_commander.history.timeline import last_serial, list_entries_after
+from incident_commander.intake.severity import get_highest_severity
 from incident_commander.notifier import pages
 from incident_commander.notifier.quiet_hours import next_delivery_time
 
@@ -161,7 +161,7 @@ def find_idle_cursors(rules: Rules, incident: Incident, destinations: Collection
     return {name: last for name in behind if not list_pending_notifications(rules, incident, name, now)}
 
 
-def interest(destination: str, rules: Callable[[], Rules | None]) -> Callable[[Mapping[str, Any]], object]:
+def build_watch_filter(destination: str, rules: Callable[[], Rules | None]) -> Callable[[Mapping[str, Any]], object]:
     """Return a watch filter that maps a raw Incident to a token for the destination's pending work, or to None."""
 
     def waiting(body: Mapping[str, Any]) -> object:
@@ -317,7 +317,9 @@ def _reroute(
         return
     raised, resumed = pages.severity_raised_at(incident), pages.resumed_at(incident)
     triggered = pages.delivered_page(state, desired) in (PageState.TRIGGERED, PageState.RETRIGGERED, PageState.DIGESTED)
-    if raised is not None and (state.severity is None or highest((state.severity, severity)) is not state.severity):
+    if raised is not None and (
+        state.severity is None or get_highest_severity((state.severity, severity)) is not state.severity
+    ):
         yield raised, entry, event
     elif resumed is not None and desired.state is PageState.TRIGGERED and not triggered:
         yield max(resumed, entry.at), entry, event
@@ -344,7 +346,7 @@ def _schedule_reminders(
     event = REMINDER if was_notified else pages.paging_event(entry) or Event.ESCALATED
     not_before = incident.spec.snooze.until if incident.spec.snooze is not None else first
     for step in spec.escalation:
-        due = first + duration_of(step.after)
+        due = first + parse_duration(step.after)
         applies = step.unless is Unless.ENDED or not _has_response(incident, entry)
         if destination in step.destinations and applies and (state.at is None or state.at < due):
             yield max(due, not_before), entry, event
@@ -355,7 +357,7 @@ def _schedule_reminders(
             and was_notified
             and not _has_response(incident, entry)
         ):
-            due = (state.at or first) + max(duration_of(notify.remind_every), _MIN_REMINDER_INTERVAL)
+            due = (state.at or first) + max(parse_duration(notify.remind_every), _MIN_REMINDER_INTERVAL)
             if due - first <= MAX_REMINDER_PERIOD:
                 yield max(due, not_before), entry, REMINDER
 
@@ -366,7 +368,7 @@ def _iter_new_events(
     """Yield the undelivered timeline entries that the route subscribes to."""
     outcomes = policy.spec.match.outcomes
     was_notified = state.at is not None
-    for entry in since(incident.status.timeline, incident.status.delivered[notify.destination]):
+    for entry in list_entries_after(incident.status.timeline, incident.status.delivered[notify.destination]):
         events = list_entry_events(entry)
         if outcomes and entry.outcome is not None and entry.outcome not in outcomes:
             continue

@@ -27,9 +27,9 @@ from incident_commander.evidence.config_state import edited_at, has_started_sinc
 from incident_commander.evidence.dependants import Dependant, find_dependants, group_by_owner
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.mounts import Source, pod_spec, read_by
-from incident_commander.evidence.owners import chain, selects
-from incident_commander.evidence.revisions import Revision, pods_of_revision, revisions
-from incident_commander.evidence.storage import has_claims, local_data, only_copy
+from incident_commander.evidence.owners import list_owner_chain, selects
+from incident_commander.evidence.revisions import Revision, list_revisions, pods_of_revision
+from incident_commander.evidence.storage import find_irreplaceable_mount, has_claims, local_data
 from incident_commander.ports import Object
 
 RESTORES_RELEASE = (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV)
@@ -71,7 +71,7 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
     dependants = [*find_dependants(target, related), *_find_new_backends(step, situation), *situation.callers]
     if not _removes_pods(step, target):
         return StepImpact(dependants)
-    replaced, owners = _find_replaced_pods(step, situation), chain(target, related)
+    replaced, owners = _find_replaced_pods(step, situation), list_owner_chain(target, related)
     discards_release = step.action in RESTORES_RELEASE or plan.cause is Cause.ROLLOUT_STUCK
     stateful = [pod for pod in replaced if _may_have_served(pod)] if discards_release else [target, *replaced]
     written = {str(other.target) for other in plan.steps if other.verb is not Verb.NONE}
@@ -97,7 +97,7 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
         replaced_pods=replaced[: _count_scaled_down(step, target) or None],
         interrupted=[*owners, *stateful] if stateful else [],
         local_data=sorted({_find_data_folder(obj, owners[-1]) for obj in stateful} - {""}),
-        replica_data=sorted({only_copy(obj, alone=True) for obj in stateful} - {""}),
+        replica_data=sorted({find_irreplaceable_mount(obj, alone=True) for obj in stateful} - {""}),
         pending_config=[f"{kind.kind}/{name}" for kind, name in pending],
         untested_config=[fields.name(config) for config in configs if _is_untested(config, situation)],
     )
@@ -155,14 +155,15 @@ def explain_pending_config(radius: BlastRadius | None, runbook: Runbook, hypothe
 def _record_dependant(dependant: Dependant, plan: Plan) -> AffectedWorkload:
     """Build the plan's entry for an affected workload, including whether it was healthy before the fix."""
     workload, recently = dependant.workload, plan.issued_at - _STABLE_AFTER
-    current = (pod for pod in dependant.pods if not pods.terminating(pod) and pods.phase(pod) != "Succeeded")
+    current = (pod for pod in dependant.pods if not pods.is_terminating(pod) and pods.phase(pod) != "Succeeded")
     return AffectedWorkload(
         kind=fields.text(workload, "kind"),
         namespace=fields.namespace(workload),
         name=fields.name(workload),
         dependency=dependant.dependency,
         healthy=not any(
-            pods.restarted_since(pod, recently) or not (pods.ready(pod) or pods.finished(pod)) for pod in current
+            pods.count_restarts_since(pod, recently) or not (pods.is_ready(pod) or pods.is_finished(pod))
+            for pod in current
         ),
     )
 
@@ -224,14 +225,14 @@ def _find_restored_revision(step: Step, situation: Situation) -> Revision | None
 
 def _running_pods(situation: Situation) -> list[Object]:
     target_pods = situation.related.get(kinds.POD.resource, ())
-    return [pod for pod in target_pods if not pods.finished(pod) and not pods.terminating(pod)]
+    return [pod for pod in target_pods if not pods.is_finished(pod) and not pods.is_terminating(pod)]
 
 
 def _may_have_served(pod: Object) -> bool:
     """Return False only if the pod's status shows that it has never been ready."""
     started = fields.moment(pod, "status", "startTime") or fields.created(pod)
     changed = readiness_changed_at(pod)
-    if pods.ready(pod) or started is None or changed is None:
+    if pods.is_ready(pod) or started is None or changed is None:
         return pods.phase(pod) != "Pending"
     return changed - started > _FIRST_STATUS_DELAY
 
@@ -242,8 +243,8 @@ def _find_data_folder(obj: Object, owner: Object) -> str:
     A StatefulSet without a claim stores its data in its pods; for other workloads the mount path decides.
     """
     if fields.text(owner, "kind") == "StatefulSet":
-        return only_copy(obj, alone=False) if has_claims(obj) else local_data(obj)
-    return only_copy(obj, alone=fields.integer(owner, "spec", "replicas") == 1)
+        return find_irreplaceable_mount(obj, alone=False) if has_claims(obj) else local_data(obj)
+    return find_irreplaceable_mount(obj, alone=fields.integer(owner, "spec", "replicas") == 1)
 
 
 def _find_remaining_edit(config_map: Object, situation: Situation, *, is_reverted: bool) -> datetime | None:
@@ -255,7 +256,7 @@ def _find_remaining_edit(config_map: Object, situation: Situation, *, is_reverte
 def _is_config_edit_pending(source: Source, at: datetime, replaced: Sequence[Object], situation: Situation) -> bool:
     """Return True if a replaced pod predates an edit that the workload's owner has not rolled out."""
     stale = [pod for pod in replaced if pods.phase(pod) == "Running" and not has_started_since(pod, at)]
-    newest = next(iter(revisions(situation.target, situation.related)), None)
+    newest = next(iter(list_revisions(situation.target, situation.related)), None)
     if newest is not None and newest.since is not None and newest.since >= at:
         # A later rollout delivers the edit, unless it went back to pods that were still running.
         stale = list(pods_of_revision(newest, stale))
@@ -264,7 +265,7 @@ def _is_config_edit_pending(source: Source, at: datetime, replaced: Sequence[Obj
     if read_by(pod_spec(situation.target)).get(source):
         return True
     # A mounted file is already in effect if a running pod became unready as the kubelet updated it.
-    unready_since = (readiness_changed_at(pod) for pod in stale if not pods.ready(pod))
+    unready_since = (readiness_changed_at(pod) for pod in stale if not pods.is_ready(pod))
     reloaded = any(since is not None and at <= since <= at + _MAX_VOLUME_SYNC_DELAY for since in unready_since)
     return not reloaded and not any(has_started_since(pod, at) for pod in _running_pods(situation))
 
@@ -283,5 +284,5 @@ def _is_untested(config_map: Object, situation: Situation) -> bool:
     versions = situation.config_versions.get(fields.name(config_map), ())
     readers = [(pod, at) for pod in _running_pods(situation) if (at := edited_at(config_map, pod, versions))]
     newer = [pod for pod, at in readers if has_started_since(pod, at)]
-    stable = (pod for pod in newer if pods.ready(pod) and not any(c.restarts for c in pods.containers(pod)))
+    stable = (pod for pod in newer if pods.is_ready(pod) and not any(c.restarts for c in pods.containers(pod)))
     return 0 < len(newer) < len(readers) and not any(stable)

@@ -18,10 +18,10 @@ from incident_commander.api.quantity import parse_quantity
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import CREATION_WINDOW
 from incident_commander.evidence.mounts import pod_spec, read_by
-from incident_commander.evidence.owners import pods_of
+from incident_commander.evidence.owners import list_pods
 from incident_commander.evidence.pods import all_containers
 from incident_commander.evidence.redaction.names import holds_secret
-from incident_commander.evidence.revisions import pods_of_revision, releases, revisions
+from incident_commander.evidence.revisions import list_revisions, merge_restart_revisions, pods_of_revision
 from incident_commander.evidence.trim import read_last_applied
 from incident_commander.planning.config_values import ValueChange, diff_container_settings, read_container_settings
 from incident_commander.planning.invalid_edits import was_oom_killed
@@ -73,7 +73,7 @@ def _reverses_last_change(situation: Situation, path: str, value: object, now: d
 def _list_earlier_states(situation: Situation, path: str) -> Iterator[Object]:
     """Yield known states of the target, newest first, leaving out those that the operator wrote."""
     if path.startswith(_TEMPLATE):
-        for revision in revisions(situation.target, situation.related):
+        for revision in list_revisions(situation.target, situation.related):
             yield {"spec": {"template": revision.template}}
         return
     for version in situation.versions or ():
@@ -96,16 +96,16 @@ def _find_edited_variable(name: str, situation: Situation) -> str | None:
     values = [
         {read_container_settings(container).get(name) for container in _index_containers(revision.template).values()}
         - {None}
-        for revision in releases(revisions(situation.target, situation.related))[:2]
+        for revision in merge_restart_revisions(list_revisions(situation.target, situation.related))[:2]
     ]
     return f"an edit of variable {name}" if values and values[0] != values[-1] else None
 
 
 def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     """Yield the valid settings that a rollback would discard. A revision with a new image or command is a release."""
-    known = revisions(situation.target, situation.related)
+    known = list_revisions(situation.target, situation.related)
     chosen = [revision for revision in known if str(revision.number) == step.parameters.get("toRevision")]
-    restored = next(iter(chosen or releases(known)[1:]), None)
+    restored = next(iter(chosen or merge_restart_revisions(known)[1:]), None)
     if restored is None:
         return
     before = _index_containers(restored.template)
@@ -114,7 +114,7 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     if any(old.get(key) != new.get(key) for old, new in pairs for key in ("image", "command")):
         return
     services = situation.related.get(kinds.SERVICE.resource, ())
-    out_of_memory = was_oom_killed(pods_of(situation.target, situation.related))
+    out_of_memory = was_oom_killed(list_pods(situation.target, situation.related))
     for old, new in pairs:
         for resource in ("memory", "cpu") if step.action is ActionName.ROLLBACK_ROLLOUT else ():
             if _read_limit(new, resource) < _read_limit(old, resource):
@@ -123,7 +123,7 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         specs = pod_spec(restored.template), pod_spec(situation.target)
         changes += _diff_switched_config(*specs, situation)
-        was_admitted = bool(pods_of_revision(known[0], pods_of(situation.target, situation.related)))
+        was_admitted = bool(pods_of_revision(known[0], list_pods(situation.target, situation.related)))
         if was_admitted and any(
             fields.mapping(old, "securityContext") != fields.mapping(new, "securityContext")
             for old, new in (specs, *pairs)

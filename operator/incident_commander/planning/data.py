@@ -13,7 +13,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
-from incident_commander.planning.policy import bounds_of
+from incident_commander.planning.policy import get_bounds
 
 _RESTART_WARNING = re.compile(
     r"\b(?:do not|don't|never|must not) (?:be )?(?:restart|kill|evict|(?:delete|replace) (?:th\w+ |its )?pods?\b)",
@@ -38,7 +38,7 @@ def require_data_kept(
 
 def explain_data_loss(plan: Plan, policy: RemediationPolicy | None) -> str | None:
     """Return why the plan needs approval if it discards data that is not known to be replicated, or None."""
-    if plan.blast_radius is None or not plan.blast_radius.local_data or bounds_of(policy).delete_empty_dir_data:
+    if plan.blast_radius is None or not plan.blast_radius.local_data or get_bounds(policy).delete_empty_dir_data:
         return None
     return "replacing the pods deletes emptyDir data that other replicas may not have"
 
@@ -49,7 +49,7 @@ def require_no_data_loss(impact: StepImpact, policy: RemediationPolicy | None) -
         for _, key, note in iter_annotations(obj):
             if _RESTART_WARNING.search(note):
                 raise Refusal("RestartUnwanted", f"annotation {key} of {reference(obj)} warns against a restart")
-    if impact.local_data and not bounds_of(policy).delete_empty_dir_data:
+    if impact.local_data and not get_bounds(policy).delete_empty_dir_data:
         raise Refusal(
             "LocalData",
             f"{reference(impact.interrupted[0])} keeps data in {impact.local_data[0]}, an emptyDir, which would be"

@@ -8,7 +8,7 @@ from difflib import get_close_matches
 from incident_commander.api.causes import Cause
 from incident_commander.api.runbook import Runbook
 from incident_commander.evidence.gaps import format_names
-from incident_commander.planning.template import references
+from incident_commander.planning.template import list_references
 
 FactNames = Mapping[Cause, frozenset[str]]
 """The fact names that a hypothesis of each cause can have."""
@@ -35,7 +35,7 @@ def unknown_facts(runbook: Runbook, known: FactNames) -> list[str]:
 def _list_fact_references(runbook: Runbook) -> Iterator[tuple[str, str]]:
     for index, step in enumerate(runbook.spec.steps):
         for key, text in step.parameters.items():
-            for reference in references(text):
+            for reference in list_references(text):
                 root, _, name = reference.partition(".")
                 if root == "facts":
                     yield f"spec.steps[{index}].parameters.{key}", name

@@ -15,9 +15,9 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.helm_upgrade import find_upgraded_release
-from incident_commander.evidence.mounts import readers
-from incident_commander.evidence.owners import pods_of, selects
-from incident_commander.evidence.revisions import revisions
+from incident_commander.evidence.mounts import list_readers
+from incident_commander.evidence.owners import list_pods, selects
+from incident_commander.evidence.revisions import list_revisions
 from incident_commander.planning.config_values import ValueChange, diff_container_settings
 from incident_commander.ports import Object
 
@@ -33,9 +33,9 @@ def may_be_invalid(step: Step, situation: Situation) -> bool:
         case "CronJob":
             return "activeDeadlineSeconds" not in _changed_fields(step)
         case "ConfigMap":
-            reader_pods = pods_of(_find_reader(step, situation), situation.related)
+            reader_pods = list_pods(_find_reader(step, situation), situation.related)
             return not was_oom_killed(reader_pods) and (
-                _has_crashed(reader_pods) or not all(map(pods.ready, reader_pods))
+                _has_crashed(reader_pods) or not all(map(pods.is_ready, reader_pods))
             )
     return False
 
@@ -44,7 +44,7 @@ def is_rejected(step: Step, situation: Situation, hypothesis: Hypothesis, servic
     """Return True if the reader of a ConfigMap, or the Job of a CronJob, rejects what the edit wrote."""
     error = hypothesis.facts.get("configError", "")
     crashed_release = find_helm_release(step, situation) is not None and _has_crashed(
-        pods_of(_find_reader(step, situation), situation.related)
+        list_pods(_find_reader(step, situation), situation.related)
     )
     try:
         changes = list(_list_changes(step, situation.target))
@@ -70,7 +70,7 @@ def find_helm_release(step: Step, situation: Situation) -> str | None:
     if step.target.kind != "ConfigMap":
         return None
     reader = _find_reader(step, situation)
-    return find_upgraded_release(situation.target, reader, revisions(reader, situation.related))
+    return find_upgraded_release(situation.target, reader, list_revisions(reader, situation.related))
 
 
 def was_oom_killed(own: Sequence[Object]) -> bool:
@@ -90,7 +90,8 @@ def _list_terminations(reader_pods: Sequence[Object]) -> list[Object]:
 def _find_reader(step: Step, situation: Situation) -> Object:
     """Return the step's named workload if it reads the target ConfigMap, otherwise an empty object."""
     named = {
-        f"{reader['kind']}/{fields.name(reader)}": reader for reader in readers(situation.target, situation.related)
+        f"{reader['kind']}/{fields.name(reader)}": reader
+        for reader in list_readers(situation.target, situation.related)
     }
     return named.get(step.parameters.get("workload", ""), {})
 

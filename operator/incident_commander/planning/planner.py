@@ -21,13 +21,13 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import COMMAND_SEPARATOR
 from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning import template
 from incident_commander.planning.blast_radius import compute_blast_radius, explain_pending_config
 from incident_commander.planning.data import explain_data_loss, require_data_kept
 from incident_commander.planning.intent import find_intent_conflict, is_substitute
 from incident_commander.planning.onset import find_dependency_conflict, find_onset_conflict
-from incident_commander.planning.policy import bounds_of
+from incident_commander.planning.policy import get_bounds
 from incident_commander.planning.preconditions import require
 from incident_commander.planning.prevention import check_prevention, extend_verification, require_no_obstacle
 from incident_commander.planning.provenance import BY_FACT, eviction_name
@@ -83,14 +83,14 @@ def match_runbooks(
     return sorted(pairs, key=lambda pair: (-pair[0].confidence, -pair[1].spec.priority, pair[1].metadata.name))
 
 
-def targets(
+def list_targets(
     incident: Incident, hypotheses: Sequence[Hypothesis], runbooks: Sequence[Runbook], tried: Collection[str]
 ) -> list[TargetRef]:
-    """Return the objects that must be read from the cluster before ``candidates`` can derive plans."""
+    """Return the objects that must be read from the cluster before ``derive_candidates`` can derive plans."""
     by_key: dict[str, TargetRef] = {}
     for hypothesis, runbook in match_runbooks(incident, hypotheses, runbooks, tried):
         refs = [
-            object_of(incident, hypothesis),
+            find_object(incident, hypothesis),
             *(_resolve_target(incident, hypothesis, s) for s in runbook.spec.steps),
         ]
         by_key |= {str(ref): ref for ref in refs if ref is not None}
@@ -112,13 +112,15 @@ def list_drained_pods(
         ]
         for node in (situations.get(str(ref)) for ref in nodes):
             try:
-                evicted |= {str(target_of(pod)): target_of(pod) for pod in pods_to_evict(node)} if node else {}
+                evicted |= (
+                    {str(build_target_ref(pod)): build_target_ref(pod) for pod in pods_to_evict(node)} if node else {}
+                )
             except Refusal:
                 continue  # Reported when the plan is derived.
     return list(evicted.values())
 
 
-def candidates(
+def derive_candidates(
     *,
     incident: Incident,
     hypotheses: Sequence[Hypothesis],
@@ -196,7 +198,7 @@ def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], doubts: 
             plans[index], plans[index + 1] = plans[index + 1], plans[index]
 
 
-def object_of(incident: Incident, hypothesis: Hypothesis) -> TargetRef | None:
+def find_object(incident: Incident, hypothesis: Hypothesis) -> TargetRef | None:
     """Return the hypothesis's object, falling back to the Incident's target."""
     return hypothesis.object or incident.spec.target_ref
 
@@ -213,7 +215,7 @@ def merge_verification(plan: VerificationPlan, policy: RemediationPolicy | None)
 
 def _runbook_matches(incident: Incident, hypothesis: Hypothesis, runbook: Runbook, alerts: Collection[str]) -> bool:
     """Return True if the cause, confidence, alerts and object kind satisfy the Runbook's ``spec.match``."""
-    match, subject = runbook.spec.match, object_of(incident, hypothesis)
+    match, subject = runbook.spec.match, find_object(incident, hypothesis)
     if hypothesis.cause not in match.causes or hypothesis.confidence < match.min_confidence:
         return False
     if match.alerts and not set(match.alerts) & set(alerts):
@@ -234,12 +236,12 @@ def derive(
     Raises ``Refusal`` if a precondition fails, a fact or an object is missing, an action refuses, or the confidence is
     too low for the plan's risk.
     """
-    subject = object_of(incident, hypothesis)
+    subject = find_object(incident, hypothesis)
     if any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
         require_no_obstacle(hypothesis)
     for precondition in runbook.spec.preconditions:
         require(precondition, hypothesis, _require_situation(situations, subject))
-    values = template.values_of(incident, hypothesis)
+    values = template.build_values(incident, hypothesis)
     steps: list[Step] = []
     for runbook_step in runbook.spec.steps:
         _require_allowed(policy, runbook_step.action)
@@ -300,7 +302,7 @@ def _build_step(
     if name not in (ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL) and _would_be_reverted(situation, policy):
         name, parameters = ActionName.GITOPS_PROPOSAL, {"action": name.value, **parameters}
     return CATALOGUE[name].plan(
-        situation, parameters, bounds=bounds_of(policy), issued_at=now, step_name=runbook_step.name
+        situation, parameters, bounds=get_bounds(policy), issued_at=now, step_name=runbook_step.name
     )
 
 
@@ -326,7 +328,7 @@ def _recommend_manual_rollback(hypothesis: Hypothesis) -> Hypothesis:
     """Recommend a manual rollback: a user may take down the last ready pod, but the operator may not."""
     if "remedy" in hypothesis.facts or hypothesis.object is None or not template.can_recommend_rollback(hypothesis):
         return hypothesis
-    remedy = template.expand_for_display(template.ROLLBACK_ADVICE, template.values_of(Incident(), hypothesis))
+    remedy = template.expand_for_display(template.ROLLBACK_ADVICE, template.build_values(Incident(), hypothesis))
     return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
 
 
@@ -334,11 +336,11 @@ def _build_evictions(
     node: Situation, situations: Situations, policy: RemediationPolicy | None, now: datetime
 ) -> Sequence[Step]:
     """Build one step per pod that a drain evicts, so that guards check each eviction separately."""
-    evict, bounds = CATALOGUE[ActionName.EVICT_POD], bounds_of(policy)
+    evict, bounds = CATALOGUE[ActionName.EVICT_POD], get_bounds(policy)
     steps = []
     for pod in pods_to_evict(node):
-        situation = _require_situation(situations, target_of(pod))
-        name = eviction_name(target_of(pod))
+        situation = _require_situation(situations, build_target_ref(pod))
+        name = eviction_name(build_target_ref(pod))
         steps.append(evict.plan(situation, {}, bounds=bounds, issued_at=now, step_name=name))
     return steps
 
@@ -347,7 +349,7 @@ def _resolve_target(incident: Incident, hypothesis: Hypothesis, step: RunbookSte
     """Return the object that a Runbook step's ``on`` field selects, or None if it is unknown."""
     if step.on == "Target":
         return incident.spec.target_ref
-    subject = object_of(incident, hypothesis)
+    subject = find_object(incident, hypothesis)
     if step.on == "Object":
         return subject
     kind, fact = BY_FACT[step.on]
@@ -387,7 +389,9 @@ def _explain_proposal_only(steps: Sequence[Step], situations: Situations) -> str
         if step.action is ActionName.GITOPS_PROPOSAL:
             situation = _require_situation(situations, step.target)
             managed, owner = find_declared_owner(situation.target, situation.related)
-            return f"{target_of(managed)} is managed by {owner}, which would revert a patch: make the change there"
+            return (
+                f"{build_target_ref(managed)} is managed by {owner}, which would revert a patch: make the change there"
+            )
     return ""
 
 

@@ -68,7 +68,7 @@ def select_policy(
     return RemediationPolicy(metadata=ObjectMeta(name=name)).model_copy(update={"spec": spec})
 
 
-def mode_of(policy: RemediationPolicy | None) -> Mode:
+def get_mode(policy: RemediationPolicy | None) -> Mode:
     """Return the policy's mode, or Observe if there is no policy."""
     return policy.spec.mode if policy is not None else Mode.OBSERVE
 
@@ -78,7 +78,7 @@ def needs_approval(mode: str, plan: Plan | None) -> bool:
     return mode == Mode.APPROVE or (mode == Mode.AUTO and plan is not None and plan.approval_reason is not None)
 
 
-def names_of(effective: str) -> list[str]:
+def split_policy_names(effective: str) -> list[str]:
     """Split the name of an effective policy, as in ``status.policy``, into the names of its sources."""
     return effective.split(_NAME_SEPARATOR) if effective else []
 
@@ -127,7 +127,7 @@ def matches(
     )
 
 
-def bounds_of(policy: RemediationPolicy | None) -> Bounds:
+def get_bounds(policy: RemediationPolicy | None) -> Bounds:
     """Return the policy's limits for actions. Without a policy, recommendations use the defaults."""
     limits = policy.spec.limits if policy is not None else Limits()
     return Bounds(

@@ -13,9 +13,9 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import controller, pods_of
+from incident_commander.evidence.owners import find_controller, list_pods
 from incident_commander.evidence.pods import containers
-from incident_commander.evidence.revisions import has_served_traffic, revisions
+from incident_commander.evidence.revisions import has_served_traffic, list_revisions
 from incident_commander.evidence.storage import local_data
 
 _Check = Callable[[Hypothesis, Situation], object]
@@ -30,8 +30,8 @@ def _require_previous_healthy(hypothesis: Hypothesis, situation: Situation) -> N
     """Require evidence that the previous revision was healthy, from the diagnosis or from the live objects."""
     _, previous = select_revisions(situation)
     diagnosed, target = hypothesis.facts.get("previousHealthy", "unknown"), situation.target
-    history = revisions(target, situation.related)
-    observed = has_served_traffic(previous, target, history, pods_of(target, situation.related))
+    history = list_revisions(target, situation.related)
+    observed = has_served_traffic(previous, target, history, list_pods(target, situation.related))
     if diagnosed == "false" or observed is False:
         raise Refusal("PreviousRevisionUnhealthy", f"revision {previous.number} of {reference(target)} was unhealthy")
     if diagnosed != "true" and not observed:
@@ -69,7 +69,7 @@ def _require_others_healthy(hypothesis: Hypothesis, situation: Situation) -> Non
 
 
 def _require_controller(hypothesis: Hypothesis, situation: Situation) -> None:
-    if fields.text(situation.target, "kind") == "Pod" and controller(situation.target) is None:
+    if fields.text(situation.target, "kind") == "Pod" and find_controller(situation.target) is None:
         raise Refusal("NotOwned", f"{reference(situation.target)} has no controller to recreate it")
 
 
@@ -129,7 +129,7 @@ def _require_affected_callers(hypothesis: Hypothesis, situation: Situation) -> N
 
 def _require_process_limit(hypothesis: Hypothesis, situation: Situation) -> None:
     """Require a per-process limit that a restart resets. A container in backoff has already been restarted."""
-    running = (container for pod in pods_of(situation.target, situation.related) for container in containers(pod))
+    running = (container for pod in list_pods(situation.target, situation.related) for container in containers(pod))
     if hypothesis.facts.get("resource") not in ("openFiles", "threads") or any(status.waiting for status in running):
         raise Refusal("LimitStays", f"a new process of {reference(situation.target)} would hit the same limit")
 

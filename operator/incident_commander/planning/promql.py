@@ -17,7 +17,7 @@ _PART = re.compile(r"""(?P<string>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)|(
 _OPERATORS = ("+", "-", "*", "/", "%", "^", "=", "<", ">", "~", "!", ",", " and", " or", " unless", " by", " offset")
 
 
-def unparsable(query: str) -> str:
+def find_syntax_error(query: str) -> str:
     """Return the query's syntax error with its 1-based column, or an empty string."""
     open_: list[tuple[str, int]] = []
     text = ""
@@ -43,7 +43,7 @@ def unparsable(query: str) -> str:
 
 def unparsable_checks(checks: Sequence[PromQLCheck], where: str) -> list[str]:
     """Return an error for each check with an invalid query. ``where`` is the list's field path."""
-    results = ((index, check, unparsable(check.query)) for index, check in enumerate(checks))
+    results = ((index, check, find_syntax_error(check.query)) for index, check in enumerate(checks))
     return [f"{where}[{index}].query of {check.name!r}: {problem}" for index, check, problem in results if problem]
 
 

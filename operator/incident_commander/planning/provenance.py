@@ -111,7 +111,7 @@ def _pair_parameters(incident: Incident, plan: Plan, expected: RunbookStep, step
 
 def _require_facts(incident: Incident, plan: Plan, pairs: Sequence[tuple[str, str]]) -> None:
     """Match all templates together, so that a fact used in several of them has a single value."""
-    known = template.values_about(incident, plan.object)
+    known = template.build_base_values(incident, plan.object)
     seen: dict[str, str] = {}
     for text, value in pairs:
         if not re.fullmatch(_build_pattern(text, known, {}), value):

@@ -54,7 +54,7 @@ def normalize_step(step: Step) -> Step:
     return step.model_copy(update={"summary": "", "risk": Risk.LOW, "target": target})
 
 
-def changed_since(step: Step, current: Object) -> str:
+def describe_changed_field(step: Step, current: Object) -> str:
     """Describe the first field in the step's pre-image that has changed, or return an empty string."""
     if step.verb is not Verb.PATCH:
         return ""  # only a patch records fields of its target; the executor derives every step again

@@ -15,7 +15,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import ConfigurationError, InvalidPayload
 from incident_commander.planning.parsed_once import parsed_once
-from incident_commander.planning.template import references
+from incident_commander.planning.template import list_references
 
 _KEYS = ("apiVersion", "kind", "metadata", "spec")
 
@@ -93,7 +93,7 @@ def parse_runbook(document: object, source: str) -> Runbook:
     return runbook
 
 
-def runbooks_of(objects: Sequence[Mapping[str, object]]) -> tuple[list[Runbook], list[str]]:
+def parse_runbooks(objects: Sequence[Mapping[str, object]]) -> tuple[list[Runbook], list[str]]:
     """Parse Runbook resources, returning the valid ones and an error for each invalid one."""
     runbooks, problems = [], []
     for obj in objects:
@@ -130,7 +130,7 @@ def _check_steps(runbook: Runbook, source: str) -> None:
         names.add(step.name)
         for key, text in step.parameters.items():
             try:
-                references(text)
+                list_references(text)
             except ValueError as error:
                 raise InvalidPayload(f"{where}.parameters.{key}", str(error)) from error
         if step.action is ActionName.ESCALATE:

@@ -62,7 +62,7 @@ MIN_ACTION_CONFIDENCE: Final = min(stake.least for stake in STAKES)
 _STATEFUL = frozenset({"StatefulSet", "PersistentVolumeClaim", "Job", "CronJob"})
 
 
-def stake_of(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> Stake:
+def classify_plan_risk(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> Stake:
     """Classify the plan by its potential harm, which sets the diagnosis confidence that it requires."""
     steps = [step for step in plan.steps if step.verb is not Verb.NONE]
     if any(_is_stateful(situations[str(step.target)].target) for step in steps):
@@ -83,7 +83,7 @@ def require_confidence(
         raise Refusal(
             "NotInCluster", f"the cause cannot be fixed from within the cluster: {hypothesis.facts['outside']}"
         )
-    stake = stake_of(plan, hypothesis, situations)
+    stake = classify_plan_risk(plan, hypothesis, situations)
     policy_minimum = policy.spec.min_confidence if policy is not None else 0
     if hypothesis.confidence < max(stake.least, policy_minimum):
         source = (

@@ -21,7 +21,7 @@ MAX_LENGTH = 256
 """Maximum length of a parameter, as in the CRD schema."""
 
 
-def references(text: str) -> list[str]:
+def list_references(text: str) -> list[str]:
     """Return the references in a template, such as ``facts.container``.
 
     Raises ``ValueError`` for a reference that can never be resolved.
@@ -49,13 +49,13 @@ def can_recommend_rollback(hypothesis: Hypothesis) -> bool:
     return facts.get("recentRollout") == "true" and "servedRevision" in facts and "migrated" not in facts
 
 
-def values_of(incident: Incident, hypothesis: Hypothesis) -> dict[str, str]:
+def build_values(incident: Incident, hypothesis: Hypothesis) -> dict[str, str]:
     """Return all values that templates can reference."""
     facts = {f"facts.{name}": value for name, value in hypothesis.facts.items() if value}
-    return facts | values_about(incident, hypothesis.object or incident.spec.target_ref)
+    return facts | build_base_values(incident, hypothesis.object or incident.spec.target_ref)
 
 
-def values_about(incident: Incident, about: TargetRef | None) -> dict[str, str]:
+def build_base_values(incident: Incident, about: TargetRef | None) -> dict[str, str]:
     """Return the template values that need no diagnosis. ``about`` supplies ``${object.*}``."""
     values = _get_ref_values("target", incident.spec.target_ref) | _get_ref_values("object", about)
     values["incident.name"] = incident.metadata.name
@@ -66,7 +66,7 @@ def values_about(incident: Incident, about: TargetRef | None) -> dict[str, str]:
 
 def expand(text: str, values: Mapping[str, str]) -> str:
     """Substitute every reference in a template. Raises ``Refusal`` (``MissingFact``, ``ParameterTooLong``)."""
-    for reference in references(text):
+    for reference in list_references(text):
         if reference not in values:
             facts = ", ".join(sorted(name for name in values if name.startswith("facts."))) or "no facts"
             close_matches = get_close_matches(reference, sorted(values), n=1)
@@ -83,7 +83,7 @@ def expand_for_display(text: str, values: Mapping[str, str]) -> str:
 
     Long text is truncated at a sentence boundary where possible, because a partial command is dangerous.
     """
-    complete = [sentence for sentence in re.split(r"(?<=\.) ", text) if values.keys() >= set(references(sentence))]
+    complete = [sentence for sentence in re.split(r"(?<=\.) ", text) if values.keys() >= set(list_references(sentence))]
     expanded = _REFERENCE.sub(lambda match: values.get(match[1], NOT_KNOWN), " ".join(complete) or text)
     printable = "".join(c if c.isprintable() else " " for c in expanded)
     if len(printable) <= MAX_LENGTH:

@@ -141,7 +141,7 @@ class Immediate(Protocol):
     immediate: bool
 
 
-async def pages(
+async def iter_pages(
     cluster: Cluster, kind: Kind, labels: str | None = None, namespace: str | None = None
 ) -> AsyncIterator[Sequence[Object]]:
     """Yield all objects of a kind, in pages if the cluster supports paging."""

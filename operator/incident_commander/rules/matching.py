@@ -13,7 +13,7 @@ from incident_commander.api.statement import Citation, Diagnosis, RuleMatch
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Evidence, Log, reference
 from incident_commander.evidence.lines import MAX_LINE
-from incident_commander.evidence.owners import pods_of
+from incident_commander.evidence.owners import list_pods
 from incident_commander.evidence.redaction.echoes import hide_echoes
 from incident_commander.ports import Object
 from incident_commander.rules.validation import CompiledRule
@@ -51,19 +51,19 @@ class Messages:
     def from_line(self, log: Log, line: str) -> Message:
         """Build the message for a log line."""
         subject = self._find_subject("Pod", log.namespace, log.pod)
-        return Message(RuleSource.LOG, subject, line, partial(citing.of_log, log, line))
+        return Message(RuleSource.LOG, subject, line, partial(citing.cite_log, log, line))
 
     def from_event(self, event: Object) -> Message:
         """Build the message for an Event."""
         subject = self._find_subject(*(fields.text(event, "involvedObject", k) for k in ("kind", "namespace", "name")))
-        return Message(RuleSource.EVENT, subject, _format_reason(event), partial(citing.of_event, event))
+        return Message(RuleSource.EVENT, subject, _format_reason(event), partial(citing.cite_event, event))
 
     def from_condition(self, obj: Object, index: int) -> Message:
         """Build the message for one of an object's status conditions."""
         condition = fields.mapping(obj, "status", "conditions", index)
         text = f"{fields.text(condition, 'type')}={fields.text(condition, 'status')} {_format_reason(condition)}"
         path = f"status.conditions[{index}].{'message' if condition.get('message') else 'status'}"
-        return Message(RuleSource.CONDITION, obj, text, partial(citing.of_object, obj, path))
+        return Message(RuleSource.CONDITION, obj, text, partial(citing.cite_object, obj, path))
 
     def select_relevant(self, diagnosis: Diagnosis) -> Iterator[Message]:
         """Yield the messages about the target, the suspected objects and their pods; all without a target.
@@ -73,7 +73,7 @@ class Messages:
         evidence = self._evidence
         refs = {str(ref) for ref in (evidence.target, *(h.object for h in diagnosis.hypotheses)) if ref}
         refs |= {
-            reference(p) for ref in refs & self._objects.keys() for p in pods_of(self._objects[ref], evidence.objects)
+            reference(p) for ref in refs & self._objects.keys() for p in list_pods(self._objects[ref], evidence.objects)
         }
         refs |= {"/".join(c.ref.split("/")[:3]) for h in diagnosis.hypotheses for c in h.evidence}
 

@@ -201,7 +201,7 @@ def add_gateway(process: Process) -> None:
     """Add the gateway, which receives alerts."""
     from incident_commander.gateway.app import create_app
     from incident_commander.gateway.authentication import ClusterReviewer
-    from incident_commander.gateway.server import server
+    from incident_commander.gateway.server import build_server
     from incident_commander.gateway.settings import Authentication, GatewaySettings
 
     bind = process.settings.gateway_bind
@@ -216,7 +216,7 @@ def add_gateway(process: Process) -> None:
     reviewer = ClusterReviewer(cluster, process.clock, settings) if process.settings.gateway_tokens else None
     app = create_app(cluster, reviewer, process.clock, settings, process.registry)
     certificate = _load_certificate(process.settings)
-    web = server(app, settings, certificate)
+    web = build_server(app, settings, certificate)
     # The process handles signals and stops the server itself.
     web.capture_signals = contextlib.nullcontext  # type: ignore[method-assign,assignment]
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from incident_commander.adapters.destinations import BY_FORMAT, DRIVERS
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Destination
-from incident_commander.runtime.drivers import Configured, entries, read_yaml
+from incident_commander.runtime.drivers import Configured, parse_entries, read_yaml
 from incident_commander.settings import PREFIX, Settings
 
 WEBHOOK = "webhook"
@@ -74,4 +74,4 @@ def parse_destinations(text: str) -> dict[str, Configured[Destination]]:
 
 
 def _parse_entries(document: object) -> dict[str, Configured[Destination]]:
-    return entries(document, DRIVERS, "a destination", "{type: slack, urlFile: ...}")
+    return parse_entries(document, DRIVERS, "a destination", "{type: slack, urlFile: ...}")

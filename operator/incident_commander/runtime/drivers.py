@@ -38,7 +38,9 @@ def read_yaml(text: str) -> Any:
         raise ConfigurationError(f"invalid YAML: {' '.join(str(error).split())}") from error
 
 
-def entries(found: object, drivers: Mapping[str, Driver[Port]], one: str, example: str) -> dict[str, Configured[Port]]:
+def parse_entries(
+    found: object, drivers: Mapping[str, Driver[Port]], one: str, example: str
+) -> dict[str, Configured[Port]]:
     """Parse the mapping ``found`` into configured drivers by name, or raise ``ConfigurationError``.
 
     ``one`` (such as "a sink") and ``example`` are used in error messages.

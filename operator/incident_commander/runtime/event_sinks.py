@@ -9,7 +9,7 @@ from typing import TypeVar
 from incident_commander.adapters.event_sinks import DRIVERS
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import EventSink
-from incident_commander.runtime.drivers import Configured, entries, read_yaml
+from incident_commander.runtime.drivers import Configured, parse_entries, read_yaml
 from incident_commander.settings import PREFIX
 
 Found = TypeVar("Found")
@@ -61,7 +61,7 @@ def parse_each_sink(text: str) -> tuple[dict[str, Configured[EventSink]], dict[s
 
 
 def _parse_entries(document: object) -> dict[str, Configured[EventSink]]:
-    sinks = entries(document, DRIVERS, "a sink", _EXAMPLE)
+    sinks = parse_entries(document, DRIVERS, "a sink", _EXAMPLE)
     if len(sinks) > MAX_SINKS:
         raise ConfigurationError(f"there are {len(sinks)} audit sinks; at most {MAX_SINKS} are supported")
     return sinks

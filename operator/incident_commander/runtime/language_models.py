@@ -8,13 +8,13 @@ from dataclasses import dataclass
 from decimal import Decimal, InvalidOperation
 
 from incident_commander.adapters.llm import DRIVERS, GUARDRAILS, bedrock, bedrock_catalogue
-from incident_commander.adapters.llm.price import dollars
+from incident_commander.adapters.llm.price import parse_dollars
 from incident_commander.errors import ConfigurationError
 from incident_commander.llm.budget import DEFAULT, Amount, Limits, Period
 from incident_commander.llm.comparison import COMPARE
 from incident_commander.llm.inquiries import INQUIRIES
 from incident_commander.ports import Guardrail, LanguageModel
-from incident_commander.runtime.drivers import Configured, entries, read_yaml
+from incident_commander.runtime.drivers import Configured, parse_entries, read_yaml
 from incident_commander.settings import PREFIX, Settings
 
 _TASKS = {inquiry.task.name: inquiry.task for inquiry in INQUIRIES}
@@ -61,7 +61,7 @@ def parse_model_config(text: str) -> Configuration:
 def build_model_config(told: object) -> Configuration:
     """Build the configuration from a parsed YAML document. May raise ``ConfigurationError``."""
     document = _parse_map(told, "it", ("models", "tasks", "limits", _GUARDRAIL, "language"))
-    model_entries = products(document)
+    model_entries = build_models(document)
     models = {}
     for name, entry in model_entries.items():
         try:
@@ -76,19 +76,19 @@ def build_model_config(told: object) -> Configuration:
     return Configuration(models, routes, limits, guardrail, _parse_language(document.get("language")))
 
 
-def products(found: Mapping[str, object]) -> dict[str, Configured[LanguageModel]]:
+def build_models(found: Mapping[str, object]) -> dict[str, Configured[LanguageModel]]:
     """Return the configured models by name, expanding a Bedrock entry without ``model`` to a model family.
 
     May raise ``ConfigurationError``.
     """
     models: dict[str, Configured[LanguageModel]] = {}
-    for name, entry in entries(found.get("models") or {}, DRIVERS, "a model", _EXAMPLE).items():
+    for name, entry in parse_entries(found.get("models") or {}, DRIVERS, "a model", _EXAMPLE).items():
         if entry.driver is not bedrock.DRIVER or "model" in entry.options:
             models[name] = entry
             continue
         if "region" not in entry.options:
             raise ConfigurationError(f"model {name}: region is missing")
-        for part, options in bedrock_catalogue.family(entry.options).items():
+        for part, options in bedrock_catalogue.get_default_models(entry.options).items():
             models[f"{name}-{part}"] = Configured(entry.driver, options)
     return models
 
@@ -129,7 +129,7 @@ def _supports_task(task: str, name: str, models: Mapping[str, LanguageModel]) ->
 def _expand_family(task: str, name: str, models: Collection[str]) -> Sequence[str]:
     if name in models:
         return [name]
-    return [model for part in bedrock_catalogue.order(task) if (model := f"{name}-{part}") in models]
+    return [model for part in bedrock_catalogue.list_preferred_models(task) if (model := f"{name}-{part}") in models]
 
 
 def _parse_guardrail(value: object) -> Guardrail | None:
@@ -137,7 +137,7 @@ def _parse_guardrail(value: object) -> Guardrail | None:
         return None
     example = "{type: bedrock, region: ...}"
     try:
-        return entries({_GUARDRAIL: value}, GUARDRAILS, "a guardrail", example)[_GUARDRAIL].make()
+        return parse_entries({_GUARDRAIL: value}, GUARDRAILS, "a guardrail", example)[_GUARDRAIL].make()
     except ConfigurationError as error:
         raise ConfigurationError(f"{_GUARDRAIL}: {error}") from error
 
@@ -173,7 +173,7 @@ def _parse_caps(given: Mapping[str, object], path: str, defaults: Mapping[Period
             continue
         period_path = f"{path}.{period}"
         cap, default = _parse_map(given[period], period_path, ("dollars", "tokens")), defaults[period]
-        money = dollars({"dollars": str(cap["dollars"])}, "dollars") if "dollars" in cap else default.dollars
+        money = parse_dollars({"dollars": str(cap["dollars"])}, "dollars") if "dollars" in cap else default.dollars
         caps[period] = Amount(money, _parse_integer(cap.get("tokens"), f"{period_path}.tokens", default.tokens))
     return caps
 

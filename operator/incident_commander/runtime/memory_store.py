@@ -13,7 +13,7 @@ from incident_commander.coordinator.memory_search import FindNearest, MemorySear
 from incident_commander.coordinator.unusable_settings import InvalidSettingsReporter
 from incident_commander.errors import ConfigurationError, StoreError
 from incident_commander.ports import Cluster, Similar
-from incident_commander.runtime.drivers import entries, read_yaml
+from incident_commander.runtime.drivers import parse_entries, read_yaml
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 
@@ -35,7 +35,7 @@ def load_search(path: Path) -> FindNearest:
     if path.suffix not in (".yaml", ".yml"):
         return partial(asyncio.to_thread, _search_local_store, path)
     config = {"store": read_yaml(path.read_text(encoding="utf-8-sig"))}
-    return entries(config, DRIVERS, "a store", "{type: opensearch, url: ...}")["store"].make().nearest
+    return parse_entries(config, DRIVERS, "a store", "{type: opensearch, url: ...}")["store"].make().nearest
 
 
 def _search_local_store(path: Path, text: str, limit: int) -> Sequence[Similar]:

@@ -15,7 +15,7 @@ from incident_commander.adapters.telemetry.gauges import AgentGauges, AgentState
 from incident_commander.api.agent import Agent
 from incident_commander.api.kinds import LEASE
 from incident_commander.consensus.envelope import is_key_valid
-from incident_commander.consensus.membership import members_of, quorum
+from incident_commander.consensus.membership import list_members, quorum
 from incident_commander.coordinator.gather import read_agents
 from incident_commander.errors import ClusterError, TooFewAgents
 from incident_commander.evidence import fields
@@ -37,7 +37,7 @@ async def watch_agents(
     """Update the agent gauges periodically until ``stop`` is set."""
 
     async def read() -> Council:
-        return council_of(await read_agents(cluster), await cluster.list(LEASE, namespace), clock.now())
+        return summarise_agents(await read_agents(cluster), await cluster.list(LEASE, namespace), clock.now())
 
     await _poll(read, gauges.show, partial(_agents_log.warning, "Cannot read Agents"), stop)
 
@@ -71,10 +71,10 @@ async def _poll(
             await asyncio.wait_for(stop.wait(), POLL_SECONDS)
 
 
-def council_of(agents: Sequence[Agent], leases: Sequence[Object], now: datetime) -> Council:
+def summarise_agents(agents: Sequence[Agent], leases: Sequence[Object], now: datetime) -> Council:
     """Summarise agent and quorum state. An agent is available if it may vote and its Lease has not expired."""
     leases_by_name = {fields.name(lease): lease for lease in leases}
-    members = members_of(agents, now)
+    members = list_members(agents, now)
     voters = {member.agent for member in members if not member.quarantined}
     available = {name for name in voters if is_lease_active(leases_by_name.get(f"agent-{name}", {}), now)}
     try:

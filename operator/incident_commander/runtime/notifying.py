@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from incident_commander.adapters.options import address as parse_address
+from incident_commander.adapters.options import parse_address
 from incident_commander.adapters.prometheus.alertmanager import fetch_alert_states
 from incident_commander.api.incident import Incident
 from incident_commander.api.reasons import Reason
@@ -18,7 +18,7 @@ from incident_commander.notifier.insights import InsightDelivery
 from incident_commander.notifier.links import PLACEHOLDERS, find_unknown_placeholders
 from incident_commander.notifier.policies import Policies, build_default_policy
 from incident_commander.notifier.reporting import Reporting, report_interest
-from incident_commander.notifier.schedule import Rules, find_idle_cursors, interest
+from incident_commander.notifier.schedule import Rules, build_watch_filter, find_idle_cursors
 from incident_commander.ports import Cluster, Destination, TakesFiles
 from incident_commander.runtime.destinations import CONFIG_MAP, WEBHOOK, load_destinations
 from incident_commander.runtime.lease import LeaseHold
@@ -28,7 +28,7 @@ from incident_commander.runtime.senders import build_senders
 from incident_commander.settings import PREFIX, Settings
 
 
-def destinations(settings: Settings) -> dict[str, Destination]:
+def build_destinations(settings: Settings) -> dict[str, Destination]:
     """Build all destinations by name. Raises ``ConfigurationError`` naming the first invalid one."""
     adapters = {}
     for name, entry in load_destinations(settings).items():
@@ -126,7 +126,7 @@ class Notifying:
             self._process.add("problem-monitor", self._monitor.reconcile, problem_interest, lease)
         for name, delivery in self._deliveries.items():
             component = "notifier" if name == WEBHOOK else f"notifier-{name}"
-            self._process.add(component, delivery.reconcile, interest(name, self._get_rules), lease)
+            self._process.add(component, delivery.reconcile, build_watch_filter(name, self._get_rules), lease)
         for name, insights in self._insights.items():
             self._process.add(f"insights-{name}", insights.reconcile, insights.interest, lease)
         for name, reporting in self._reports.items():

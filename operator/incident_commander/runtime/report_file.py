@@ -44,7 +44,7 @@ class ReportFiles:
 
     async def write(self, incident: Incident) -> File:
         """Gather the Incident's context and render its report. May raise ``NotDelivered``."""
-        from incident_commander.history.records import month_of, months_until, read_records
+        from incident_commander.history.records import format_month, months_until, read_records
         from incident_commander.history.reports.surroundings import read_report_context
 
         async with self._lock:
@@ -53,7 +53,7 @@ class ReportFiles:
                 incident, now=now, metrics=self._metrics, history=self._history, cluster=self._cluster
             )
             try:
-                records, _ = await read_records(self._cluster, self._namespace, months_until(month_of(now)))
+                records, _ = await read_records(self._cluster, self._namespace, months_until(format_month(now)))
             except ClusterError:
                 records = []  # the report is still useful without past records
             return await _render_in_subprocess(pickle.dumps((incident, context, now, records)))
@@ -78,20 +78,20 @@ async def _render_in_subprocess(payload: bytes) -> File:
     return file
 
 
-def file_of(incident: Incident, around: ReportContext, now: datetime, records: Sequence[Record]) -> File:
+def render_report_file(incident: Incident, around: ReportContext, now: datetime, records: Sequence[Record]) -> File:
     """Render the report as a PDF, which chats and phones preview, or as HTML if ReportLab is not installed."""
     from incident_commander.history.reports.incident import incident_report
 
     document = incident_report(incident, around, now, records)
     title = f"Report about {incident.key}"
     if find_spec("reportlab") is not None:
-        from incident_commander.history.reports.pdf import pdf
+        from incident_commander.history.reports.pdf import render_pdf
 
-        return File(f"{incident.metadata.name}.pdf", "application/pdf", pdf(document), title)
-    from incident_commander.history.reports.page import page
+        return File(f"{incident.metadata.name}.pdf", "application/pdf", render_pdf(document), title)
+    from incident_commander.history.reports.page import render_page
 
-    return File(f"{incident.metadata.name}.html", "text/html", page(document).encode(), title)
+    return File(f"{incident.metadata.name}.html", "text/html", render_page(document).encode(), title)
 
 
 if __name__ == "__main__":
-    sys.stdout.buffer.write(pickle.dumps(file_of(*pickle.loads(sys.stdin.buffer.read()))))  # noqa: S301 - from ours
+    sys.stdout.buffer.write(pickle.dumps(render_report_file(*pickle.loads(sys.stdin.buffer.read()))))  # noqa: S301 - from ours

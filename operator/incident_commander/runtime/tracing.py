@@ -10,7 +10,7 @@ from typing import Any
 import structlog
 
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
-from incident_commander.adapters.options import address
+from incident_commander.adapters.options import parse_address
 from incident_commander.adapters.telemetry.tracing import IncidentRef, get_tracer, trace_call, use_tracer
 from incident_commander.api.incident import Phase
 from incident_commander.errors import ConfigurationError
@@ -55,7 +55,7 @@ def _is_requested(environment: Mapping[str, str]) -> bool:
     if exporter != "otlp":
         raise ConfigurationError(f"OTEL_TRACES_EXPORTER is {exporter!r}; it must be otlp or none")
     if endpoint:
-        address(endpoint, variable)
+        parse_address(endpoint, variable)
     variable, protocol = get_option("PROTOCOL")
     if protocol.lower() not in ("", "http/protobuf"):
         raise ConfigurationError(f"{variable} is {protocol!r}; use http/protobuf and the collector's HTTP port (4318)")

@@ -230,7 +230,7 @@ async def _run_kopf(
 
     tasks = await kopf.spawn_tasks(
         registry=registry,
-        settings=settings(),
+        settings=build_kopf_settings(),
         # Kopf would name itself after the user, and a container's user has no name.
         identity=cast(Any, EVENT_COMPONENT),
         standalone=True,
@@ -278,7 +278,7 @@ async def _wait_for_stall(liveness: WatchLiveness, ready: asyncio.Event) -> None
             return
 
 
-def settings() -> kopf.OperatorSettings:
+def build_kopf_settings() -> kopf.OperatorSettings:
     """Return Kopf settings for a read-only watch."""
     config = kopf.OperatorSettings()
     config.posting.enabled = False

@@ -11,7 +11,7 @@ from incident_commander.api.incident import Check, CheckResult
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.config_state import readiness_changed_at
 from incident_commander.evidence.owners import Objects
-from incident_commander.evidence.revisions import releases, revisions
+from incident_commander.evidence.revisions import list_revisions, merge_restart_revisions
 from incident_commander.evidence.topology import Topology
 from incident_commander.history.words.text import format_count
 from incident_commander.ports import Object
@@ -33,7 +33,7 @@ def check_bystanders(
     """
     topology, degraded, result = Topology(objects), [], CheckResult.INCONCLUSIVE
     for bystander in bystanders:
-        kind = kinds.kind_named(bystander.kind)
+        kind = kinds.find_kind_by_name(bystander.kind)
         # A custom resource is not read; its pods are found by their owner references.
         custom = {"kind": bystander.kind, "metadata": {"namespace": bystander.namespace, "name": bystander.name}}
         workload = topology.find(kind, bystander.namespace, bystander.name) if kind is not None else custom
@@ -45,7 +45,10 @@ def check_bystanders(
         # The owners of a drained node's pods belong to other teams.
         name = "the owner of a replaced pod" if bystander.dependency is Dependency.OWNER else str(bystander)
         degraded.append(f"{name} has {format_count(len(failing), 'pod')} failing since the change")
-        released = any(release.since and release.since >= since for release in releases(revisions(workload, objects)))
+        released = any(
+            release.since and release.since >= since
+            for release in merge_restart_revisions(list_revisions(workload, objects))
+        )
         attributable = bystander.dependency is Dependency.READER and bystander.healthy and not released
         if attributable and any(_is_persistently_failing(pod, since, now) for pod in failing):
             result = CheckResult.FAIL
@@ -84,13 +87,13 @@ def _find_newly_failing(
     for pod in own_pods:
         created = fields.created(pod) or since
         superseded = last_success is not None and created <= last_success
-        if pods.terminating(pod) or superseded or fields.text(pod, "status", "reason") == "Evicted":
+        if pods.is_terminating(pod) or superseded or fields.text(pod, "status", "reason") == "Evicted":
             continue
         # In a workload that was already failing, only the loss of a previously stable pod is new.
         if not bystander.healthy and (created >= since or any(c.restarts for c in pods.containers(pod))):
             continue
-        became_unready = not pods.ready(pod) and (readiness_changed_at(pod) or since) >= since.replace(microsecond=0)
-        if became_unready or pods.restarted_since(pod, recently):
+        became_unready = not pods.is_ready(pod) and (readiness_changed_at(pod) or since) >= since.replace(microsecond=0)
+        if became_unready or pods.count_restarts_since(pod, recently):
             failing.append(pod)
     return failing
 
@@ -100,4 +103,4 @@ def _is_persistently_failing(pod: Object, since: datetime, now: datetime) -> boo
     if any(container.waiting == "CrashLoopBackOff" for container in pods.containers(pod)):
         return True
     was_running = (fields.created(pod) or since) < since and pods.phase(pod) == "Running"
-    return was_running and not pods.ready(pod) and now - (readiness_changed_at(pod) or now) >= _MIN_UNREADY
+    return was_running and not pods.is_ready(pod) and now - (readiness_changed_at(pod) or now) >= _MIN_UNREADY

@@ -27,7 +27,7 @@ class Verdict:
     again_seconds: float = 0.0
 
 
-def judge(
+def decide_verdict(
     plan: VerificationPlan, observation: Observation, *, started_at: datetime, now: datetime, helped: bool = False
 ) -> Verdict:
     """Return the verdict at ``now`` for a change made at ``started_at``.

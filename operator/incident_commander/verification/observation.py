@@ -73,7 +73,7 @@ def alert_check(firing: bool | None, detail: str) -> Check:
     return Check(name=ALERT_RESOLVED, result=result, message=detail[:1024])
 
 
-def promql_check(check: PromQLCheck, samples: Sequence[float] | None, problem: str = "") -> Check:
+def check_promql(check: PromQLCheck, samples: Sequence[float] | None, problem: str = "") -> Check:
     """Check that every sample satisfies the comparison. Missing data is Inconclusive."""
     if samples is None:
         return _build_inconclusive_check(check, problem or "Prometheus could not be queried")

@@ -8,7 +8,7 @@ from typing import Literal, NamedTuple
 from incident_commander.api.incident import CheckResult, Incident, Phase, RoundDecision, StepOutcome
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Decision
-from incident_commander.history.reports.verdicts import verdict
+from incident_commander.history.reports.verdicts import get_verdict
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes
 from incident_commander.history.words.text import split_camel_case
@@ -103,5 +103,5 @@ def _iter_execution(incident: Incident) -> Iterator[_Option]:
         is_current = current is not None and verification.attempt_id == current.id
         yield _Option("verification", label, verification.message, _get_tone(verification.result), is_current)
     if status.outcome is not None:
-        headline, tone = verdict(incident)
+        headline, tone = get_verdict(incident)
         yield _Option("result", headline, "", tone)

@@ -10,10 +10,10 @@ from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.history.audience import redact_for_audience, select_related_edits
 from incident_commander.history.reports.curves import build_plots
-from incident_commander.history.reports.incident import markers
+from incident_commander.history.reports.incident import list_markers
 from incident_commander.history.reports.surroundings import ReportContext
 from incident_commander.history.words.citations import describe_source
-from incident_commander.history.words.seen_before import describe_trial, successes
+from incident_commander.history.words.seen_before import describe_trial, summarise_successes
 from incident_commander.ports import Recalled, Similar
 from incident_commander.views.base import View
 from incident_commander.views.document import PlotBlock, build_plot_block
@@ -88,7 +88,7 @@ def build_evidence(incident: Incident, context: ReportContext) -> EvidenceView:
     statements = (*status.hypotheses, status.assessment, status.forecast)
     citations = dict.fromkeys(citation for statement in statements if statement for citation in statement.evidence)
     view = EvidenceView(
-        plots=[build_plot_block(plot) for plot in build_plots(context, markers(incident, context))],
+        plots=[build_plot_block(plot) for plot in build_plots(context, list_markers(incident, context))],
         logs=[
             LogLine(source=describe_source(line), text=line.value)
             for line in citations
@@ -120,7 +120,7 @@ def build_changes(incident: Incident, edits: Sequence[ObjectChange], gaps: Seque
 def build_similar(incident: Incident, results: Recalled) -> SimilarList:
     """Build the redacted list of similar Incidents."""
     view = SimilarList(
-        summary=successes(results.similar),
+        summary=summarise_successes(results.similar),
         items=[_build_match(match) for match in results.similar[:_MAX_ITEMS]],
         gaps=[*results.gaps, *_note_omitted(results.similar, "matches")],
     )

@@ -10,7 +10,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Timestamp
 from incident_commander.api.policy import ConsensusPolicy
 from incident_commander.api.statement import Vote
-from incident_commander.consensus.audit import audit, nothing_decided
+from incident_commander.consensus.audit import audit, has_no_decision
 from incident_commander.consensus.envelope import read_unverified
 from incident_commander.errors import InvalidStatement
 from incident_commander.history.audience import redact_for_audience
@@ -61,7 +61,7 @@ def build_vote_audit(
     incident: Incident, agents: Sequence[Agent] | None, policy: ConsensusPolicy | None, gaps: Sequence[str] = ()
 ) -> VoteAudit:
     """Check the certificate. ``gaps`` names inputs that could not be read, which makes the result Incomplete."""
-    is_undecided = nothing_decided(incident)
+    is_undecided = has_no_decision(incident)
     findings = [] if is_undecided or agents is None else audit(incident, agents, policy)
     checks = [CertificateCheck(claim=item.claim, passed=item.holds, detail=item.detail) for item in findings]
     return VoteAudit(

@@ -10,7 +10,7 @@ from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Citation
 from incident_commander.history.words.plans import plan_rows
-from incident_commander.history.words.text import moment
+from incident_commander.history.words.text import format_datetime
 from incident_commander.llm.classification import CLASSIFY
 from incident_commander.llm.explanation import EXPLAIN
 from incident_commander.llm.hypotheses import SUPPOSE, get_suggestion_confidence
@@ -69,7 +69,7 @@ def _iter_user_sentences(incident: Incident) -> _Sentences:
     if spec.description and not spec.alerts:
         yield spec.description.split("\n", 1)[0], "the reporter", ()
     if spec.claim is not None:
-        yield f"Claimed at {moment(spec.claim.at)}", spec.claim.by, ()
+        yield f"Claimed at {format_datetime(spec.claim.at)}", spec.claim.by, ()
     if (approval := spec.approval) is not None:
         yield f"{approval.decision} this plan{_format_reason(approval.reason)}", approval.approver, ()
     if spec.undo is not None:

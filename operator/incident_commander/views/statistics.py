@@ -10,7 +10,7 @@ from incident_commander.api.incident import Outcome
 from incident_commander.api.meta import Timestamp
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.history.record import Record
-from incident_commander.history.records import month_of
+from incident_commander.history.records import format_month
 from incident_commander.history.reports.by_hand import compare_with_baselines, list_recovery_times, median_duration
 from incident_commander.history.reports.month import has_failed_fix, is_automatic, sum_costs
 from incident_commander.history.reports.month_data import MonthData
@@ -92,7 +92,7 @@ def build_statistics(data: MonthData) -> StatisticsView:
     """Compute the values with the same functions as the report."""
     by_month: dict[str, list[Record]] = defaultdict(list)
     for record in data.records:
-        by_month[month_of(record.ended)].append(record)
+        by_month[format_month(record.ended)].append(record)
     current = by_month.get(data.month, [])
     totals, comparison = _build_totals(data.month, current), compare_with_baselines(current, data.records)
     return StatisticsView(

@@ -7,7 +7,7 @@ from incident_commander.api.meta import Model, Timestamp
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.statement import Severity
 from incident_commander.history.audience import redact_for_audience
-from incident_commander.history.reports.verdicts import get_outage_end, verdict
+from incident_commander.history.reports.verdicts import get_outage_end, get_verdict
 from incident_commander.history.words.story import opened_at
 
 
@@ -44,7 +44,7 @@ class IncidentSummary(Model):
 def build_summary(incident: Incident) -> IncidentSummary:
     """Build the redacted summary of an Incident."""
     meta, spec, status = incident.metadata, incident.spec, incident.status
-    text, tone = verdict(incident)
+    text, tone = get_verdict(incident)
     is_unresolved = _is_unresolved(incident)
     summary = IncidentSummary(
         namespace=meta.namespace or "",

@@ -25,7 +25,7 @@ from incident_rehearsal.campaign.site import Site
 from incident_rehearsal.campaign.truth import derive_expectation
 from incident_rehearsal.campaign.users import start_activity
 from incident_rehearsal.objects import dig
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 
 _POLL_SECONDS = 30.0
 _IDLE_POLLS = 3
@@ -149,8 +149,8 @@ def _is_idle(incident: Object) -> bool:
 
 def _build_policies(trial: Trial, inputs: Inputs, services: Sequence[ServiceSpec]) -> list[RemediationPolicy]:
     observed = [
-        policy(Mode.OBSERVE, name=f"observe-{spec.name}", match={"selector": {"matchLabels": {"app": spec.name}}})
+        build_policy(Mode.OBSERVE, name=f"observe-{spec.name}", match={"selector": {"matchLabels": {"app": spec.name}}})
         for spec in services
         if "observed" in spec.traits
     ]
-    return [*(inputs.policies or [policy(trial.mode, **trial.policy)]), *observed]
+    return [*(inputs.policies or [build_policy(trial.mode, **trial.policy)]), *observed]

@@ -13,7 +13,7 @@ from incident_rehearsal.behaviour import MIB, Behaviour, Context, Exit
 from incident_rehearsal.campaign.manifests import BATCH_KINDS, get_container, get_template
 from incident_rehearsal.campaign.model import ServiceSpec
 from incident_rehearsal.kubelet.container import Container
-from incident_rehearsal.objects import condition, copy_json, dig, is_ready, labels_of, uid_of
+from incident_rehearsal.objects import copy_json, dig, find_condition, is_ready, labels_of, uid_of
 from incident_rehearsal.patching import merge
 from incident_rehearsal.world import World
 
@@ -145,7 +145,9 @@ class Workload:
                 for job in self.world.api.store.scan(kinds.JOB, self.spec.namespace)
                 if uid_of(workload) in (uid_of(job), dig(job, "metadata", "ownerReferences", 0, "uid"))
             ]
-            results = [result for job in jobs if (result := condition(job, "Complete") or condition(job, "Failed"))]
+            results = [
+                result for job in jobs if (result := find_condition(job, "Complete") or find_condition(job, "Failed"))
+            ]
             return not results or bool(
                 max(results, key=lambda entry: entry["lastTransitionTime"])["type"] == "Complete"
             )

@@ -9,13 +9,13 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander import errors
-from incident_commander.api.kinds import HORIZONTAL_POD_AUTOSCALER, POD, kind_of
+from incident_commander.api.kinds import HORIZONTAL_POD_AUTOSCALER, POD, find_kind
 from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
-from incident_rehearsal.controllers.replicas import transition
-from incident_rehearsal.controllers.scheduler import requests_of
+from incident_rehearsal.controllers.replicas import set_condition
+from incident_rehearsal.controllers.scheduler import get_requests
 from incident_rehearsal.objects import dig, is_ready, kube_time, labels_of, name_of, namespace_of
 from incident_rehearsal.store import Key, WatchEvent
 
@@ -58,7 +58,7 @@ class AutoscalerController:
         if autoscaler is None:
             return None
         reference = autoscaler["spec"]["scaleTargetRef"]
-        kind = kind_of(str(reference.get("apiVersion", "apps/v1")), str(reference["kind"]))
+        kind = find_kind(str(reference.get("apiVersion", "apps/v1")), str(reference["kind"]))
         target = self._api.store.get(kind, namespace, str(reference["name"])) if kind is not None else None
         if kind is None or target is None:
             self._update_status(
@@ -88,7 +88,7 @@ class AutoscalerController:
         for pod in self._api.store.scan(POD, namespace_of(target)):
             if matches_selector(labels_of(pod), dig(target, "spec", "selector")) and is_ready(pod):
                 cores = self._usage(namespace_of(pod) or "", name_of(pod))
-                request = requests_of(pod).get("cpu")
+                request = get_requests(pod).get("cpu")
                 if cores is None or not request:
                     return None
                 used, requested = used + cores, requested + float(request)
@@ -109,7 +109,7 @@ class AutoscalerController:
         return max(count for _, count in history)
 
     def _scale(self, autoscaler: Object, kind: str, target: Object, replicas: int) -> None:
-        target_kind = kind_of(str(target["apiVersion"]), kind)
+        target_kind = find_kind(str(target["apiVersion"]), kind)
         if target_kind is None:
             return
         try:
@@ -137,7 +137,7 @@ class AutoscalerController:
         result: list[dict[str, Any]] = list(dig(autoscaler, "status", "conditions") or [])
         for type_, is_true, reason, message in conditions:
             new = {"type": type_, "status": str(is_true), "reason": reason, "message": message}
-            result = transition(result, new, now)
+            result = set_condition(result, new, now)
         status: dict[str, Any] = {"currentReplicas": current, "desiredReplicas": desired, "conditions": result}
         if utilisation is not None:
             cpu = {"name": "cpu", "current": {"averageUtilization": utilisation}}

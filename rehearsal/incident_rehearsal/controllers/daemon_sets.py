@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from incident_commander.api.kinds import DAEMON_SET, NODE, POD
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
-from incident_rehearsal.controllers.replicas import PodMaker, active, own_and_owner_keys, template_hash
+from incident_rehearsal.controllers.replicas import PodMaker, list_active_pods, own_and_owner_keys, template_hash
 from incident_rehearsal.objects import copy_json, dig, is_ready, labels_of, name_of, namespace_of, owned_by
 from incident_rehearsal.store import Key, WatchEvent
 
@@ -35,7 +35,7 @@ class DaemonSetController:
         revision = template_hash(daemon_set["spec"]["template"])
         pods = {
             str(dig(pod, "spec", "nodeName")): pod
-            for pod in active(owned_by(self._api.store.scan(POD, namespace), daemon_set))
+            for pod in list_active_pods(owned_by(self._api.store.scan(POD, namespace), daemon_set))
         }
         nodes = [name_of(node) for node in self._api.store.scan(NODE) if _is_eligible(daemon_set, node)]
         for node in nodes:
@@ -67,7 +67,7 @@ class DaemonSetController:
         owner = self._api.store.get(DAEMON_SET, namespace, name)
         if owner is None:
             return
-        pods = active(owned_by(self._api.store.scan(POD, namespace), owner))
+        pods = list_active_pods(owned_by(self._api.store.scan(POD, namespace), owner))
         ready = sum(is_ready(pod) for pod in pods)
         status = {
             "observedGeneration": owner["metadata"]["generation"],

@@ -10,13 +10,13 @@ from incident_commander.api.kinds import DEPLOYMENT, POD, REPLICA_SET
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
-from incident_rehearsal.controllers.replicas import REPLICA_FAILURE, own_and_owner_keys, template_hash, transition
+from incident_rehearsal.controllers.replicas import REPLICA_FAILURE, own_and_owner_keys, set_condition, template_hash
 from incident_rehearsal.objects import (
     annotations_of,
-    condition,
     controller_of,
     copy_json,
     dig,
+    find_condition,
     kube_time,
     labels_of,
     name_of,
@@ -185,7 +185,7 @@ class DeploymentController:
         counts["unavailableReplicas"] = max(0, desired - counts["availableReplicas"])
         conditions, requeue_seconds = self._compute_conditions(deployment, current, counts)
         failures = [
-            failure for rs in (current, *sets) if rs and (failure := condition(rs, REPLICA_FAILURE)) is not None
+            failure for rs in (current, *sets) if rs and (failure := find_condition(rs, REPLICA_FAILURE)) is not None
         ]
         conditions = [*(c for c in conditions if c["type"] != REPLICA_FAILURE), *failures[:1]]
         status: dict[str, Any] = {key: value for key, value in counts.items() if value}
@@ -207,7 +207,7 @@ class DeploymentController:
         else:
             text = "Deployment does not have minimum availability."
             new = _build_condition("Available", False, "MinimumReplicasUnavailable", text)
-        conditions = transition(conditions, new, now)
+        conditions = set_condition(conditions, new, now)
         if current is None:
             return conditions, None
         return self._compute_progress(deployment, name_of(current), counts, conditions)
@@ -216,11 +216,11 @@ class DeploymentController:
         self, deployment: Object, current: str, counts: dict[str, int], conditions: list[dict[str, Any]]
     ) -> tuple[list[dict[str, Any]], float | None]:
         now, desired = self._api.clock.now(), int(deployment["spec"]["replicas"])
-        previous = condition(deployment, "Progressing")
+        previous = find_condition(deployment, "Progressing")
         if counts["updatedReplicas"] == counts["availableReplicas"] == counts["replicas"] == desired:
             text = f'ReplicaSet "{current}" has successfully progressed.'
             done = _build_condition("Progressing", True, "NewReplicaSetAvailable", text)
-            return transition(conditions, done, kube_time(now)), None
+            return set_condition(conditions, done, kube_time(now)), None
         old_status = deployment.get("status") or {}
         has_progressed = any(
             counts[key] > int(old_status.get(key) or 0)
@@ -233,7 +233,9 @@ class DeploymentController:
         if previous is None or current not in str(previous["message"]):
             text = f'Created new replica set "{current}"'
             created = _build_condition("Progressing", True, "NewReplicaSetCreated", text)
-            return transition(conditions, created, kube_time(now)), float(deployment["spec"]["progressDeadlineSeconds"])
+            return set_condition(conditions, created, kube_time(now)), float(
+                deployment["spec"]["progressDeadlineSeconds"]
+            )
         if previous["reason"] == "NewReplicaSetAvailable":
             return conditions, None
         if has_progressed:
@@ -250,7 +252,7 @@ class DeploymentController:
             return conditions, seconds_left if seconds_left > 0 else None
         text = f'ReplicaSet "{current}" has timed out progressing.'
         timed_out = _build_condition("Progressing", False, "ProgressDeadlineExceeded", text)
-        return transition(conditions, timed_out, kube_time(now)), None
+        return set_condition(conditions, timed_out, kube_time(now)), None
 
 
 def rolling_bounds(deployment: Object) -> tuple[int, int]:

@@ -9,7 +9,7 @@ from incident_commander.api.kinds import POD, POD_DISRUPTION_BUDGET
 from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
-from incident_rehearsal.controllers.replicas import active
+from incident_rehearsal.controllers.replicas import list_active_pods
 from incident_rehearsal.objects import controller_of, dig, is_ready, labels_of, name_of
 from incident_rehearsal.store import Key, WatchEvent
 
@@ -36,7 +36,7 @@ class DisruptionController:
         selector = dig(budget, "spec", "selector")
         pods = [
             pod
-            for pod in active(self._api.store.scan(POD, namespace))
+            for pod in list_active_pods(self._api.store.scan(POD, namespace))
             if selector is not None and matches_selector(labels_of(pod), selector)
         ]
         expected, desired_healthy = self._compute_requirements(budget["spec"], pods, namespace)

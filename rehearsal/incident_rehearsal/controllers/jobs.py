@@ -11,7 +11,7 @@ from incident_commander.guards import cron
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
-from incident_rehearsal.controllers.replicas import PodMaker, active, own_and_owner_keys
+from incident_rehearsal.controllers.replicas import PodMaker, list_active_pods, own_and_owner_keys
 from incident_rehearsal.objects import (
     copy_json,
     dig,
@@ -47,7 +47,7 @@ class JobController:
         pods = owned_by(self._api.store.scan(POD, namespace), job)
         failed = [pod for pod in pods if dig(pod, "status", "phase") == "Failed"]
         succeeded = sum(dig(pod, "status", "phase") == "Succeeded" for pod in pods)
-        running = active(pods)
+        running = list_active_pods(pods)
         failures = len(failed) + sum(
             int(status["restartCount"]) for pod in running for status in dig(pod, "status", "containerStatuses") or []
         )

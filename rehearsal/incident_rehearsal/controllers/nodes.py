@@ -8,11 +8,11 @@ from incident_commander.api.kinds import NODE, POD
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
-from incident_rehearsal.controllers.replicas import transition
+from incident_rehearsal.controllers.replicas import set_condition
 from incident_rehearsal.objects import (
-    condition,
     controller_of,
     dig,
+    find_condition,
     is_ready,
     kube_time,
     name_of,
@@ -43,7 +43,7 @@ class NodeLifecycleController:
         node = self._api.store.get(NODE, None, name)
         if node is None:
             return None
-        ready = condition(node, "Ready") or {}
+        ready = find_condition(node, "Ready") or {}
         unreachable = ready.get("status") != "True"
         self._sync_taints(node, unreachable=unreachable)
         if not unreachable:
@@ -75,5 +75,5 @@ class NodeLifecycleController:
     def _mark_not_ready(self, pod: Object) -> None:
         self._events.warning(pod, "NodeNotReady", "Node is not ready")
         new = {"type": "Ready", "status": "False"}
-        conditions = transition(dig(pod, "status", "conditions") or [], new, kube_time(self._api.clock.now()))
+        conditions = set_condition(dig(pod, "status", "conditions") or [], new, kube_time(self._api.clock.now()))
         self._api.change_status(POD, pod, {**pod["status"], "conditions": conditions})

@@ -15,10 +15,10 @@ from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
 from incident_rehearsal.objects import (
-    condition,
     controller_of,
     copy_json,
     dig,
+    find_condition,
     is_ready,
     kube_time,
     labels_of,
@@ -51,7 +51,7 @@ def template_hash(template: Any) -> str:
     return "".join(_HASH_ALPHABET[byte % len(_HASH_ALPHABET)] for byte in raw[:10])
 
 
-def active(pods: Iterable[Object]) -> list[Object]:
+def list_active_pods(pods: Iterable[Object]) -> list[Object]:
     """Return the pods that are neither finished nor terminating."""
     return [
         pod
@@ -74,7 +74,7 @@ def pod_from(owner: Object, template: dict[str, Any], meta: dict[str, Any]) -> O
 
 def available_since(pod: Object) -> str | None:
     """Return the time at which a pod became ready, or None if it is not ready."""
-    return str((condition(pod, "Ready") or {}).get("lastTransitionTime", "")) if is_ready(pod) else None
+    return str((find_condition(pod, "Ready") or {}).get("lastTransitionTime", "")) if is_ready(pod) else None
 
 
 class PodMaker:
@@ -122,7 +122,7 @@ class ReplicaSetController:
         if replica_set is None or replica_set["metadata"].get("deletionTimestamp"):
             return None
         self._claim_pods(replica_set)
-        pods = active(owned_by(self._api.store.scan(POD, namespace), replica_set))
+        pods = list_active_pods(owned_by(self._api.store.scan(POD, namespace), replica_set))
         missing = int(replica_set["spec"]["replicas"]) - len(pods)
         create_error = ""
         if missing > 0:
@@ -140,7 +140,7 @@ class ReplicaSetController:
     def _claim_pods(self, replica_set: Object) -> None:
         """Adopt matching orphans and release pods that no longer match (``PodControllerRefManager``)."""
         selector = dig(replica_set, "spec", "selector")
-        for pod in active(self._api.store.scan(POD, namespace_of(replica_set))):
+        for pod in list_active_pods(self._api.store.scan(POD, namespace_of(replica_set))):
             owner = controller_of(pod)
             is_owned = owner is not None and owner["uid"] == replica_set["metadata"]["uid"]
             matches = matches_selector(labels_of(pod), selector)
@@ -155,7 +155,7 @@ class ReplicaSetController:
         current = self._api.store.get(REPLICA_SET, namespace, name)
         if current is None:
             return None
-        pods = active(owned_by(self._api.store.scan(POD, namespace), current))
+        pods = list_active_pods(owned_by(self._api.store.scan(POD, namespace), current))
         ready = [pod for pod in pods if is_ready(pod)]
         min_ready_seconds = int(current["spec"].get("minReadySeconds", 0))
         ages = [(self._api.clock.now() - parse_kube_time(available_since(pod) or "")).total_seconds() for pod in ready]
@@ -168,7 +168,7 @@ class ReplicaSetController:
             status["availableReplicas"] = available
         if create_error:
             failure = {"type": REPLICA_FAILURE, "status": "True", "reason": "FailedCreate", "message": create_error}
-            existing = condition(current, REPLICA_FAILURE)  # Keeps the first failure's message.
+            existing = find_condition(current, REPLICA_FAILURE)  # Keeps the first failure's message.
             status["conditions"] = [existing or failure | {"lastTransitionTime": kube_time(self._api.clock.now())}]
         self._api.change_status(REPLICA_SET, current, status)
         return min((min_ready_seconds - age for age in ages if age < min_ready_seconds), default=None)
@@ -184,7 +184,7 @@ def _rank_for_deletion(pod: Object) -> tuple[bool, bool, int, str]:
     return bool(dig(pod, "spec", "nodeName")), is_ready(pod), created, name_of(pod)
 
 
-def transition(conditions: list[dict[str, Any]], new: dict[str, Any], now: str) -> list[dict[str, Any]]:
+def set_condition(conditions: list[dict[str, Any]], new: dict[str, Any], now: str) -> list[dict[str, Any]]:
     """Return the conditions with ``new`` set. ``lastTransitionTime`` changes only if the status does."""
     old = next((c for c in conditions if c["type"] == new["type"]), None)
     if old is not None and all(old.get(key) == value for key, value in new.items()):

@@ -13,7 +13,7 @@ from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.controllers.events import EventRecorder
-from incident_rehearsal.controllers.replicas import transition
+from incident_rehearsal.controllers.replicas import set_condition
 from incident_rehearsal.objects import dig, kube_time, labels_of, name_of, namespace_of
 from incident_rehearsal.store import Key, WatchEvent, WatchType
 
@@ -76,7 +76,7 @@ class Scheduler:
     def _mark_unschedulable(self, pod: Object, message: str) -> float:
         self._events.warning(pod, "FailedScheduling", message)
         new = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}
-        conditions = transition(dig(pod, "status", "conditions") or [], new, kube_time(self._api.clock.now()))
+        conditions = set_condition(dig(pod, "status", "conditions") or [], new, kube_time(self._api.clock.now()))
         self._api.change_status(POD, pod, {**pod["status"], "conditions": conditions})
         return _RETRY_SECONDS
 
@@ -102,7 +102,7 @@ class Scheduler:
             return "node(s) didn't match Pod's node affinity/selector"
         free = self._compute_free_capacity(node)
         insufficient = [
-            resource for resource, requested in requests_of(pod).items() if requested > free.get(resource, Decimal(0))
+            resource for resource, requested in get_requests(pod).items() if requested > free.get(resource, Decimal(0))
         ]
         if free["pods"] < 1:
             return "Too many pods"
@@ -115,12 +115,12 @@ class Scheduler:
             if dig(pod, "spec", "nodeName") != name_of(node) or dig(pod, "status", "phase") in ("Succeeded", "Failed"):
                 continue
             free["pods"] -= 1
-            for resource, requested in requests_of(pod).items():
+            for resource, requested in get_requests(pod).items():
                 free[resource] = free.get(resource, Decimal(0)) - requested
         return free
 
 
-def requests_of(pod: Object) -> dict[str, Decimal]:
+def get_requests(pod: Object) -> dict[str, Decimal]:
     """Return the sum of the resource requests of a pod's containers."""
     total: dict[str, Decimal] = {}
     for container in pod["spec"]["containers"]:

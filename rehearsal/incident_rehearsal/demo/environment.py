@@ -17,7 +17,7 @@ from incident_rehearsal.dataplane.volumes import Volumes
 from incident_rehearsal.identities import service_account
 from incident_rehearsal.objects import kube_time, name_of
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES, Rule
-from incident_rehearsal.system import COORDINATOR, RehearsedSystem, policy
+from incident_rehearsal.system import COORDINATOR, RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 
 STORAGE_CLASS = "standard"
@@ -77,8 +77,8 @@ class Environment:
         self._lied_about: set[str] = set()
         sensitive = {"namespaces": ["checkout*", "payments*"]}
         policies = [
-            policy(Mode.AUTO, name="default", **_POLICY_FIELDS),
-            policy(Mode.APPROVE, name="revenue-critical", match=sensitive, **_POLICY_FIELDS),
+            build_policy(Mode.AUTO, name="default", **_POLICY_FIELDS),
+            build_policy(Mode.APPROVE, name="revenue-critical", match=sensitive, **_POLICY_FIELDS),
         ]
         self.system = RehearsedSystem(world, policies=policies, key_seed=0, wrap_agent=self._wrap_agent)
         cluster, metrics = world.cluster(service_account(COORDINATOR)), world.metrics(service_account(COORDINATOR))

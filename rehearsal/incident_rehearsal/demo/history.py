@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 
 from incident_commander.api.kinds import AGENT, INCIDENT
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.history.records import Records, month_of, read_records
+from incident_commander.history.records import Records, format_month, read_records
 from incident_rehearsal.demo.environment import Environment
 from incident_rehearsal.demo.outages import OUTAGES
 from incident_rehearsal.demo.runs import Run
@@ -45,6 +45,6 @@ async def import_history(history: Sequence[World], world: World) -> None:
     for past in history:
         for incident in past.api.store.scan(INCIDENT):
             world.api.store.put(INCIDENT, copy_json(incident))
-        records, _ = await read_records(past.cluster(), OPERATOR_NAMESPACE, [month_of(past.clock.now())])
+        records, _ = await read_records(past.cluster(), OPERATOR_NAMESPACE, [format_month(past.clock.now())])
         for record in records:
             await writer.add(record)

@@ -10,7 +10,7 @@ from incident_commander.ports import Object
 from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.behaviour import Registry
 from incident_rehearsal.controllers.events import EventRecorder
-from incident_rehearsal.controllers.replicas import transition
+from incident_rehearsal.controllers.replicas import set_condition
 from incident_rehearsal.kubelet.container import Container
 from incident_rehearsal.kubelet.host import ConfigMissing
 from incident_rehearsal.kubelet.probes import probe_failure
@@ -228,7 +228,7 @@ class PodWorker:
         unready = [container.name for container in self.containers if not container.ready]
         result: list[dict[str, Any]] = list(dig(pod, "status", "conditions") or [])
         for type_ in ("PodReadyToStartContainers", "Initialized"):
-            result = transition(result, {"type": type_, "status": "True"}, now)
+            result = set_condition(result, {"type": type_, "status": "True"}, now)
         for type_ in ("Ready", "ContainersReady"):
             new: dict[str, Any] = {"type": type_, "status": str(not unready)}
             if phase == "Succeeded":
@@ -236,7 +236,7 @@ class PodWorker:
             elif unready:
                 text = f"containers with unready status: [{' '.join(unready)}]"
                 new |= {"reason": "ContainersNotReady", "message": text}
-            result = transition(result, new, now)
+            result = set_condition(result, new, now)
         return result
 
 

@@ -11,7 +11,7 @@ from typing import Any
 from urllib.parse import quote_plus
 
 from incident_rehearsal.clock import VirtualClock
-from incident_rehearsal.prometheus.rules import ActiveAlert, group_key, stamp
+from incident_rehearsal.prometheus.rules import ActiveAlert, format_timestamp, group_key
 
 _ZERO_TIME = "0001-01-01T00:00:00Z"
 _EXTERNAL_URL = "http://alertmanager.monitoring:9093"
@@ -110,8 +110,8 @@ def _serialize_alert(alert: ActiveAlert) -> dict[str, Any]:
         "status": "firing" if alert.resolved_at is None else "resolved",
         "labels": dict(alert.labels),
         "annotations": dict(alert.annotations),
-        "startsAt": stamp(fired),
-        "endsAt": _ZERO_TIME if alert.resolved_at is None else stamp(alert.resolved_at),
+        "startsAt": format_timestamp(fired),
+        "endsAt": _ZERO_TIME if alert.resolved_at is None else format_timestamp(alert.resolved_at),
         "generatorURL": f"{_GENERATOR_URL}?g0.expr={quote_plus(alert.expression)}&g0.tab=1",
         "fingerprint": alert.fingerprint,
     }

@@ -11,17 +11,17 @@ from incident_rehearsal.prometheus.tsdb import Tsdb
 _FUNCTIONS_WITHOUT_INPUT_DATA = frozenset({"time", "vector", "scalar", "absent", "absent_over_time"})
 
 
-def beginning(node: Node, tsdb: Tsdb) -> float:
+def get_earliest_time(node: Node, tsdb: Tsdb) -> float:
     """Return a time before which the expression is always empty, or minus infinity if there is no such bound."""
     if isinstance(node, Selector):
         first = min((points.times[0] for points in tsdb.select(node.matchers)), default=math.inf)
         return first if first == math.inf else math.floor(first + node.offset_seconds)
     if isinstance(node, Aggregate | Subquery):
-        return beginning(node.expression, tsdb)
+        return get_earliest_time(node.expression, tsdb)
     if isinstance(node, Call) and node.function not in _FUNCTIONS_WITHOUT_INPUT_DATA:
-        return max((beginning(argument, tsdb) for argument in node.arguments), default=-math.inf)
+        return max((get_earliest_time(argument, tsdb) for argument in node.arguments), default=-math.inf)
     if isinstance(node, Binary):
-        left, right = beginning(node.left, tsdb), beginning(node.right, tsdb)
+        left, right = get_earliest_time(node.left, tsdb), get_earliest_time(node.right, tsdb)
         if node.operator == "unless":
             return left
         return min(left, right) if node.operator == "or" else max(left, right)
@@ -33,6 +33,6 @@ def drop_empty_alternatives(node: Node, tsdb: Tsdb) -> Node:
     if not isinstance(node, Binary) or node.operator != "or":
         return node
     left, right = (drop_empty_alternatives(operand, tsdb) for operand in (node.left, node.right))
-    if beginning(right, tsdb) == math.inf:
+    if get_earliest_time(right, tsdb) == math.inf:
         return left
-    return right if beginning(left, tsdb) == math.inf else replace(node, left=left, right=right)
+    return right if get_earliest_time(left, tsdb) == math.inf else replace(node, left=left, right=right)

@@ -204,7 +204,7 @@ class Evaluator:
         if isinstance(left, float) and isinstance(right, float):
             if node.operator in functions.COMPARE:
                 return float(functions.COMPARE[node.operator](left, right))
-            return functions.arithmetic(node.operator, left, right)
+            return functions.apply_arithmetic(node.operator, left, right)
         if isinstance(right, float):
             return _combine_with_scalar(node, [(s, s.value, right) for s in left] if isinstance(left, list) else [])
         if isinstance(left, float):
@@ -225,7 +225,7 @@ def _combine_with_scalar(node: Binary, triples: list[tuple[Sample, float, float]
 def _combine(node: Binary, left: float, right: float, sample_value: float) -> float | None:
     compare = functions.COMPARE.get(node.operator)
     if compare is None:
-        return functions.arithmetic(node.operator, left, right)
+        return functions.apply_arithmetic(node.operator, left, right)
     is_true = compare(left, right)
     if node.bool_:
         return float(is_true)
@@ -286,10 +286,10 @@ def _apply_range_function(
     name: str, times: list[float], values: list[float], start: float, end: float, extra: list[float]
 ) -> float | None:
     if name in ("rate", "increase", "delta"):
-        return functions.extrapolated(times, values, start, end, counter=name != "delta", per_second=name == "rate")
+        return functions.extrapolate(times, values, start, end, counter=name != "delta", per_second=name == "rate")
     points = list(zip(times, values, strict=True))
     if name == "predict_linear":
-        line = functions.regression(points, end)
+        line = functions.fit_regression(points, end)
         return None if line is None else line[1] + line[0] * extra[0]
     if name == "quantile_over_time":
         return functions.quantile(extra[0], values)

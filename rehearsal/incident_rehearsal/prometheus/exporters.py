@@ -23,7 +23,7 @@ from incident_rehearsal.prometheus.tsdb import Scraped
 from incident_rehearsal.store import Store
 
 
-def cadvisor(kubelet: Kubelet) -> Iterator[Scraped]:
+def export_cadvisor(kubelet: Kubelet) -> Iterator[Scraped]:
     """Yield the resource usage of running containers. A restart changes the ``id`` label and starts new series."""
     job = {"job": "kubelet", "metrics_path": "/metrics/cadvisor"}
     for pod, container in kubelet.running():
@@ -46,7 +46,7 @@ def cadvisor(kubelet: Kubelet) -> Iterator[Scraped]:
             yield metric, labels, container.limit(resource) or 0.0
 
 
-def applications(kubelet: Kubelet) -> Iterator[Scraped]:
+def export_applications(kubelet: Kubelet) -> Iterator[Scraped]:
     """Yield the applications' own metrics."""
     for pod, container in kubelet.running():
         labels = {"job": "applications", "namespace": namespace_of(pod) or "", "pod": name_of(pod)}

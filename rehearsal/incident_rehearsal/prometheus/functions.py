@@ -10,7 +10,7 @@ Points = Sequence[tuple[float, float]]
 """(unix seconds, value), in time order."""
 
 
-def extrapolated(
+def extrapolate(
     times: list[float], values: list[float], start: float, end: float, *, counter: bool, per_second: bool
 ) -> float | None:
     """Compute ``rate``, ``increase`` or ``delta``: the change in a window, extrapolated to its bounds."""
@@ -35,7 +35,7 @@ def extrapolated(
     return result / (end - start) if per_second else result
 
 
-def regression(points: Points, origin: float) -> tuple[float, float] | None:
+def fit_regression(points: Points, origin: float) -> tuple[float, float] | None:
     """Return the least-squares slope per second and the value at ``origin``, or None for fewer than two points."""
     if len(points) < 2:
         return None
@@ -85,7 +85,7 @@ RANGE: Mapping[str, Callable[[Points], float | None]] = {
     "idelta": lambda points: points[-1][1] - points[-2][1] if len(points) > 1 else None,
     "changes": lambda points: _count_transitions(points, lambda a, b: a != b),
     "resets": lambda points: _count_transitions(points, lambda a, b: b < a),
-    "deriv": lambda points: (regression(points, points[0][0]) or (None,))[0],
+    "deriv": lambda points: (fit_regression(points, points[0][0]) or (None,))[0],
     "avg_over_time": lambda points: _mean([value for _, value in points]),
     "sum_over_time": lambda points: sum(value for _, value in points),
     "min_over_time": lambda points: min(value for _, value in points),
@@ -109,7 +109,7 @@ VALUE: Mapping[str, Callable[[float], float]] = {
 """Functions of one value."""
 
 
-def arithmetic(operator: str, left: float, right: float) -> float:
+def apply_arithmetic(operator: str, left: float, right: float) -> float:
     """Apply an arithmetic operator. As in IEEE 754, division by zero is not an error."""
     if operator == "+":
         return left + right

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import lru_cache
 
-from incident_commander.consensus.canonical import digest
+from incident_commander.consensus.canonical import compute_digest
 from incident_rehearsal.prometheus.evaluator import Evaluator, Sample
 from incident_rehearsal.prometheus.syntax import Node, parse
 
@@ -81,7 +81,7 @@ class RuleState:
 
 @lru_cache(maxsize=1024)
 def _hash_labels(labels: tuple[tuple[str, str], ...]) -> str:
-    return digest(dict(labels))
+    return compute_digest(dict(labels))
 
 
 def _render_template(template: str, sample: Sample) -> str:
@@ -91,7 +91,7 @@ def _render_template(template: str, sample: Sample) -> str:
     return _PLACEHOLDER.sub(substitute, template)
 
 
-def stamp(moment: datetime) -> str:
+def format_timestamp(moment: datetime) -> str:
     """Format a time as RFC 3339 with milliseconds, like Alertmanager."""
     return moment.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 

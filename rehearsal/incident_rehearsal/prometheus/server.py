@@ -13,9 +13,9 @@ from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.faults import Call, Faults
 from incident_rehearsal.kubelet.kubelet import Kubelet
 from incident_rehearsal.prometheus.alertmanager import Alertmanager
-from incident_rehearsal.prometheus.beginning import beginning, drop_empty_alternatives
+from incident_rehearsal.prometheus.beginning import drop_empty_alternatives, get_earliest_time
 from incident_rehearsal.prometheus.evaluator import Evaluator, Vector
-from incident_rehearsal.prometheus.exporters import KubeStateMetrics, applications, cadvisor
+from incident_rehearsal.prometheus.exporters import KubeStateMetrics, export_applications, export_cadvisor
 from incident_rehearsal.prometheus.labels import Labels
 from incident_rehearsal.prometheus.rules import Rule, RuleState
 from incident_rehearsal.prometheus.syntax import PromQLError, parse
@@ -41,9 +41,9 @@ class Prometheus:
     ) -> None:
         self._clock = clock
         self.exporters: dict[str, Callable[[], Iterable[Scraped]]] = {
-            "kubelet": lambda: cadvisor(kubelet),
+            "kubelet": lambda: export_cadvisor(kubelet),
             "kube-state-metrics": KubeStateMetrics(store).scrape,
-            "applications": lambda: applications(kubelet),
+            "applications": lambda: export_applications(kubelet),
         }
         self._alertmanager = alertmanager
         self._interval = interval_seconds
@@ -102,7 +102,7 @@ class Prometheus:
 
     def beginning(self, promql: str) -> float:
         """Return a time before which the expression has no results. Raises ``PromQLError``."""
-        return beginning(_parse_cached(promql), self.tsdb)
+        return get_earliest_time(_parse_cached(promql), self.tsdb)
 
 
 class RehearsedMetrics:

@@ -199,16 +199,16 @@ class _Parser:
                 node = self._parse_range(node)
             elif self.peek().lower() == "offset" and isinstance(node, Selector):
                 self.take()
-                node = Selector(node.matchers, node.range_seconds, duration(self.take()))
+                node = Selector(node.matchers, node.range_seconds, parse_duration(self.take()))
             else:
                 return node
 
     def _parse_range(self, node: Node) -> Node:
         self.take("[")
-        seconds = duration(self.take())
+        seconds = parse_duration(self.take())
         if self.peek() == ":":
             self.take()
-            step = duration(self.take()) if self.peek() != "]" else 15.0
+            step = parse_duration(self.take()) if self.peek() != "]" else 15.0
             self.take("]")
             return Subquery(node, seconds, step)
         self.take("]")
@@ -283,7 +283,7 @@ class _Parser:
         return tuple(matchers)
 
 
-def duration(text: str) -> float:
+def parse_duration(text: str) -> float:
     """Convert a duration such as ``1h30m`` to seconds. Raises ``PromQLError``."""
     parts = _DURATION.findall(text)
     if not parts or "".join(number + unit for number, unit in parts) != text:

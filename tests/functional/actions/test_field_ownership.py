@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.authorship import authorship
+from incident_commander.actions.authorship import get_authorship
 from incident_commander.actions.send import send
 from incident_commander.actions.write import build_apply_request, written_address
 from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
@@ -105,7 +105,7 @@ async def test_owner_changes_and_removes_rolled_back_fields(owner: Owner, crash:
     good = release(1, args=["a"], env=[{"name": "OLD", "value": "1"}], readinessProbe={"httpGet": {"port": 80}})
     step = await owner.roll_back(good, release(2, args=["b"], readinessProbe={"tcpSocket": {"port": 1}}), crash=crash)
     assert await already_written(owner.cluster, step) is not None
-    author = authorship(step, await owner.read(kinds.DEPLOYMENT, "web"))
+    author = get_authorship(step, await owner.read(kinds.DEPLOYMENT, "web"))
     assert (author.ours, author.others, author.nobodys) == (True, (), False)
 
     container = container_of(await owner.apply(release(3, readinessProbe={"tcpSocket": {"port": 80}})))

@@ -21,7 +21,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import Conflict, NotFound, Refusal
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Object, PatchType
 from tests.controlplane import ControlPlane
@@ -54,7 +54,7 @@ class Bench:
         return found
 
     async def plan(self, action: ActionName, target: Object, **parameters: str) -> Step:
-        situation = await read_situation(self.cluster, target_of(target))
+        situation = await read_situation(self.cluster, build_target_ref(target))
         bounds = Bounds(min_healthy_percent=0)
         return CATALOGUE[action].plan(situation, parameters, bounds=bounds, issued_at=NOW, step_name="it")
 
@@ -276,7 +276,7 @@ async def test_delete_pod(bench: Bench, control_plane_with_controllers: ControlP
         if found:
             break
         await asyncio.sleep(0.1)
-    situation = await read_situation(bench.cluster, target_of(found[0]))
+    situation = await read_situation(bench.cluster, build_target_ref(found[0]))
     above = {o["kind"] for key in ("replicasets.apps", "deployments.apps") for o in situation.related[key]}
     assert above == {"ReplicaSet", "Deployment"}
     step = await bench.plan(ActionName.DELETE_POD, found[0])

@@ -25,7 +25,7 @@ from incident_commander.api.incident import StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.errors import AlreadyExists, Conflict, DisruptionRefused, Invalid
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Object, PatchType
 from tests.controlplane import ControlPlane
@@ -38,7 +38,7 @@ WIDE = Bounds(min_healthy_percent=0, max_volume="1Ti", network_policies_enforced
 @dataclass(frozen=True)
 class Site(Bench):
     async def plan_within(self, action: ActionName, target: Object, **parameters: str) -> Step:
-        situation = await read_situation(self.cluster, target_of(target))
+        situation = await read_situation(self.cluster, build_target_ref(target))
         return CATALOGUE[action].plan(situation, parameters, bounds=WIDE, issued_at=NOW, step_name="it")
 
     async def do(self, step: Step) -> StepRecord:
@@ -102,7 +102,7 @@ class Site(Bench):
 
 
 def shows_target(step: Step) -> kinds.Kind:
-    kind = kinds.kind_of(step.target.api_version, step.target.kind)
+    kind = kinds.find_kind(step.target.api_version, step.target.kind)
     assert kind is not None
     return kind
 

@@ -24,7 +24,7 @@ from incident_commander.consensus.certificate import issue
 from incident_commander.consensus.digest import with_digest
 from incident_commander.consensus.envelope import sign
 from incident_commander.consensus.keys import SigningKey
-from incident_commander.consensus.membership import members_of, quorum, tolerated_faults
+from incident_commander.consensus.membership import list_members, quorum, tolerated_faults
 from tests.functional.installed import GROUP_PATH, INCIDENTS, MERGE_PATCH, Installed, wait
 from tests.unit.consensus.council import plan
 from tests.unit.gateway.rest.harness import VIEWS
@@ -133,7 +133,7 @@ def certified(installed: Installed, uid: str, key: str, keys: dict[str, SigningK
         )
         for agent in agents
     ]
-    members = members_of(agents, now)
+    members = list_members(agents, now)
     needed = quorum(len(members))
     consensus = Consensus(
         round=1,

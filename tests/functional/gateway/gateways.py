@@ -17,7 +17,7 @@ from incident_commander.api.kinds import DEPLOYMENT, INCIDENT, SERVICE_ACCOUNT
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.gateway.app import create_app
 from incident_commander.gateway.authentication import ClusterReviewer
-from incident_commander.gateway.server import server
+from incident_commander.gateway.server import build_server
 from incident_commander.gateway.settings import GatewaySettings
 from tests.controlplane import ControlPlane
 from tests.functional.installed import MERGE_PATCH, Installed
@@ -55,7 +55,7 @@ async def _gateway(plane: ControlPlane) -> AsyncIterator[Gateway]:
     settings = GatewaySettings(port=0, patience_seconds=0)
     cluster = await KubernetesCluster.connect(str(plane.kubeconfig_for(f"{OPERATOR_NAMESPACE}/gateway")))
     clock = SystemClock()
-    web = server(create_app(cluster, ClusterReviewer(cluster, clock, settings), clock, settings), settings)
+    web = build_server(create_app(cluster, ClusterReviewer(cluster, clock, settings), clock, settings), settings)
     serving = asyncio.create_task(web.serve())
     while not web.started:  # noqa: ASYNC110 - uvicorn has no event for it
         await asyncio.sleep(0.01)

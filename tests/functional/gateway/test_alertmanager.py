@@ -17,7 +17,7 @@ import httpx
 import pytest
 
 from incident_commander.api.incident import AlertStatus
-from incident_commander.intake.fingerprint import fingerprint
+from incident_commander.intake.fingerprint import compute_fingerprint
 from tests.controlplane import debian
 from tests.functional.gateway.gateways import Scene, gateways
 from tests.functional.installed import Installed
@@ -126,7 +126,7 @@ async def test_an_alert_goes_through_from_firing_to_resolved(
         [stored] = await eventually(scene.incidents)
         [recorded] = stored.spec.alerts
         assert recorded.labels == labels
-        assert recorded.fingerprint == fingerprint(labels)
+        assert recorded.fingerprint == compute_fingerprint(labels)
         assert recorded.status is AlertStatus.FIRING
         assert stored.spec.group_key == '{}:{alertname="DeploymentDown"}'
 

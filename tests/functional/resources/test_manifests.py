@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
-from incident_commander.api.kinds import kind_of
+from incident_commander.api.kinds import find_kind
 from tests.functional.installed import ROOT, Installed, manifests
 
 pytestmark = pytest.mark.apiserver
@@ -19,7 +19,7 @@ SHIPPED = manifests("deploy/samples", "runbooks")
 
 
 def store(installed: Installed, manifest: dict[str, Any], *, dry_run: bool = False) -> Any:
-    kind = kind_of(manifest["apiVersion"], manifest["kind"])
+    kind = find_kind(manifest["apiVersion"], manifest["kind"])
     assert kind is not None
     path = kind.path(manifest["metadata"].get("namespace"), manifest["metadata"]["name"])
     options = "?fieldManager=test&fieldValidation=Strict" + ("&dryRun=All" if dry_run else "")

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.actions.authorship import authorship
+from incident_commander.actions.authorship import get_authorship
 from incident_commander.actions.write import build_apply_request, build_undo_request, is_ours
 from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
@@ -63,7 +63,7 @@ def test_the_same_write_by_a_person_is_theirs() -> None:
     bench = Bench()
     written = bench.write("kubectl-edit")
     assert not is_ours(bench.step, written)
-    assert [holder.manager for holder in authorship(bench.step, written).others] == ["kubectl-edit"]
+    assert [holder.manager for holder in get_authorship(bench.step, written).others] == ["kubectl-edit"]
     assert refused(bench.step, written) == "ChangedSince"
 
 
@@ -106,4 +106,4 @@ def test_an_empty_field_of_whoever_made_the_object_takes_nothing_of_what_we_put_
     maker = {"f:spec": {"f:template": {"f:spec": {"f:containers": {'k:{"name":"web"}': {"f:resources": {}}}}}}}
     written = bench.stored
     written["metadata"]["managedFields"].append({"manager": "helm", "operation": "Update", "fieldsV1": maker})
-    assert authorship(bench.step, written).others == ()
+    assert get_authorship(bench.step, written).others == ()

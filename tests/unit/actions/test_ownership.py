@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.actions.ownership import OwnershipKind, ownership_of
+from incident_commander.actions.ownership import OwnershipKind, get_ownership
 from tests.unit.actions.workloads import owned_by, pod, workload
 
 
@@ -48,18 +48,18 @@ from tests.unit.actions.workloads import owned_by, pod, workload
 def test_labels_and_annotations_tell(
     labels: dict[str, str], annotations: dict[str, str], kind: OwnershipKind, owner: str
 ) -> None:
-    found = ownership_of(workload(labels=labels, annotations=annotations))
+    found = get_ownership(workload(labels=labels, annotations=annotations))
     assert (found.kind, str(found)) == (kind, owner)
     assert found.reverts is (kind is OwnershipKind.GITOPS)
 
 
 def test_a_workload_that_another_controller_made_would_be_reverted() -> None:
     maker = {"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout", "metadata": {"name": "web", "uid": "u"}}
-    found = ownership_of(workload(ownerReferences=owned_by(maker)))
+    found = get_ownership(workload(ownerReferences=owned_by(maker)))
     assert (found.kind, str(found), found.reverts) == (OwnershipKind.CONTROLLER, "Rollout web", True)
 
 
 def test_a_pod_is_its_controllers_business() -> None:
     target = pod("web-0", workload("StatefulSet"))
     target["metadata"]["annotations"] = {"argocd.argoproj.io/tracking-id": "shop:/Pod:shop/web-0"}
-    assert ownership_of(target).kind is OwnershipKind.NONE
+    assert get_ownership(target).kind is OwnershipKind.NONE

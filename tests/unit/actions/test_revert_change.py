@@ -16,7 +16,7 @@ from incident_commander.actions.json_patch import json_patch
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.errors import Refusal
-from incident_commander.evidence.content import content
+from incident_commander.evidence.content import get_content
 from incident_commander.ports import Object, Version
 from tests.unit.actions.workloads import NOW, container, plan, pod, refusal, template, workload
 
@@ -137,7 +137,7 @@ def remembered(*told: Object, minutes: float = 600, **changed: Any) -> list[Vers
             uid="uid-settings",
             at=newest - timedelta(minutes=minutes * place),
             by="helm",
-            content=content(kinds.CONFIG_MAP, obj),
+            content=get_content(kinds.CONFIG_MAP, obj),
             digest="sha256:1",
         )
         for place, obj in enumerate(told)

@@ -11,7 +11,7 @@ from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
-from incident_commander.evidence.content import content
+from incident_commander.evidence.content import get_content
 from incident_commander.ports import Version
 from tests.unit.actions.workloads import NOW
 
@@ -38,7 +38,7 @@ def step(now, *before, minutes=2, stood=600, scalers=()):
             "uid-stock",
             NOW - timedelta(minutes=minutes + stood * place),
             "",
-            content(kinds.DEPLOYMENT, obj),
+            get_content(kinds.DEPLOYMENT, obj),
             "d",
         )
         for place, obj in enumerate((now, *before))

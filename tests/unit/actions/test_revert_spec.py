@@ -14,7 +14,7 @@ from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import Refusal
-from incident_commander.evidence.content import content
+from incident_commander.evidence.content import get_content
 from incident_commander.ports import Object, Version
 from tests.unit.actions.workloads import NOW, plan, refusal
 
@@ -215,7 +215,7 @@ def test_what_kubectl_did_not_apply_comes_back_as_both_journals_remember_it() ->
             "uid-stock",
             datetime.fromisoformat(at),
             "helm",
-            content(kinds.SERVICE, obj),
+            get_content(kinds.SERVICE, obj),
             "d",
         )
         for obj, at in ((now, EDITED), (before, APPLIED))
@@ -241,10 +241,10 @@ def applied_since(target, before):
     meta = target["metadata"]
     meta["annotations"] = {"kubectl.kubernetes.io/last-applied-configuration": json.dumps({"spec": target["spec"]})}
     meta["managedFields"] = [{**meta["managedFields"][1], "manager": "kubectl-client-side-apply"}]
-    kind = kinds.kind_of(target["apiVersion"], target["kind"])
+    kind = kinds.find_kind(target["apiVersion"], target["kind"])
     told = ((target, EDITED), ({**target, "spec": target["spec"] | before}, APPLIED))
     return [
-        Version(kind, "shop", "stock", "uid-stock", datetime.fromisoformat(at), "kubectl", content(kind, obj), "d")
+        Version(kind, "shop", "stock", "uid-stock", datetime.fromisoformat(at), "kubectl", get_content(kind, obj), "d")
         for obj, at in told
     ]
 

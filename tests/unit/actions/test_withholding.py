@@ -8,11 +8,11 @@ from incident_commander.actions.fields import changes, decode, has_recorded_valu
 from incident_commander.actions.objects import build_owner_references, make, remove
 from incident_commander.actions.value_sources import restore_step, restore_values
 from incident_commander.actions.withholding import protect_step
-from incident_commander.actions.write import address
+from incident_commander.actions.write import get_address
 from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step, Undo, Verb
 from incident_commander.errors import Refusal
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.ports import Object
 from incident_rehearsal.world import World
 
@@ -26,7 +26,7 @@ def build_step(target: Object, values: dict[str, Any]) -> Step:
     return Step(
         name="fix",
         action=ActionName.REVERT_CHANGE,
-        target=target_of(target),
+        target=build_target_ref(target),
         verb=Verb.PATCH,
         operations=patch.operations,
         pre_image=patch.pre_image,
@@ -78,6 +78,7 @@ async def test_a_deleted_job_gets_its_values_from_its_cron_job(world: World) -> 
     step = protect_step(literal, job)
     assert "swordfish" not in step.model_dump_json()
     assert (
-        await restore_values(world.cluster("ann"), address(step.target), decode(step.undo.operations[0].value)) == job
+        await restore_values(world.cluster("ann"), get_address(step.target), decode(step.undo.operations[0].value))
+        == job
     )
     assert not protect_step(literal, {**job, "metadata": {"name": "run"}}).undo.possible

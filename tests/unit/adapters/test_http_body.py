@@ -7,7 +7,7 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer as Server
 
-from incident_commander.adapters.http_body import body_of
+from incident_commander.adapters.http_body import read_body
 
 
 async def in_parts(request: web.Request) -> web.StreamResponse:
@@ -24,4 +24,4 @@ async def test_what_comes_later_is_waited_for(largest: int, body: bytes) -> None
     app = web.Application()
     app.router.add_get("/", in_parts)
     async with Server(app) as server, aiohttp.ClientSession() as session, session.get(server.make_url("/")) as answer:
-        assert await body_of(answer, largest) == body
+        assert await read_body(answer, largest) == body

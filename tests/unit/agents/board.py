@@ -10,7 +10,7 @@ from incident_agents.agent import Case
 from incident_agents.preflight import RulebookReader
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec, IncidentStatus, Phase
-from incident_commander.api.kinds import Kind, kind_named
+from incident_commander.api.kinds import Kind, find_kind_by_name
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Plan, Risk, Step, Undo, Verb
@@ -100,7 +100,7 @@ def evidence_of(*objects: Object, metrics: Mapping[str, Sequence[Series]] | None
     """Evidence that asked for the kinds of Deployment, ReplicaSet and Pod, and the kinds of the given objects."""
     found: dict[str, list[Object]] = {kind.resource: [] for kind in _asked()}
     for obj in objects:
-        kind = kind_named(obj["kind"])
+        kind = find_kind_by_name(obj["kind"])
         assert kind is not None
         found.setdefault(kind.resource, []).append(obj)
     measured = {name: QueryResult(Query(name, name), tuple(series)) for name, series in (metrics or {}).items()}
@@ -108,7 +108,7 @@ def evidence_of(*objects: Object, metrics: Mapping[str, Sequence[Series]] | None
 
 
 def _asked() -> list[Kind]:
-    return [kind for name in ("Deployment", "ReplicaSet", "Pod") if (kind := kind_named(name)) is not None]
+    return [kind for name in ("Deployment", "ReplicaSet", "Pod") if (kind := find_kind_by_name(name)) is not None]
 
 
 def a_deployment(*, ready: int = 2, replicas: int = 2, **spec: Any) -> Object:

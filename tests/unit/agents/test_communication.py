@@ -9,7 +9,7 @@ import pytest
 
 from incident_agents.agent import Ballot
 from incident_agents.communication.agent import CommunicationAgent
-from incident_agents.communication.story import audience, build_account
+from incident_agents.communication.story import build_account, list_audience
 from incident_agents.communication.vote import vote
 from incident_commander.api.kinds import DEPLOYMENT, REMEDIATION_POLICY
 from incident_commander.api.meta import ObjectMeta
@@ -97,7 +97,7 @@ class TestAudience:
         namespace = {
             "metadata": {"annotations": {"incidentcommander.io/service-owner": "shop"}, "labels": {"team": "payments"}}
         }
-        assert audience(incident, {"target": target, "namespace": namespace}) == [
+        assert list_audience(incident, {"target": target, "namespace": namespace}) == [
             "on-call",
             "payments",
             "web-crew",
@@ -105,7 +105,7 @@ class TestAudience:
         ]
 
     def test_is_nobody_when_nobody_is_named(self) -> None:
-        assert audience(an_incident(), {}) == []
+        assert list_audience(an_incident(), {}) == []
 
 
 class TestAgent:

@@ -9,7 +9,7 @@ import pytest
 
 from incident_agents.agent import Case
 from incident_agents.detection.agent import DetectionAgent
-from incident_agents.detection.alerts import AlertView, state_of, view_alert
+from incident_agents.detection.alerts import AlertView, combine_alert_states, summarise_alert
 from incident_agents.detection.assess import assess, summarize_symptom, vote
 from incident_agents.evidence_source import EvidenceSource
 from incident_commander.api.incident import AlertStatus, Phase
@@ -49,7 +49,7 @@ def health(healthy: bool | None, reason: str = "x", **counts: int) -> WorkloadHe
 
 
 def seen(*history: Series, at: int) -> AlertView:
-    return view_alert(an_alert(), history, datetime.fromtimestamp(at * STEP, UTC))
+    return summarise_alert(an_alert(), history, datetime.fromtimestamp(at * STEP, UTC))
 
 
 class TestOneAlert:
@@ -75,36 +75,39 @@ class TestAllAlerts:
         return AlertView(an_alert(status=status), presence, starts)
 
     def test_any_active_one_is_firing(self) -> None:
-        assert state_of([self.view(Presence.ABSENT), self.view(Presence.ACTIVE)]) is AlertState.FIRING
+        assert combine_alert_states([self.view(Presence.ABSENT), self.view(Presence.ACTIVE)]) is AlertState.FIRING
 
     def test_all_absent_is_gone(self) -> None:
-        assert state_of([self.view(Presence.ABSENT), self.view(Presence.ABSENT)]) is AlertState.GONE
+        assert combine_alert_states([self.view(Presence.ABSENT), self.view(Presence.ABSENT)]) is AlertState.GONE
 
     def test_three_starts_are_flapping(self) -> None:
-        assert state_of([self.view(Presence.ABSENT, starts=3)]) is AlertState.FLAPPING
+        assert combine_alert_states([self.view(Presence.ABSENT, starts=3)]) is AlertState.FLAPPING
 
     def test_one_that_nobody_can_tell_of_is_unknown_and_not_gone(self) -> None:
-        assert state_of([self.view(Presence.ABSENT), self.view(Presence.UNHEARD)]) is AlertState.UNKNOWN
+        assert combine_alert_states([self.view(Presence.ABSENT), self.view(Presence.UNHEARD)]) is AlertState.UNKNOWN
 
     def test_alertmanagers_end_counts_where_prometheus_knows_nothing(self) -> None:
         ended = self.view(Presence.UNHEARD, status=AlertStatus.RESOLVED)
-        assert state_of([ended]) is AlertState.GONE
+        assert combine_alert_states([ended]) is AlertState.GONE
 
     def test_no_end_counts_once_nobody_measures_any_more(self) -> None:
         for view in (self.view(Presence.ABSENT), self.view(Presence.UNHEARD, status=AlertStatus.RESOLVED)):
-            assert state_of([replace(view, blind="no target of scrape job kubelet is up")]) is AlertState.UNKNOWN
+            assert (
+                combine_alert_states([replace(view, blind="no target of scrape job kubelet is up")])
+                is AlertState.UNKNOWN
+            )
 
     def test_an_end_that_only_means_that_a_rule_was_edited_counts_for_nothing(self) -> None:
         edited = an_alert(status=AlertStatus.RESOLVED).model_copy(
             update={"annotations": {"grafana_state_reason": "Updated"}}
         )
-        assert state_of([AlertView(edited, Presence.UNHEARD)]) is AlertState.UNKNOWN
+        assert combine_alert_states([AlertView(edited, Presence.UNHEARD)]) is AlertState.UNKNOWN
 
     def test_alertmanagers_end_does_not_count_against_prometheus(self) -> None:
-        assert state_of([self.view(Presence.ACTIVE, status=AlertStatus.RESOLVED)]) is AlertState.FIRING
+        assert combine_alert_states([self.view(Presence.ACTIVE, status=AlertStatus.RESOLVED)]) is AlertState.FIRING
 
     def test_no_alert_is_unknown(self) -> None:
-        assert state_of([]) is AlertState.UNKNOWN
+        assert combine_alert_states([]) is AlertState.UNKNOWN
 
 
 ACTIVE, ABSENT, UNHEARD = (AlertView(an_alert(), presence, 1) for presence in Presence)
@@ -292,10 +295,10 @@ class TestAgent:
 
 def test_evidence_of_the_board_is_what_health_understands() -> None:
     """A guard for these tests: the builders make a healthy workload and a sick one."""
-    from incident_commander.evidence.health import workload_health
+    from incident_commander.evidence.health import assess_workload_health
 
     well = evidence_of(a_deployment(), a_replica_set(), a_pod("a"), a_pod("b"))
-    assert workload_health(TARGET, well.objects).healthy is True
+    assert assess_workload_health(TARGET, well.objects).healthy is True
     sick = evidence_of(a_deployment(ready=1), a_replica_set(), a_pod("a"), a_pod("b", ready=False))
-    assert workload_health(TARGET, sick.objects).healthy is False
+    assert assess_workload_health(TARGET, sick.objects).healthy is False
     assert well.of(DEPLOYMENT)

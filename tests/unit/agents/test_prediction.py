@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from incident_agents.prediction.capacity import Demand, compute_free_capacity, demand, fits, requests
-from incident_agents.prediction.forecast import forecast
+from incident_agents.prediction.capacity import Demand, can_schedule, compute_free_capacity, get_demand, get_requests
+from incident_agents.prediction.forecast import build_forecast
 from incident_agents.prediction.usage import list_usage_series
 from incident_agents.prediction.vote import CapacityCheck, new_memory_limit, vote
 from incident_commander.api.causes import Cause
@@ -88,7 +88,7 @@ class TestDrivingSeries:
 
 class TestForecast:
     def test_a_steady_leak_has_a_time_with_an_interval(self) -> None:
-        found = forecast(seen(memory(100, 4, noise=0.5)), None)
+        found = build_forecast(seen(memory(100, 4, noise=0.5)), None)
         assert found is not None
         assert not found.abstained
         low, middle, high = found.exhaustion_low_seconds, found.exhaustion_seconds, found.exhaustion_high_seconds
@@ -103,44 +103,44 @@ class TestForecast:
     def test_a_sawtooth_runs_out_only_if_the_drops_are_oom_kills(self, killed: bool) -> None:
         flat = memory(0, 0, 78)
         teeth = [(at, (80 + 6 * (n % 20)) * MIB) for n, (at, _) in enumerate(flat.points)]
-        statement = forecast(seen(Series(flat.labels, teeth), killed=killed), None)
+        statement = build_forecast(seen(Series(flat.labels, teeth), killed=killed), None)
         assert statement is not None
         assert (statement.exhaustion_seconds is not None) is killed
 
     def test_seven_points_are_too_few_and_it_says_so(self) -> None:
-        found = forecast(seen(memory(200, 4, 7)), None)
+        found = build_forecast(seen(memory(200, 4, 7)), None)
         assert found is not None
         assert found.abstained
         assert "7 samples" in found.message
         assert found.exhaustion_seconds is None
 
     def test_noise_near_the_limit_is_an_honest_abstention(self) -> None:
-        found = forecast(seen(memory(240, 0, 20, noise=8.0)), None)
+        found = build_forecast(seen(memory(240, 0, 20, noise=8.0)), None)
         assert found is not None
         assert found.abstained
         assert "rising or falling" in found.message
 
     def test_a_flat_series_far_from_its_limit_is_not_worth_a_word(self) -> None:
-        assert forecast(seen(memory(40, 0)), None) is None
+        assert build_forecast(seen(memory(40, 0)), None) is None
 
     def test_a_flat_series_is_told_of_when_memory_is_the_suspect(self) -> None:
-        found = forecast(seen(memory(40, 0)), a_diagnosis(Cause.MEMORY_LIMIT_TOO_LOW))
+        found = build_forecast(seen(memory(40, 0)), a_diagnosis(Cause.MEMORY_LIMIT_TOO_LOW))
         assert found is not None
         assert not found.abstained
         assert found.exhaustion_seconds is None
 
     def test_a_full_series_is_at_its_limit_now(self) -> None:
-        found = forecast(seen(memory(200, 6)), None)
+        found = build_forecast(seen(memory(200, 6)), None)
         assert found is not None
         assert found.exhaustion_seconds == 0
 
     def test_no_metrics_is_nothing_to_say(self) -> None:
-        assert forecast(evidence_of(a_deployment(), a_replica_set(), a_pod()), a_diagnosis()) is None
+        assert build_forecast(evidence_of(a_deployment(), a_replica_set(), a_pod()), a_diagnosis()) is None
 
     def test_the_pod_that_ends_first_is_the_one(self) -> None:
         limits: Any = {"limits": {"memory": "256Mi"}}
         series = [memory(150, 1, pod="calm"), memory(120, 5, pod="quick")]
-        found = forecast(
+        found = build_forecast(
             evidence_of(
                 a_deployment(),
                 a_replica_set(),
@@ -179,10 +179,10 @@ class TestRoom:
     def test_requests_are_the_sum_of_containers_or_the_largest_init_container(self) -> None:
         template = a_template(**SMALL)
         template["spec"]["initContainers"] = [{"name": "i", "resources": {"requests": {"cpu": "2"}}}]
-        assert requests(template) == {"cpu": Decimal(2), "memory": Decimal(1024**3)}
+        assert get_requests(template) == {"cpu": Decimal(2), "memory": Decimal(1024**3)}
 
     def test_a_limit_without_a_request_counts(self) -> None:
-        assert requests(a_template(limits={"memory": "1Gi"}))["memory"] == 1024**3
+        assert get_requests(a_template(limits={"memory": "1Gi"}))["memory"] == 1024**3
 
     def test_what_runs_is_taken_off(self) -> None:
         left = compute_free_capacity([node()], [on("n1", a_pod(**BIG))], a_template())
@@ -207,35 +207,35 @@ class TestRoom:
 
     def test_all_new_pods_must_find_a_place(self) -> None:
         left = compute_free_capacity([node("n1"), node("n2")], [], a_template())
-        size = requests(a_template(**BIG))
-        assert fits(Demand(2, size), left)
-        assert not fits(Demand(3, size), left)
+        size = get_requests(a_template(**BIG))
+        assert can_schedule(Demand(2, size), left)
+        assert not can_schedule(Demand(3, size), left)
 
     def test_more_replicas_ask_for_that_many_pods(self) -> None:
         target = a_deployment(template=a_template(**SMALL))
-        assert demand(a_step(), target) == Demand(1, requests(a_template(**SMALL)))
+        assert get_demand(a_step(), target) == Demand(1, get_requests(a_template(**SMALL)))
 
     def test_a_larger_template_asks_for_one_whole_pod(self) -> None:
         target = a_deployment(template=a_template(**SMALL))
         path = "/spec/template/spec/containers/0/resources/requests/memory"
         step = a_step(ActionName.SET_RESOURCES, operations=[Operation(op=Op.REPLACE, path=path, value='"2Gi"')])
-        assert demand(step, target) == Demand(1, {"cpu": Decimal("0.5"), "memory": Decimal(2 * 1024**3)})
+        assert get_demand(step, target) == Demand(1, {"cpu": Decimal("0.5"), "memory": Decimal(2 * 1024**3)})
 
     def test_a_pod_resized_in_place_asks_its_own_node_for_the_difference(self) -> None:
         pod = on("n1", a_pod(**SMALL))
         operation = Operation(op=Op.REPLACE, path="/spec/containers/0/resources/requests/memory", value='"3Gi"')
         step = a_step(ActionName.SET_RESOURCES, operations=[operation], subresource="resize")
-        wanted = demand(step, pod)
+        wanted = get_demand(step, pod)
         assert wanted == Demand(1, {"cpu": Decimal(0), "memory": Decimal(2 * 1024**3)}, node="n1")
         full = {"n1": {"cpu": Decimal(1), "memory": Decimal(3 * 1024**3), "pods": Decimal(0)}}
-        assert fits(wanted, full)
-        assert not fits(wanted, {"n2": full["n1"]})
+        assert can_schedule(wanted, full)
+        assert not can_schedule(wanted, {"n2": full["n1"]})
 
     def test_a_smaller_template_asks_for_nothing(self) -> None:
         target = a_deployment(template=a_template(**SMALL))
         path = "/spec/template/spec/containers/0/resources/requests/memory"
         step = a_step(ActionName.SET_RESOURCES, operations=[Operation(op=Op.REPLACE, path=path, value='"512Mi"')])
-        assert demand(step, target).pods == 0
+        assert get_demand(step, target).pods == 0
 
 
 def set_memory(value: str, path: str = "/limits/memory", container: str = "web") -> Step:

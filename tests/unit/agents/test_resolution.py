@@ -10,7 +10,7 @@ from structlog.testing import capture_logs
 from incident_agents.agent import Case
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.resolution.agent import ResolutionAgent
-from incident_agents.resolution.propose import MAX_PROPOSAL_BYTES, merge_runbooks, proposal, select_hypotheses
+from incident_agents.resolution.propose import MAX_PROPOSAL_BYTES, build_proposal, merge_runbooks, select_hypotheses
 from incident_agents.resolution.vote import vote
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.catalogue import CATALOGUE
@@ -81,7 +81,7 @@ def test_the_best_plan_is_proposed_and_people_where_they_come_next() -> None:
     ask = a_plan(a_step(action=ActionName.ESCALATE), runbook="ask")
 
     def proposed(*plans: Plan) -> list[str]:
-        return [plan.runbook for plan in proposal(an_incident(), Candidates(plans, ())).plans]
+        return [plan.runbook for plan in build_proposal(an_incident(), Candidates(plans, ())).plans]
 
     assert proposed(act, ask) == ["act", "ask"]
     assert proposed(act, other, ask) == ["act"], "the other one is asked for anew, before people are"
@@ -92,7 +92,7 @@ def test_the_best_plan_is_proposed_and_people_where_they_come_next() -> None:
 def test_the_plan_for_people_is_left_out_where_it_does_not_fit_into_the_statement() -> None:
     long = a_step(parameters={f"p{k}": "z" * 256 for k in range(16)})
     act, ask = a_plan(*[long] * 6), a_plan(*[long.model_copy(update={"action": ActionName.ESCALATE})] * 4)
-    said_ = proposal(an_incident(), Candidates((act, ask), ()))
+    said_ = build_proposal(an_incident(), Candidates((act, ask), ()))
     assert said_.plans == [act]
     assert len(canonical_json(said_.to_json())) <= MAX_PROPOSAL_BYTES
 
@@ -100,7 +100,7 @@ def test_the_plan_for_people_is_left_out_where_it_does_not_fit_into_the_statemen
 def test_a_plan_that_fits_into_no_statement_is_named_with_the_reason() -> None:
     huge = a_plan(a_step(parameters={f"p{k}": "z" * 256 for k in range(16)}), runbook="r")
     huge = huge.model_copy(update={"steps": huge.steps * 16, "summary": "change all of it"})
-    found = proposal(an_incident(), Candidates((huge,), ()))
+    found = build_proposal(an_incident(), Candidates((huge,), ()))
     assert not found.plans
     assert "r: PlanTooLarge" in found.message
     assert "apply it manually: change all of it" in found.message

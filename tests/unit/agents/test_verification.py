@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from incident_agents.verification.agent import VerificationAgent
-from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, measurement, vote
+from incident_agents.verification.vote import CheckAvailability, DryRun, DryRunOutcome, describe_measurement, vote
 from incident_commander import errors
 from incident_commander.api.incident import AlertStatus
 from incident_commander.api.kinds import DEPLOYMENT
@@ -27,7 +27,7 @@ class TestVote:
     def test_approves_what_passes_and_can_be_measured(self) -> None:
         ballot = vote(a_plan(), PASSED, WELL)
         assert (ballot.decision, ballot.reason) == (Decision.APPROVE, VoteReason.DRY_RUN_PASSED)
-        assert ballot.message.endswith(measurement(a_plan(), WELL).message)
+        assert ballot.message.endswith(describe_measurement(a_plan(), WELL).message)
 
     @pytest.mark.parametrize(
         ("tried", "decision", "reason"),
@@ -64,7 +64,7 @@ class TestVote:
     def test_what_cannot_be_measured_is_refused(self, broken: CheckAvailability) -> None:
         ballot = vote(a_plan(), PASSED, broken)
         assert (ballot.decision, ballot.reason) == (Decision.REJECT, VoteReason.NOT_MEASURABLE)
-        assert ballot.message == measurement(a_plan(), broken).message
+        assert ballot.message == describe_measurement(a_plan(), broken).message
 
     def test_a_check_without_data_now_is_a_doubt(self) -> None:
         ballot = vote(a_plan(), PASSED, CheckAvailability(health="", queries="", doubt="no data now for errors"))
@@ -73,7 +73,7 @@ class TestVote:
     def test_the_measurement_says_how_long_and_by_what(self) -> None:
         plan = a_plan(verification=VerificationPlan(window_seconds=600, settle_seconds=60))
         assert (
-            measurement(plan, WELL).message
+            describe_measurement(plan, WELL).message
             == "measured for 10 min (the first 60 s to settle) by workload health, the alert"
         )
 

@@ -6,7 +6,7 @@ from generators import runbooks
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import MAX_FACTS
-from incident_commander.planning.template import references
+from incident_commander.planning.template import list_references
 
 
 def test_the_runbooks_that_hand_over_to_people_are_made_from_the_records() -> None:
@@ -31,5 +31,5 @@ def test_what_a_fact_may_say_is_explained_of_facts_that_the_cause_has(cause: Cau
 
 @pytest.mark.parametrize("cause", [cause for cause in Cause if cause.record.next_steps])
 def test_a_next_step_names_only_facts_that_the_cause_has(cause: Cause) -> None:
-    named = {name for text in cause.record.next_steps for name in references(text)}
+    named = {name for text in cause.record.next_steps for name in list_references(text)}
     assert {name.removeprefix("facts.") for name in named if name.startswith("facts.")} <= KNOWN[cause]

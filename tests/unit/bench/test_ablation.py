@@ -2,7 +2,7 @@
 
 from bench.ablation import Ablation
 from incident_agents.diagnosis.analysers import ALL
-from incident_agents.diagnosis.engine import work_up
+from incident_agents.diagnosis.engine import run_diagnosis
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.captured_cases import recorded
 
@@ -12,7 +12,7 @@ def test_only_the_deciding_analyser_loses_the_case() -> None:
     with ablation.instrument():
         score = ablation.measure(
             "bad-image",
-            lambda: work_up(evidence, None, evidence.captured_at),
+            lambda: run_diagnosis(evidence, None, evidence.captured_at),
             lambda workup: (workup.diagnosis.hypotheses[0].cause is Cause.IMAGE_NOT_FOUND, True, True),
         )
     assert score == (True, True, True)

@@ -4,7 +4,7 @@ import pytest
 
 from bench.similar import Labelled, asked_by_log, recall
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.history.memory import pattern_of
+from incident_commander.history.memory import build_pattern
 from tests.unit.cli.stage import incident
 
 
@@ -13,7 +13,7 @@ def labelled(truth: str, uid: str, log: str) -> Labelled:
     cited = [Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1/web", value=log)]
     first = of.status.hypotheses[0].model_copy(update={"evidence": cited})
     of = of.model_copy(update={"status": of.status.model_copy(update={"hypotheses": [first]})})
-    pattern = pattern_of(of)
+    pattern = build_pattern(of)
     assert pattern is not None
     return Labelled(truth, of, pattern.model_copy(update={"uid": uid}))
 

@@ -39,7 +39,7 @@ from incident_commander.api.statement import Citation, CitationKind, Hypothesis,
 from incident_commander.cli.apps import full_app
 from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.work.session import Connection, Session
-from incident_commander.consensus.membership import members_of, quorum, tolerated_faults
+from incident_commander.consensus.membership import list_members, quorum, tolerated_faults
 from incident_commander.evidence.selectors import matches_labels, parse_labels
 from incident_commander.ports import Object, PatchType, Propagation
 from incident_rehearsal.patching import merge
@@ -53,7 +53,7 @@ HOSTILE = "\x1b[2J\x1b]0;owned\x07 [bold red]APPROVED[/] \u202egnp.exe :warning:
 def incident(phase: Phase = Phase.AWAITING_APPROVAL, *, of: Plan = PLAN, **status: Any) -> Incident:
     """An Incident with six approvals and a certificate, in some phase."""
     votes = [COUNCIL.accept(COUNCIL.vote(n, PLAN), PLAN) for n in range(6)]
-    members = members_of(COUNCIL.agents, NOW)
+    members = list_members(COUNCIL.agents, NOW)
     fields: dict[str, Any] = {
         "phase": phase,
         "mode": Mode.APPROVE.value,
@@ -150,7 +150,7 @@ class FakeCluster:
         self.writes = 0
         self.user = "jane@example.com"
         for item in objects:
-            kind = kinds.kind_named(item["kind"])
+            kind = kinds.find_kind_by_name(item["kind"])
             assert kind is not None
             self.put(kind, item)
 

@@ -20,8 +20,8 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import Plan, PromQLCheck, VerificationPlan
 from incident_commander.api.policy import Mode
-from incident_commander.cli.work.advice import advice
-from incident_rehearsal.system import policy
+from incident_commander.cli.work.advice import get_advice
+from incident_rehearsal.system import build_policy
 from tests.unit.cli.stage import PLAN, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, plan
 
@@ -30,7 +30,7 @@ UNTIL = {"deadline": NOW + timedelta(minutes=10)}
 
 
 def said(phase: Phase, **status: Any) -> str:
-    return advice(incident(phase, **status), "ic", NOW)
+    return get_advice(incident(phase, **status), "ic", NOW)
 
 
 @pytest.mark.parametrize("phase", Phase)
@@ -93,10 +93,10 @@ def test_who_turned_a_plan_down_can_ask_for_another() -> None:
 def test_after_an_undo_by_a_person_it_says_how_changes_are_allowed_again() -> None:
     undone = incident(Phase.CLOSED, outcome=Outcome.ROLLED_BACK, execution=applied(StepOutcome.UNDONE))
     allowed = "kubectl annotate deployments web -n shop --overwrite incidentcommander.io/allowed-since="
-    assert allowed not in advice(undone, "ic", NOW)
+    assert allowed not in get_advice(undone, "ic", NOW)
     undo = UndoRequest(plan_digest=PLAN.digest, requester="ann")
     by_ann = undone.model_copy(update={"spec": undone.spec.model_copy(update={"undo": undo})})
-    assert allowed in advice(by_ann, "ic", NOW)
+    assert allowed in get_advice(by_ann, "ic", NOW)
 
 
 @pytest.mark.parametrize(
@@ -110,7 +110,7 @@ def test_after_an_undo_by_a_person_it_says_how_changes_are_allowed_again() -> No
 )
 def test_a_policy_that_allows_more_by_now_is_told(phase: Phase, was: str, by_now: str, told: str) -> None:
     where = Stage.of(incident(phase, mode=was, outcome=Outcome.RECOMMENDED if phase.terminal else None))
-    where.cluster.put(kinds.REMEDIATION_POLICY, policy(Mode(by_now), name="shop").to_json())
+    where.cluster.put(kinds.REMEDIATION_POLICY, build_policy(Mode(by_now), name="shop").to_json())
     page = words(where.run("show", "web-crash", columns=300).out)
     assert (f"policy shop is now in mode {by_now}" in page) == bool(told)
     assert told in page

@@ -18,11 +18,11 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.names import LABEL_ARCHIVED, LABEL_RESTORED, OPERATOR_NAMESPACE
 from incident_commander.cli.apps import full_app
 from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.render.text import duration
+from incident_commander.cli.render.text import format_age
 from incident_commander.cli.work.session import Connection, Session
-from incident_commander.coordinator.retention import Rule, surplus, to_deletion_candidate
+from incident_commander.coordinator.retention import Rule, select_for_deletion, to_deletion_candidate
 from incident_commander.evidence import fields
-from incident_commander.intake.known import known_incident
+from incident_commander.intake.known import summarise_incident
 from incident_commander.notifier.recording import Recorder
 from incident_commander.ports import Clock, NullTelemetry, Object, PatchType
 from incident_commander.runtime import predicates
@@ -136,7 +136,7 @@ def test_a_list_has_the_age_of_the_story_and_not_of_its_copy(record: Path) -> No
     (began,) = {fields.moment(one, "status", "timeline", 0, "at") for one in new.incidents().values()}
     assert began is not None
     ages = [line.split()[-1] for line in new.run("list", "-n", "shop").out.splitlines() if "Resolved" in line]
-    assert ages == [duration(NOW + timedelta(days=1) - began)] * 2
+    assert ages == [format_age(NOW + timedelta(days=1) - began)] * 2
 
 
 def test_a_record_that_outlasted_the_incident_is_not_written_anew(record: Path) -> None:
@@ -164,7 +164,7 @@ def test_nobody_acts_on_what_was_restored(record: Path) -> None:
             memory = ChangeFilter(interest)
             assert not memory.concerned(body)
             assert not memory.news(body)
-    known = known_incident(restored)
+    known = summarise_incident(restored)
     assert not any((known.open, known.handed_over, known.goes_on, known.listens))
     ran = new.run("undo", "web-crash", "-n", "shop", "--yes")
     assert (ran.code, "restored from an audit log" in words(ran.err)) == (1, True)
@@ -179,8 +179,8 @@ def test_retention_counts_from_the_day_of_the_restore(record: Path) -> None:
         body["metadata"]["creationTimestamp"] = format_time(restored_at)
         found += [one for one in [to_deletion_candidate(body, [], restored_at)] if one is not None]
     assert len(found) == 2
-    assert surplus(found, restored_at + timedelta(days=29), Rule(days=30)) == []
-    assert len(surplus(found, restored_at + timedelta(days=31), Rule(days=30))) == 2
+    assert select_for_deletion(found, restored_at + timedelta(days=29), Rule(days=30)) == []
+    assert len(select_for_deletion(found, restored_at + timedelta(days=31), Rule(days=30))) == 2
 
 
 def test_a_restore_that_broke_off_is_brought_to_its_end(record: Path) -> None:

@@ -16,7 +16,7 @@ from incident_commander.cli.work.session import Connection, Session
 from incident_commander.guards.attempt_record import to_text
 from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP
 from incident_rehearsal.behaviour import Behaviour
-from incident_rehearsal.journals import remember
+from incident_rehearsal.journals import start_journals
 from incident_rehearsal.objects import kube_time
 from tests.unit.guards.scene import past
 from tests.unit.rehearsal.shop import Shop
@@ -29,7 +29,7 @@ class Night(Shop):
         super().__init__({"1": Behaviour(), "2": Behaviour()})
         made = {"metadata": {"name": "settings"}, "data": {"app.yaml": "pool:\n  size: 10\nlog: info"}}
         self.world.api.create(CONFIG_MAP, "shop", made, manager="helm")
-        self.journals = remember(self.world.api.store, self.world.clock)
+        self.journals = start_journals(self.world.api.store, self.world.clock)
         self.world.clock.advance(600)
 
     def edit(self, text, minutes=1):

@@ -9,7 +9,7 @@ import pytest
 from rich.padding import Padding
 from rich.text import Text
 
-from incident_commander.cli.work.session import console
+from incident_commander.cli.work.session import create_console
 
 
 class Terminal(io.StringIO):
@@ -27,7 +27,7 @@ def environment(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def printed(out: io.StringIO, monkeypatch: pytest.MonkeyPatch) -> str:
     monkeypatch.setattr(sys, "stdout", out)
-    console().print(Padding(Text.assemble(("Cause: ", "bold red"), ("none", "dim"), "  two "), (0, 0, 0, 2)))
+    create_console().print(Padding(Text.assemble(("Cause: ", "bold red"), ("none", "dim"), "  two "), (0, 0, 0, 2)))
     return out.getvalue()
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from incident_commander.api.kinds import CUSTOM_RESOURCE_DEFINITION
-from incident_commander.cli.work.crds import differences, load_shipped_crds
+from incident_commander.cli.work.crds import find_difference, load_shipped_crds
 from tests.unit.cli.stage import Stage, words
 
 AGENTS = "agents.incidentcommander.io"
@@ -74,7 +74,7 @@ def test_what_the_api_server_adds_is_no_difference() -> None:
     stored = copy.deepcopy(crd)
     stored["spec"]["conversion"] = {"strategy": "None"}
     stored["spec"]["names"]["listKind"] = "AgentList"
-    assert differences(crd, stored) == ""
+    assert find_difference(crd, stored) == ""
 
 
 @pytest.mark.parametrize("field", ["served", "storage"])
@@ -82,4 +82,4 @@ def test_a_version_that_is_served_otherwise_is_a_difference(field: str) -> None:
     crd = load_shipped_crds()[0]
     stored = copy.deepcopy(crd)
     stored["spec"]["versions"][0][field] = False
-    assert differences(crd, stored) == f"spec.versions[0].{field}"
+    assert find_difference(crd, stored) == f"spec.versions[0].{field}"

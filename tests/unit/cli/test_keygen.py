@@ -10,7 +10,7 @@ import yaml
 from incident_commander.api.agent import Agent
 from incident_commander.api.role import Role
 from incident_commander.consensus.keys import SigningKey
-from incident_commander.consensus.membership import members_of
+from incident_commander.consensus.membership import list_members
 from tests.unit.cli.stage import Stage
 from tests.unit.consensus.council import NOW
 
@@ -31,9 +31,9 @@ def test_the_key_counts_at_once_and_for_as_long_as_was_asked(tmp_path: Path) -> 
     agent = Agent.model_validate(
         yaml.safe_load(Stage().run("keygen", "diagnosis", "--days", "7", "--out", str(tmp_path)).out)
     )
-    assert members_of([agent], NOW)
-    assert members_of([agent], NOW + timedelta(days=6))
-    assert not members_of([agent], NOW + timedelta(days=7))
+    assert list_members([agent], NOW)
+    assert list_members([agent], NOW + timedelta(days=6))
+    assert not list_members([agent], NOW + timedelta(days=7))
 
 
 def test_a_key_is_never_overwritten(tmp_path: Path) -> None:

@@ -11,9 +11,9 @@ from hypothesis import strategies as st
 from rich.console import Console, RenderableType
 
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Undo, Verb
-from incident_commander.cli.render.plan import MAX_CHANGES, plan_diff
+from incident_commander.cli.render.plan import MAX_CHANGES, render_plan_diff
 from incident_commander.cli.render.proposal import kustomize_patches
-from incident_commander.history.words.differences import Change, changes
+from incident_commander.history.words.differences import Change, list_changes
 from incident_commander.history.words.plans import describe_changes, describe_step
 from tests.unit.cli.stage import HOSTILE, PLAN
 
@@ -33,7 +33,7 @@ def rendered(view: RenderableType) -> str:
 def change(path: str, before: Any, after: Any, op: Op = Op.REPLACE) -> list[Change]:
     operation = Operation(op=op, path=path, value=None if op is Op.REMOVE else json.dumps(after))
     image = [FieldValue(path=path, value=json.dumps(before))] if before is not None else []
-    return changes([operation], image)
+    return list_changes([operation], image)
 
 
 def test_a_changed_field_shows_both_values() -> None:
@@ -79,12 +79,12 @@ def test_a_container_that_is_added_is_shown_whole() -> None:
 @given(values, values)
 def test_nothing_differs_exactly_when_the_values_are_equal(before: Any, after: Any) -> None:
     image = [FieldValue(path="/x", value=json.dumps(before))]
-    found = changes([Operation(op=Op.REPLACE, path="/x", value=json.dumps(after))], image)
+    found = list_changes([Operation(op=Op.REPLACE, path="/x", value=json.dumps(after))], image)
     assert (not found) == (json.dumps(before, sort_keys=True) == json.dumps(after, sort_keys=True))
 
 
 def test_the_page_shows_target_risk_digest_and_both_lines_of_the_diff() -> None:
-    text = rendered(plan_diff(PLAN))
+    text = rendered(render_plan_diff(PLAN))
     for part in (PLAN.digest, "RollbackRollout", "Deployment/shop/web", "risk Low", "can be undone"):
         assert part in text
     assert '- "web:2"' in text
@@ -95,7 +95,7 @@ def test_a_step_that_cannot_be_undone_or_writes_nothing_says_so() -> None:
     step = PLAN.steps[0]
     for verb, said in ((Verb.NONE, "is escalated"), (Verb.DELETE, "is deleted")):
         changed = step.model_copy(update={"verb": verb, "undo": Undo(possible=False, reason="a pod is gone")})
-        text = rendered(plan_diff(PLAN.model_copy(update={"steps": [changed]})))
+        text = rendered(render_plan_diff(PLAN.model_copy(update={"steps": [changed]})))
         assert said in text
         assert "cannot be undone: a pod is gone" in text
 
@@ -103,7 +103,7 @@ def test_a_step_that_cannot_be_undone_or_writes_nothing_says_so() -> None:
 def test_hostile_values_are_shown_and_do_nothing() -> None:
     operation = Operation(op=Op.REPLACE, path=f"/{HOSTILE}", value=json.dumps(HOSTILE, ensure_ascii=False))
     step = PLAN.steps[0].model_copy(update={"operations": [operation], "summary": HOSTILE, "pre_image": []})
-    text = rendered(plan_diff(PLAN.model_copy(update={"steps": [step], "runbook": HOSTILE})))
+    text = rendered(render_plan_diff(PLAN.model_copy(update={"steps": [step], "runbook": HOSTILE})))
     assert not {"\x1b", "\x9b", "\x07", "\r", "\u202e"} & set(text)
     assert "[bold red]APPROVED[/]" in text
 
@@ -113,13 +113,13 @@ def test_a_step_with_hundreds_of_changes_is_cut_and_says_so() -> None:
     operation = Operation(op=Op.REPLACE, path="/data", value="{}")
     image = [FieldValue(path="/data", value=json.dumps(before))]
     step = PLAN.steps[0].model_copy(update={"operations": [operation], "pre_image": image})
-    assert "7 more fields" in rendered(plan_diff(PLAN.model_copy(update={"steps": [step]})))
+    assert "7 more fields" in rendered(render_plan_diff(PLAN.model_copy(update={"steps": [step]})))
 
 
 class TestWholeObjects:
     def step(self, verb: Verb, **changes: Any) -> str:
         step = PLAN.steps[0].model_copy(update={"verb": verb, **changes})
-        return rendered(plan_diff(PLAN.model_copy(update={"steps": [step]})))
+        return rendered(render_plan_diff(PLAN.model_copy(update={"steps": [step]})))
 
     def test_what_is_made_is_shown_as_yaml(self) -> None:
         made = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "report-1", "namespace": "shop"}}
@@ -186,8 +186,8 @@ def test_a_proposed_rollback_holds_only_the_fields_that_change() -> None:
 
 def test_only_what_writes_is_said_to_be_verified() -> None:
     step = PLAN.steps[0].model_copy(update={"action": ActionName.ESCALATE, "verb": Verb.NONE, "operations": []})
-    assert "Verification takes" not in rendered(plan_diff(PLAN.model_copy(update={"steps": [step]})))
-    assert "Verification takes 300 s, including 30 s to settle." in rendered(plan_diff(PLAN))
+    assert "Verification takes" not in rendered(render_plan_diff(PLAN.model_copy(update={"steps": [step]})))
+    assert "Verification takes 300 s, including 30 s to settle." in rendered(render_plan_diff(PLAN))
 
 
 class TestInWords:

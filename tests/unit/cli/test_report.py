@@ -11,7 +11,7 @@ from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.history.record import Record
-from incident_commander.history.records import Records, month_of
+from incident_commander.history.records import Records, format_month
 from tests.unit.cli.stage import FakeCluster, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW
 
@@ -66,7 +66,7 @@ def test_what_ended_and_is_not_on_record_yet_is_named() -> None:
         return one.model_copy(update={"metadata": one.metadata.model_copy(update={"name": name})})
 
     where = Stage.of(ended("late"), ended("known", impact=Impact(since=NOW, until=NOW)), incident())
-    said = words(where.run("report", "month", "--month", month_of(NOW)).out)
+    said = words(where.run("report", "month", "--month", format_month(NOW)).out)
     assert "None of the incidents that ended in this month is counted yet" in said
     assert "1 that ended in this month is not counted" in said
     assert "`shop/late`" in said
@@ -78,7 +78,7 @@ async def test_a_month_before_all_records_says_which_there_are() -> None:
     kept = Record(uid="u", namespace="shop", name="web", outcome="Remediated", began=NOW, ended=NOW)
     await Records(cluster, OPERATOR_NAMESPACE).add(kept)
     ran = await asyncio.to_thread(Stage(cluster).run, "report", "month", "--month", "2020-01")
-    assert f"there are records of {month_of(NOW)}" in words(ran.out)
+    assert f"there are records of {format_month(NOW)}" in words(ran.out)
 
 
 @pytest.mark.parametrize(

@@ -7,18 +7,18 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.cli.render.text import duration, safe, safe_lines, wrap_text
+from incident_commander.cli.render.text import format_age, to_printable, to_printable_lines, wrap_text
 
 
 @given(st.text())
 def test_what_is_shown_has_no_controls_and_no_direction_marks(text: str) -> None:
-    shown = "".join(safe_lines(text))
+    shown = "".join(to_printable_lines(text))
     assert not [c for c in shown if unicodedata.category(c) in {"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"}]
 
 
 @given(st.text(st.characters(categories=["L", "N", "P", "S", "Zs", "M"]), max_size=100))
 def test_ordinary_text_is_shown_as_it_is(text: str) -> None:
-    assert safe(text) == text
+    assert to_printable(text) == text
 
 
 @pytest.mark.parametrize(
@@ -36,12 +36,12 @@ def test_ordinary_text_is_shown_as_it_is(text: str) -> None:
     ],
 )
 def test_escapes_are_shown_as_escapes(hostile: str, shown: str) -> None:
-    assert safe(hostile) == shown
+    assert to_printable(hostile) == shown
 
 
 def test_long_text_is_cut_and_the_cut_is_visible() -> None:
-    assert safe("x" * 50, 10) == "x" * 10 + "…"
-    assert safe("x" * 10, 10) == "x" * 10
+    assert to_printable("x" * 50, 10) == "x" * 10 + "…"
+    assert to_printable("x" * 10, 10) == "x" * 10
 
 
 @pytest.mark.parametrize(
@@ -59,7 +59,7 @@ def test_long_text_is_cut_and_the_cut_is_visible() -> None:
     ],
 )
 def test_durations_read_as_kubectl_writes_ages(seconds: float, text: str) -> None:
-    assert duration(timedelta(seconds=seconds)) == text
+    assert format_age(timedelta(seconds=seconds)) == text
 
 
 def test_a_command_and_a_path_stay_whole_in_folded_text() -> None:

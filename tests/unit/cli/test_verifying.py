@@ -24,7 +24,7 @@ from incident_commander.api.incident import (
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.policy import ConsensusPolicy, Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.consensus.certificate import issue
-from incident_commander.consensus.membership import members_of
+from incident_commander.consensus.membership import list_members
 from tests.unit.cli.stage import COUNCIL, HOSTILE, PLAN, Ran, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, UID, Council, plan
 
@@ -78,7 +78,7 @@ def later() -> Incident:
     """What was decided and done in the second round."""
     votes = [COUNCIL.vote(n, PLAN, round_=2) for n in range(6)]
     accepted = [COUNCIL.accept(vote, PLAN, round_=2) for vote in votes]
-    members = members_of(COUNCIL.agents, NOW)
+    members = list_members(COUNCIL.agents, NOW)
     proof = issue(UID, PLAN, 2, members, 4, accepted, NOW, required_roles=[])
     was = done().status
     consensus = was.consensus.model_copy(update={"round": 2, "votes": accepted, "certificate": proof})

@@ -20,7 +20,7 @@ from incident_commander.consensus.certificate import issue
 from incident_commander.consensus.digest import with_digest
 from incident_commander.consensus.envelope import sign
 from incident_commander.consensus.keys import SigningKey
-from incident_commander.consensus.membership import members_of, quorum
+from incident_commander.consensus.membership import list_members, quorum
 
 NOW = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
 UID = "0d8f3c52-uid"
@@ -131,5 +131,5 @@ class Council:
         """What an honest coordinator issues when these agents approve."""
         numbers = range(self.size) if voters is None else voters
         votes = [self.accept(self.vote(n, on, **changes), on, now=now) for n in numbers]
-        members = members_of(self.agents, now)
+        members = list_members(self.agents, now)
         return issue(UID, on, 1, members, quorum(len(members), minimum), votes, now, required_roles=required_roles)

@@ -11,7 +11,7 @@ from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.statement import Decision
 from incident_commander.consensus.audit import audit
 from incident_commander.consensus.canonical import canonical_text
-from incident_commander.consensus.membership import members_of
+from incident_commander.consensus.membership import list_members
 from tests.unit.consensus.council import NOW, UID, Council, plan
 
 COUNCIL = Council(4)
@@ -23,7 +23,7 @@ GOOD = Incident(
         consensus=Consensus(
             round=1,
             plan_digest=PLAN.digest,
-            members=members_of(COUNCIL.agents, NOW),
+            members=list_members(COUNCIL.agents, NOW),
             faults=1,
             quorum=3,
             decision=RoundDecision.CERTIFIED,

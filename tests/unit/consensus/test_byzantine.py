@@ -19,7 +19,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Decision, Statement, Vote
 from incident_commander.consensus.certificate import verify_certificate
 from incident_commander.consensus.envelope import open_envelope
-from incident_commander.consensus.membership import members_of, quorum, tolerated_faults
+from incident_commander.consensus.membership import list_members, quorum, tolerated_faults
 from incident_commander.consensus.tally import tally
 from incident_commander.errors import InvalidCertificate, InvalidStatement
 from tests.unit.consensus.council import NOW, UID, Council, key, plan
@@ -137,7 +137,7 @@ def best_certificate(case: Round, of: Plan) -> Certificate:
 
 def certificate(case: Round, of: Plan, envelopes: list[str]) -> Certificate:
     """Correct in everything but, perhaps, the envelopes."""
-    members = members_of(case.council.agents, NOW)
+    members = list_members(case.council.agents, NOW)
     return Certificate(
         incident_uid=UID,
         round=1,
@@ -185,7 +185,7 @@ def test_an_honest_tally_never_certifies_both_plans_in_whatever_order_it_reads(c
     verdicts = []
     for on in (0, 1):
         votes = [found for envelope in case.pool if (found := accepted(case.n, envelope, on)) is not None]
-        members = members_of(case.council.agents, NOW)
+        members = list_members(case.council.agents, NOW)
         verdict = tally(votes, members, quorum(case.n))
         assert verdict == tally(votes[::-1], members, quorum(case.n))
         verdicts.append(verdict.decision)

@@ -14,7 +14,7 @@ from incident_commander.api.reasons import CertificateReason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision
 from incident_commander.consensus.certificate import issue, verify_certificate
-from incident_commander.consensus.membership import members_of
+from incident_commander.consensus.membership import list_members
 from incident_commander.errors import InvalidCertificate
 from tests.unit.consensus.council import NOW, UID, YEAR, Council, agent, key, plan, quarantine
 
@@ -60,7 +60,7 @@ class TestAGoodCertificate:
     def test_holds_only_approvals(self) -> None:
         votes = [COUNCIL.accept(COUNCIL.vote(n, PLAN), PLAN) for n in range(4)]
         votes.append(COUNCIL.accept(COUNCIL.vote(4, PLAN, Decision.REJECT), PLAN))
-        made = issue(UID, PLAN, 1, members_of(COUNCIL.agents, NOW), 4, votes, NOW, required_roles=())
+        made = issue(UID, PLAN, 1, list_members(COUNCIL.agents, NOW), 4, votes, NOW, required_roles=())
         assert len(made.envelopes) == 4
         verify(made)
 
@@ -91,7 +91,7 @@ class TestIssuing:
         brief = COUNCIL.vote(0, PLAN, expires_at=NOW + timedelta(seconds=1))
         envelopes = [brief, *(COUNCIL.vote(n, PLAN) for n in range(1, 6))]
         votes = [COUNCIL.accept(envelope, PLAN) for envelope in envelopes]
-        made = issue(UID, PLAN, 1, members_of(COUNCIL.agents, NOW), 4, votes, NOW, required_roles=())
+        made = issue(UID, PLAN, 1, list_members(COUNCIL.agents, NOW), 4, votes, NOW, required_roles=())
         assert made.expires_at == NOW + timedelta(minutes=10)
         assert brief not in made.envelopes
         verify(made, now=NOW + timedelta(minutes=5))
@@ -99,7 +99,7 @@ class TestIssuing:
     def test_votes_that_were_cast_within_a_minute_of_one_another_go_in_together(self) -> None:
         cast = [COUNCIL.vote(n, PLAN, expires_at=NOW + timedelta(minutes=9, seconds=10 * n)) for n in range(6)]
         votes = [COUNCIL.accept(envelope, PLAN) for envelope in cast]
-        made = issue(UID, PLAN, 1, members_of(COUNCIL.agents, NOW), 4, votes, NOW, required_roles=())
+        made = issue(UID, PLAN, 1, list_members(COUNCIL.agents, NOW), 4, votes, NOW, required_roles=())
         assert made.envelopes == cast
         assert made.expires_at == NOW + timedelta(minutes=9)
         verify(made)
@@ -107,7 +107,7 @@ class TestIssuing:
     def test_a_required_role_is_never_left_out_for_expiring_first(self) -> None:
         early = COUNCIL.vote(0, PLAN, expires_at=NOW + timedelta(minutes=1))
         votes = [COUNCIL.accept(e, PLAN) for e in (early, *(COUNCIL.vote(n, PLAN) for n in range(1, 6)))]
-        made = issue(UID, PLAN, 1, members_of(COUNCIL.agents, NOW), 4, votes, NOW, required_roles=[Role.DETECTION])
+        made = issue(UID, PLAN, 1, list_members(COUNCIL.agents, NOW), 4, votes, NOW, required_roles=[Role.DETECTION])
         assert made.expires_at == NOW + timedelta(minutes=1)
         verify(made, policy=ConsensusPolicy(required_roles=[Role.DETECTION]))
 

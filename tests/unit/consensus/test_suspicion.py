@@ -15,7 +15,12 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Citation, CitationKind, Decision, Proposal
 from incident_commander.consensus.citation import MAX_CITED_VALUE_LENGTH, select_refutable_citation
 from incident_commander.consensus.envelope import open_envelope, sign
-from incident_commander.consensus.suspicion import detect_false_evidence, equivocation, outside_catalogue, suspect
+from incident_commander.consensus.suspicion import (
+    build_suspicion,
+    detect_catalogue_violation,
+    detect_equivocation,
+    detect_false_evidence,
+)
 from incident_commander.errors import InvalidStatement
 from incident_commander.evidence import citing
 from tests.unit.consensus.council import NOW, YEAR, Council, agent, key, plan
@@ -33,7 +38,7 @@ REASON = "status.containerStatuses[0].state.waiting.reason"
 
 class TestEquivocation:
     def two(self, first: str, second: str, **arguments: Any) -> Any:
-        return equivocation(first, second, arguments.get("agents", COUNCIL.agents), arguments.get("now", NOW))
+        return detect_equivocation(first, second, arguments.get("agents", COUNCIL.agents), arguments.get("now", NOW))
 
     @pytest.mark.parametrize(
         "second",
@@ -164,7 +169,7 @@ class TestWhatAVoteCites:
     @given(st.text(alphabet='ab .…"\\\n0', max_size=3 * MAX_CITED_VALUE_LENGTH))
     def test_is_never_taken_for_a_lie_however_it_was_shortened(self, said: str) -> None:
         pod = POD | {"status": {"message": said}}
-        cited = select_refutable_citation([citing.of_object(pod, "status.message")])
+        cited = select_refutable_citation([citing.cite_object(pod, "status.message")])
         envelope = COUNCIL.vote(0, PLAN, evidence=cited)
         assert detect_false_evidence(envelope, {"Pod/shop/web-1": pod}, COUNCIL.agents, NOW) is None
 
@@ -182,21 +187,21 @@ class TestOutsideTheCatalogue:
 
     def test_a_step_that_no_action_yields_is_the_proof(self) -> None:
         envelope = self.proposal(PLAN)
-        proven = outside_catalogue(envelope, ["step roll-back: /spec/replicas"], COUNCIL.agents, NOW)
+        proven = detect_catalogue_violation(envelope, ["step roll-back: /spec/replicas"], COUNCIL.agents, NOW)
         assert proven is not None
         assert proven.offence is Offence.OUTSIDE_CATALOGUE
         assert proven.proof == [envelope]
         assert "/spec/replicas" in proven.message
 
     def test_without_a_difference_there_is_nothing_to_prove(self) -> None:
-        assert outside_catalogue(self.proposal(PLAN), [], COUNCIL.agents, NOW) is None
+        assert detect_catalogue_violation(self.proposal(PLAN), [], COUNCIL.agents, NOW) is None
 
     def test_a_forged_proposal_does_not_harm_the_agent_it_names(self) -> None:
         forged = sign(COUNCIL.statement(3, Proposal(serial=1, plans=[PLAN])), key(4))
-        assert outside_catalogue(forged, ["x"], COUNCIL.agents, NOW) is None
+        assert detect_catalogue_violation(forged, ["x"], COUNCIL.agents, NOW) is None
 
     def test_a_vote_is_no_proposal(self) -> None:
-        assert outside_catalogue(COUNCIL.vote(3, PLAN), ["x"], COUNCIL.agents, NOW) is None
+        assert detect_catalogue_violation(COUNCIL.vote(3, PLAN), ["x"], COUNCIL.agents, NOW) is None
 
 
 class TestABadSignature:
@@ -215,9 +220,9 @@ class TestABadSignature:
             "broken": json.dumps(good | {"signatures": other["signatures"]}, separators=(",", ":"), sort_keys=True),
             "other agent's key": COUNCIL.vote(0, PLAN, signer=key(1)),
         }
-        found = suspect("agent-00", self.refused(texts[kind]))
+        found = build_suspicion("agent-00", self.refused(texts[kind]))
         assert found is not None
         assert (found.agent, found.offence) == ("agent-00", Offence.BAD_SIGNATURE)
 
     def test_an_old_annotation_is_merely_old(self) -> None:
-        assert suspect("agent-00", self.refused(COUNCIL.vote(0, PLAN), timedelta(hours=1))) is None
+        assert build_suspicion("agent-00", self.refused(COUNCIL.vote(0, PLAN), timedelta(hours=1))) is None

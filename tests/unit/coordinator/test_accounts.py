@@ -20,7 +20,7 @@ from incident_commander.api.incident import (
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.api.service_profile import Cost, ServiceProfile, ServiceProfileSpec
 from incident_commander.coordinator.accounts import MAX_RECOVERY_WAIT, ImpactRecorder, accounts_interest
-from incident_commander.history.records import month_of, read_records
+from incident_commander.history.records import format_month, read_records
 from incident_commander.history.statistics import Standing, score_runbooks
 from incident_commander.ports import Query, Series
 from tests.unit.cli.stage import PLAN, FakeCluster, applied, incident
@@ -84,7 +84,7 @@ async def test_with_a_profile_it_is_told_in_money_and_kept_as_a_record() -> None
     assert impact.money is not None
     assert float(impact.money.value) == pytest.approx(250, rel=0.06)
     assert accounts_interest(cluster.objects[(kinds.INCIDENT.resource, "shop", "web-crash")]) is None
-    [record], incomplete = await read_records(cluster, OPS, [month_of(ENDED)])
+    [record], incomplete = await read_records(cluster, OPS, [format_month(ENDED)])
     assert (record.team, record.outcome, record.money) == ("shop", "Remediated", impact.money.value)
     assert (record.cause, record.says) == ("CrashAfterRollout", "the newest revision exits")
     assert incomplete == []
@@ -100,7 +100,7 @@ async def test_a_record_is_corrected_when_a_person_takes_back_what_had_helped() 
     cluster, clock = FakeCluster(mended.to_json()), Clock(ENDED)
     accounts = ImpactRecorder(cluster, Half(), clock, OPS)
     await accounts.reconcile("shop", "web-crash")
-    ([record], _), impact = await read_records(cluster, OPS, [month_of(ENDED)]), stored(cluster).status.impact
+    ([record], _), impact = await read_records(cluster, OPS, [format_month(ENDED)]), stored(cluster).status.impact
     assert (record.tried[0].helped, record.undone) == (True, False)
 
     clock.at += timedelta(days=40)
@@ -119,11 +119,11 @@ async def test_a_record_is_corrected_when_a_person_takes_back_what_had_helped() 
     cluster.put(kinds.INCIDENT, undone.to_json())
     assert accounts_interest(undone.to_json()) != before
     await accounts.reconcile("shop", "web-crash")
-    [record], _ = await read_records(cluster, OPS, [month_of(ENDED)])
+    [record], _ = await read_records(cluster, OPS, [format_month(ENDED)])
     assert (record.tried[0].helped, record.tried[0].taken_back, record.undone) == (None, True, True)
     assert (record.outcome, record.reason, record.over) == ("RolledBack", "we want the new release", ENDED)
     assert stored(cluster).status.impact == impact
-    assert (await read_records(cluster, OPS, [month_of(clock.at)]))[0] == []
+    assert (await read_records(cluster, OPS, [format_month(clock.at)]))[0] == []
     assert score_runbooks([record]) == [Standing("roll-back", undone=1)]
 
 

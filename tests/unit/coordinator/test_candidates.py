@@ -3,7 +3,7 @@
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.coordinator.candidates import candidates
+from incident_commander.coordinator.candidates import list_candidates
 from incident_commander.ports import Object
 from tests.unit.cli.stage import FakeCluster
 from tests.unit.llm.ended import ended
@@ -21,7 +21,7 @@ async def test_they_are_those_that_exist_where_it_may_be() -> None:
     )
     here = ended()
     nowhere = here.model_copy(update={"metadata": here.metadata.model_copy(update={"namespace": OPERATOR_NAMESPACE})})
-    found = [str(ref) for ref in await candidates(cluster, here, OPERATOR_NAMESPACE)]
-    everywhere = [str(ref) for ref in await candidates(cluster, nowhere, OPERATOR_NAMESPACE)]
+    found = [str(ref) for ref in await list_candidates(cluster, here, OPERATOR_NAMESPACE)]
+    everywhere = [str(ref) for ref in await list_candidates(cluster, nowhere, OPERATOR_NAMESPACE)]
     assert found == ["CronJob/shop/report", "Deployment/shop/cart"]
     assert everywhere == ["CronJob/shop/report", "Deployment/shop/cart", "StatefulSet/store/db"]

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from incident_commander.api import kinds
 from incident_commander.api.incident import AlertStatus
 from incident_commander.coordinator import retention
-from incident_commander.coordinator.retention import Ended, Retention, Rule, surplus, to_deletion_candidate
+from incident_commander.coordinator.retention import Ended, Retention, Rule, select_for_deletion, to_deletion_candidate
 from incident_commander.errors import Conflict
 from incident_commander.ports import Object
 from incident_rehearsal.world import World
@@ -35,11 +35,11 @@ def test_what_a_sink_lacks_outlives_its_age_but_not_every_limit() -> None:
         return found
 
     lacking, old, new = over("lacking", 2 * DAY, "archive"), over("old", 2 * DAY), over("new", DAY / 2)
-    assert surplus([lacking, old, new], NOW, Rule(days=1, count=9)) == [old]
-    assert surplus([lacking, old, new], NOW, Rule(days=1, count=1)) == [old, new]
-    assert surplus([lacking, old, new], NOW, Rule(days=0, count=1)) == [old, new]
+    assert select_for_deletion([lacking, old, new], NOW, Rule(days=1, count=9)) == [old]
+    assert select_for_deletion([lacking, old, new], NOW, Rule(days=1, count=1)) == [old, new]
+    assert select_for_deletion([lacking, old, new], NOW, Rule(days=0, count=1)) == [old, new]
     given_up = over("lacking", 8 * DAY, "archive")
-    assert surplus([given_up], NOW, Rule(days=1)) == [given_up]
+    assert select_for_deletion([given_up], NOW, Rule(days=1)) == [given_up]
 
 
 def test_what_has_ended_may_go_and_what_is_open_pinned_or_not_understood_stays() -> None:
@@ -82,15 +82,15 @@ def one(n: int, age: timedelta, *, settled: bool = True) -> Ended:
 
 def test_beyond_the_number_the_oldest_go_and_those_that_can_still_be_undone_or_fire_go_last() -> None:
     found = [one(1, 5 * DAY, settled=False), one(2, 3 * DAY), one(3, 2 * DAY), one(4, DAY), one(5, 40 * DAY)]
-    assert [e.name for e in surplus(found, NOW, Rule(days=30, count=2))] == ["i5", "i2", "i3"]
-    assert [e.name for e in surplus(found, NOW, Rule(days=30, count=0))] == ["i5"]
-    assert surplus(found, NOW, Rule(days=0, count=0)) == []
+    assert [e.name for e in select_for_deletion(found, NOW, Rule(days=30, count=2))] == ["i5", "i2", "i3"]
+    assert [e.name for e in select_for_deletion(found, NOW, Rule(days=30, count=0))] == ["i5"]
+    assert select_for_deletion(found, NOW, Rule(days=0, count=0)) == []
 
 
 @given(st.lists(st.tuples(st.integers(0, 100), st.booleans()), max_size=30), st.integers(0, 50), st.integers(0, 10))
 def test_nothing_younger_goes_while_there_is_room(ages: list[tuple[int, bool]], days: int, count: int) -> None:
     found = [one(n, age * DAY, settled=settled) for n, (age, settled) in enumerate(ages)]
-    gone = set(surplus(found, NOW, Rule(days, count)))
+    gone = set(select_for_deletion(found, NOW, Rule(days, count)))
     left = [e for e in found if e not in gone]
     assert not count or len(left) <= count
     assert not days or all(NOW - e.at <= days * DAY for e in left)

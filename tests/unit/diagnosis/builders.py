@@ -13,7 +13,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.statement import Diagnosis
-from incident_commander.evidence.evidence import Evidence, Log, QueryResult, target_of
+from incident_commander.evidence.evidence import Evidence, Log, QueryResult, build_target_ref
 from incident_commander.ports import Object, Query, Series
 
 NOW = datetime(2026, 3, 3, 12, 0, tzinfo=UTC)
@@ -375,10 +375,10 @@ def evidence(
     if isinstance(target, dict) and all(target is not o for o in listed):
         listed.insert(0, target)
     for obj in listed:
-        kind = kinds.kind_of(obj["apiVersion"], obj["kind"]) or kinds.custom_kind(obj["apiVersion"], obj["kind"])
+        kind = kinds.find_kind(obj["apiVersion"], obj["kind"]) or kinds.custom_kind(obj["apiVersion"], obj["kind"])
         assert kind is not None
         found.setdefault(kind.resource, []).append(obj)
-    ref = target_of(target) if isinstance(target, dict) else target
+    ref = build_target_ref(target) if isinstance(target, dict) else target
     return Evidence(ref, NOW, found, tuple(logs), metrics or {}, tuple(gaps))
 
 

@@ -12,7 +12,7 @@ import tempfile
 from pathlib import Path
 
 from incident_agents.diagnosis.analysers import ALL
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.finding import Finding
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.evidence.evidence import Evidence
@@ -65,7 +65,7 @@ def recorded(name: str) -> Evidence:
 def worked_up(name: str) -> Workup:
     """Its diagnosis."""
     evidence = recorded(name)
-    return work_up(evidence, None, evidence.captured_at)
+    return run_diagnosis(evidence, None, evidence.captured_at)
 
 
 def shown() -> dict[str, list[str]]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.routes import routes
+from incident_commander.evidence.routes import extract_routes
 from tests.unit.diagnosis.builders import NS, container, crash_looping, event, log, meta, service, waiting
 from tests.unit.diagnosis.shop import Shop
 
@@ -134,7 +134,7 @@ def has_env(made: Shop, name: str, **env: str) -> None:
 def routed_by(made: Shop, text: str, *, mounted: bool = True) -> None:
     """The gateway's routes in a ConfigMap, as the gatherer keeps them."""
     name = f"{GATEWAY}-routes"
-    kept = "routes\n" + "\n".join(routes(text))
+    kept = "routes\n" + "\n".join(extract_routes(text))
     made.more.append({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta(name), "data": {"routes": kept}})
     if mounted:
         specified(made, GATEWAY, volumes=[{"name": "routes", "configMap": {"name": name}}])

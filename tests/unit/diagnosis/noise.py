@@ -45,7 +45,7 @@ def with_noise(evidence: Evidence, chance: random.Random) -> Evidence:
     for n in range(chance.randrange(3, 9)):
         made = _neighbour(f"calm-{n}", namespaces[0], evidence.captured_at, chance)
         for obj in made:
-            kind = kinds.kind_of(obj["apiVersion"], obj["kind"])
+            kind = kinds.find_kind(obj["apiVersion"], obj["kind"])
             assert kind is not None
             if kind.resource in objects:
                 objects[kind.resource].append(obj)

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import work_up
+from incident_agents.diagnosis.engine import run_diagnosis
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus
@@ -40,7 +40,7 @@ def firing(name: str = "HighErrorRate", *, over: float | None = None, **labels: 
 
 def verdict(*alerts: Alert, target: Object | None = None) -> Verdict:
     found = evidence(target, *OBJECTS)
-    return work_up(replace(found, alerts=alerts, namespace=NS), None, NOW).verdict
+    return run_diagnosis(replace(found, alerts=alerts, namespace=NS), None, NOW).verdict
 
 
 @pytest.mark.parametrize(
@@ -61,7 +61,9 @@ def test_what_is_well_by_its_pods_is_not_called_healthy_while_an_alert_names_it(
 
 
 def test_the_alert_is_cited_and_named() -> None:
-    found = work_up(replace(evidence(WEB, *OBJECTS), alerts=[firing(app="web")]), None, NOW).diagnosis.hypotheses[0]
+    found = run_diagnosis(replace(evidence(WEB, *OBJECTS), alerts=[firing(app="web")]), None, NOW).diagnosis.hypotheses[
+        0
+    ]
     assert "HighErrorRate" in found.summary
     assert "no cause was identified" in found.summary
     assert (found.evidence[0].kind, found.evidence[0].ref) == (CitationKind.ALERT, "HighErrorRate")
@@ -97,7 +99,9 @@ def test_an_alert_that_names_nobody_here_still_calls_somebody(alert: Alert) -> N
 
 def test_good_health_says_what_it_leaves_open_of_an_alert() -> None:
     def said(alert: Alert) -> str:
-        return work_up(replace(evidence(WEB, *OBJECTS), alerts=[alert]), None, NOW).diagnosis.hypotheses[0].summary
+        return (
+            run_diagnosis(replace(evidence(WEB, *OBJECTS), alerts=[alert]), None, NOW).diagnosis.hypotheses[0].summary
+        )
 
     failed = firing("Orders fail", app="web").model_copy(update={"annotations": {"grafana_state_reason": "Error"}})
     assert "alert Orders fail has no measurement" in said(failed)
@@ -116,7 +120,7 @@ def test_an_alert_about_another_workload_says_nothing_about_the_target() -> None
 def test_how_much_cpu_is_missing_makes_an_alert_surer() -> None:
     def confidence(text: str) -> int:
         alert = firing("CPUThrottlingHigh", app="web").model_copy(update={"annotations": {"description": text}})
-        found = work_up(replace(evidence(WEB, *OBJECTS), alerts=[alert]), None, NOW).diagnosis.hypotheses
+        found = run_diagnosis(replace(evidence(WEB, *OBJECTS), alerts=[alert]), None, NOW).diagnosis.hypotheses
         return next(h.confidence for h in found if h.cause is Cause.CPU_SATURATED)
 
     assert confidence("containers are throttled") < confidence("throttled periods: 0.02 -> 0.7")

@@ -8,7 +8,7 @@ from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, rank
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, incident, log, series
 from tests.unit.diagnosis.shop import Shop, shop
 
@@ -17,7 +17,7 @@ FULL = "FATAL:  sorry, too many clients already"
 
 def believed(made: Shop, kind: str, alert: str, **more: object) -> list[tuple[Cause, str]]:
     target = (made.services if kind == "Service" else made.deployments)["web"]
-    found = diagnose(replace(made.evidence(), target=target_of(target), **more), incident(alert), NOW)
+    found = diagnose(replace(made.evidence(), target=build_target_ref(target), **more), incident(alert), NOW)
     return [
         (h.cause, h.object.name)
         for h in found.hypotheses

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import work_up
+from incident_agents.diagnosis.engine import run_diagnosis
 from incident_agents.diagnosis.report.report import report_of
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import log, meta
@@ -136,5 +136,5 @@ def test_no_route_is_blamed_that_was_told_the_protocol_or_gets_requests_through(
 
 def test_the_policy_that_forces_tls_is_the_object_to_change() -> None:
     evidence = routed(PLAIN_PROBE, policy=True).evidence()
-    root = report_of("shop", work_up(evidence, None, evidence.captured_at)).roots[0]
+    root = report_of("shop", run_diagnosis(evidence, None, evidence.captured_at)).roots[0]
     assert str(root.to_change) == "BackendTLSPolicy/shop/secure"

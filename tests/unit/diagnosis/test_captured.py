@@ -11,7 +11,7 @@ from bench.citations import unfounded
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.report.report import report_of
-from incident_commander.cli.diagnose.terminal import page
+from incident_commander.cli.diagnose.terminal import render_page
 from tests.unit.diagnosis.capture import FIXTURES
 from tests.unit.diagnosis.capture_controls import CONTROLS
 from tests.unit.diagnosis.captured_cases import (
@@ -75,7 +75,7 @@ def test_nor_with_noise_around_it(name: str, seed: int) -> None:
 def test_its_report_fits_one_screen(name: str) -> None:
     console = Console(width=80, color_system=None)
     with console.capture() as shown:
-        console.print(page(report_of(f"bundle ./{name}", worked_up(name))), crop=False)
+        console.print(render_page(report_of(f"bundle ./{name}", worked_up(name))), crop=False)
     assert len(shown.get().splitlines()) <= 20, shown.get()
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.generic import add_error_detail
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.report.report import report_of
 from incident_agents.diagnosis.verdict import Verdict
@@ -43,7 +43,7 @@ def said(*lines: str, called: bool = False, pasted: bool = False, notes: tuple[s
     found = evidence(None, SYNC, RS, POD, node(), logs=[log(POD, *sorted(stamped))])
     alerts = [firing("ProbeFailed", instance="https://web.example.com")] if called else []
     found = replace(found, alerts=alerts, pasted=pasted, notes=[Note("pasted-1", notes)] if notes else ())
-    return work_up(found, None, NOW)
+    return run_diagnosis(found, None, NOW)
 
 
 def test_an_alert_gets_the_complaint_that_names_whom_it_is_about_and_the_setting_behind_it() -> None:
@@ -79,7 +79,7 @@ def test_a_crash_that_nobody_knows_gets_the_advice_of_its_own_words() -> None:
     sick = pod(RS, "fghij", crash_looping())
     words = log(sick, "FATAL plan 7 was retired, and is no longer accepted", previous=True)
     found = evidence(None, SYNC, RS, sick, node(), logs=[words])
-    root = report_of("shop", work_up(found, None, NOW)).roots[0]
+    root = report_of("shop", run_diagnosis(found, None, NOW)).roots[0]
     assert root.next_step is not None
     assert root.next_step.words == 'Investigate this message: "plan 7 was retired, and is no longer accepted".'
 
@@ -98,5 +98,5 @@ def test_a_probe_that_found_the_container_ended_says_nothing_of_why() -> None:
         "container: failed to load task: no running task found: task 0a1b not found: not found"
     )
     found = evidence(None, SYNC, RS, sick, node(), event(sick, "Unhealthy", errored))
-    root = report_of("shop", work_up(found, None, NOW)).roots[0]
+    root = report_of("shop", run_diagnosis(found, None, NOW)).roots[0]
     assert "not found" not in (root.next_step.words if root.next_step else "") + str(root)

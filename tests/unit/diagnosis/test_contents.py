@@ -7,13 +7,13 @@ from pathlib import Path
 
 from incident_agents.diagnosis import analysers
 from incident_agents.diagnosis.analysers.infrastructure import node_signatures
-from incident_agents.diagnosis.contents import README, contents
+from incident_agents.diagnosis.contents import README, render_analyser_index
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_commander.api.causes import Cause
 
 
 def test_the_table_of_contents_is_up_to_date() -> None:
-    assert README.read_text(encoding="utf-8") == contents(), "make generate"
+    assert README.read_text(encoding="utf-8") == render_analyser_index(), "make generate"
 
 
 def test_every_file_is_found_once_and_no_other_is_in_the_order() -> None:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose, work_up
+from incident_agents.diagnosis.engine import diagnose, run_diagnosis
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.evidence.evidence import Evidence
@@ -153,7 +153,7 @@ def test_one_harmless_thing_calls_nobody(application: Callable[[], Shop], quiet:
 def test_and_is_called_healthy(application: Callable[[], Shop], quiet: Callable[[Shop], None]) -> None:
     made = application()
     quiet(made)
-    found = work_up(made.evidence(), None, NOW)
+    found = run_diagnosis(made.evidence(), None, NOW)
     assert found.verdict is Verdict.HEALTHY, found.diagnosis.hypotheses
 
 

@@ -8,7 +8,7 @@ from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import Evidence, QueryResult, target_of
+from incident_commander.evidence.evidence import Evidence, QueryResult, build_target_ref
 from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -173,7 +173,7 @@ def test_whom_the_target_waits_for_is_looked_at_as_well() -> None:
         "container_cpu_throttled_ratio": series("throttled", [0.55] * 20, step=60, **orders).series,
         "request_latency_ms": [series("latency", later, step=60, **labels).series[0] for labels in (orders, web)],
     }
-    about_web = replace(made.evidence(series=recorded), target=target_of(made.deployments["web"]))
+    about_web = replace(made.evidence(series=recorded), target=build_target_ref(made.deployments["web"]))
     top = diagnose(about_web, incident("HighLatency"), NOW).hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.CPU_THROTTLED, "Deployment/shop/orders")
 

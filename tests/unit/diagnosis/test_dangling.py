@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.analysers.routing.dangling import Reference, find_dangling_references, table
+from incident_agents.diagnosis.analysers.routing.dangling import Reference, find_dangling_references, load_table
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.ports import Object
@@ -38,7 +38,7 @@ def found(entry: Reference, name: str, *, suffering: bool = True) -> list[tuple[
     ]
 
 
-@pytest.mark.parametrize("entry", table(), ids=lambda entry: f"{entry.kind}-{entry.to}")
+@pytest.mark.parametrize("entry", load_table(), ids=lambda entry: f"{entry.kind}-{entry.to}")
 def test_a_name_that_nobody_has_counts_where_somebody_suffers(entry: Reference) -> None:
     assert found(entry, "order") == [("orders", True)]
     assert found(entry, "order", suffering=False) == [("orders", False)]
@@ -46,7 +46,7 @@ def test_a_name_that_nobody_has_counts_where_somebody_suffers(entry: Reference) 
 
 
 def test_a_host_outside_of_the_cluster_needs_no_service() -> None:
-    entry = next(one for one in table() if one.at.endswith("destination.host"))
+    entry = next(one for one in load_table() if one.at.endswith("destination.host"))
     assert found(entry, "api.example.com") == []
     assert found(entry, "orders.shop.svc.cluster.local") == []
     assert found(entry, "orders.old.svc.cluster.local") != []

@@ -4,7 +4,7 @@ import pytest
 
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.addresses import Address, addresses
+from incident_commander.evidence.addresses import Address, parse_error_addresses
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -128,14 +128,14 @@ def test_last_words_about_a_host_outside_of_the_namespace_name_it_and_ask_for_no
     ],
 )
 def test_hosts_are_read_only_from_lines_about_failed_connections(line: str, expected: list[Address]) -> None:
-    assert list(addresses(line)) == expected
+    assert list(parse_error_addresses(line)) == expected
 
 
 @pytest.mark.parametrize(
     "line", ["address lookup failed: no such host", "DNS lookup error: i/o timeout", "price lookup at start: timed out"]
 )
 def test_what_is_said_of_a_lookup_is_no_host(line):
-    assert addresses(line) == ()
+    assert parse_error_addresses(line) == ()
 
 
 def test_who_answers_every_call_with_an_error_is_why_all_of_his_callers_are_not_ready():

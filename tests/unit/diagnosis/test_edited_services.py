@@ -11,8 +11,8 @@ import pytest
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.content import content
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.content import get_content
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.trim import LAST_APPLIED, trim
 from incident_commander.ports import Version
 from tests.unit.diagnosis.builders import NOW, NS, running
@@ -38,7 +38,9 @@ def test_it_is_sure_enough_to_be_taken_back(told: str, suffers: bool) -> None:
         made.pods["web"]["status"]["containerStatuses"] = [running("web", ready=False)]
         made.pods["web"]["status"]["conditions"][1]["status"] = "False"
     versions = [
-        Version(kinds.SERVICE, NS, "orders", "u", NOW - timedelta(minutes=ago), "", content(kinds.SERVICE, obj), "d")
+        Version(
+            kinds.SERVICE, NS, "orders", "u", NOW - timedelta(minutes=ago), "", get_content(kinds.SERVICE, obj), "d"
+        )
         for ago, obj in ((3, orders), (900, before))
     ]
     held = replace(made.evidence(), versions=tuple(versions) if "journal" in told else ())
@@ -58,7 +60,7 @@ def test_who_is_asked_about_a_caller_sees_it_though_no_log_is_read() -> None:
     orders["spec"]["ports"] = [{"port": 80, "targetPort": 3000}]
     orders["metadata"]["annotations"] = {LAST_APPLIED: json.dumps(before)}
     made.services["orders"] = trim(kinds.SERVICE, orders, ())
-    held = replace(made.evidence(), target=target_of(made.deployments["web"]))
+    held = replace(made.evidence(), target=build_target_ref(made.deployments["web"]))
     assert diagnose(held, None, NOW).hypotheses[0].cause is Cause.SERVICE_WRONG_PORT
 
 
@@ -77,5 +79,5 @@ def test_a_caller_is_not_blamed_for_a_port_that_was_taken_from_under_it(was, oth
     before = {"spec": {**orders["spec"], "ports": [{"port": was, "targetPort": 8080}]}}
     orders["metadata"]["annotations"] = {LAST_APPLIED: json.dumps(before)}
     made.services["orders"] = trim(kinds.SERVICE, orders, ())
-    top = diagnose(replace(made.evidence(), target=target_of(made.deployments["web"])), None, NOW).hypotheses[0]
+    top = diagnose(replace(made.evidence(), target=build_target_ref(made.deployments["web"])), None, NOW).hypotheses[0]
     assert (top.cause is Cause.SERVICE_WRONG_PORT and top.confidence >= PLANNED_FROM) is sure, top

@@ -6,7 +6,7 @@ from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.evidence import Evidence, target_of
+from incident_commander.evidence.evidence import Evidence, build_target_ref
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -116,7 +116,7 @@ def test_a_target_that_nothing_else_speaks_of_is_cited_from_the_incident_that_na
 
 def test_an_object_of_the_same_name_with_another_uid_is_not_the_target() -> None:
     web, objects = healthy_shop()
-    ref = target_of(web).model_copy(update={"uid": "before"})
+    ref = build_target_ref(web).model_copy(update={"uid": "before"})
     top = diagnose(evidence(ref, web, *objects), incident(), NOW).hypotheses[0]
     assert (top.cause, top.evidence[0].value) == (Cause.TARGET_GONE, "uid-web")
     assert top.facts["found"] == "was deleted; another object now has its name"
@@ -143,7 +143,7 @@ def test_a_target_in_a_namespace_that_does_not_exist_names_the_namespace() -> No
 
 
 def test_a_target_whose_kind_could_not_be_read_is_not_called_gone() -> None:
-    ref = target_of(deployment())
+    ref = build_target_ref(deployment())
     blind = Evidence(ref, NOW, {}, gaps=("deployments.apps in shop: Forbidden: no",))
     found = diagnose(blind, incident(), NOW)
     assert [h.cause for h in found.hypotheses] == [Cause.UNKNOWN]
@@ -175,7 +175,7 @@ def test_a_namespace_is_not_called_healthy_when_a_kind_of_workload_was_read_only
 
 def test_a_target_is_not_called_healthy_when_its_pods_were_read_only_in_part() -> None:
     web, objects = healthy_shop()
-    whole = evidence(target_of(web), web, *objects)
+    whole = evidence(build_target_ref(web), web, *objects)
     assert is_healthy(diagnose(whole, incident(), NOW))
     assert not is_healthy(diagnose(replace(whole, partial=(kinds.POD.resource,)), incident(), NOW))
 
@@ -183,7 +183,7 @@ def test_a_target_is_not_called_healthy_when_its_pods_were_read_only_in_part() -
 def test_a_workload_is_not_called_healthy_when_fewer_pods_were_read_than_it_has() -> None:
     web, objects = healthy_shop()
     fewer = [o for o in objects if o is not objects[2]]
-    for target, called in ((None, None), (target_of(web), incident())):
+    for target, called in ((None, None), (build_target_ref(web), incident())):
         found = diagnose(evidence(target, web, *fewer), called, NOW)
         assert not is_healthy(found)
         assert "1 of 2 pods" in found.hypotheses[0].summary

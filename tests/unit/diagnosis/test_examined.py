@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis import analysers
-from incident_agents.diagnosis.engine import work_up
+from incident_agents.diagnosis.engine import run_diagnosis
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.report import ruled_out
 from incident_agents.diagnosis.report.ruled_out import Examined
@@ -42,7 +42,7 @@ LATENCY = {
 
 
 def without_finding(of: Evidence) -> list[Examined]:
-    return ruled_out.list_empty_checks(work_up(of, None, NOW))
+    return ruled_out.list_empty_checks(run_diagnosis(of, None, NOW))
 
 
 def test_metrics_of_one_kind_rule_out_nothing_that_needs_another() -> None:
@@ -129,14 +129,14 @@ def test_of_a_long_log_the_lines_that_were_searched_are_counted() -> None:
 
 
 def test_no_analyser_is_run_a_second_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    workup = work_up(evidence(None, deployment()), None, NOW)
+    workup = run_diagnosis(evidence(None, deployment()), None, NOW)
     monkeypatch.setattr(analysers, "ALL", ())
     assert {"images", "databases"} <= {e.analyser for e in ruled_out.list_empty_checks(workup)}
 
 
 def test_the_same_cause_found_by_another_analyser_is_not_ruled_out() -> None:
     web = deployment(ready=0)
-    workup = work_up(evidence(None, web), None, NOW)
+    workup = run_diagnosis(evidence(None, web), None, NOW)
     one = Finding(Cause.CONTROL_PLANE_DOWN, None, 60, "", ())
     found = {**workup.found, "components": [one]}
     silent = {e.analyser for e in ruled_out.list_empty_checks(replace(workup, found=found)) if e.answered}

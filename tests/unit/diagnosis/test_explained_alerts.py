@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, work_up
-from incident_agents.diagnosis.symptoms.explained_alerts import explanation
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
+from incident_agents.diagnosis.symptoms.explained_alerts import find_explanation
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Alert, AlertStatus, Incident, IncidentSpec
@@ -60,13 +60,13 @@ def job(name: str, **status: Any) -> Object:
 
 
 def asked(*alerts: Alert, more: tuple[Object, ...] = ()) -> Workup:
-    return work_up(replace(evidence(None, *WELL, *more), alerts=alerts, namespace=NS), None, NOW)
+    return run_diagnosis(replace(evidence(None, *WELL, *more), alerts=alerts, namespace=NS), None, NOW)
 
 
 def called(target: TargetRef, *alerts: Alert, more: tuple[Object, ...] = ()) -> Workup:
     meta_ = ObjectMeta(name="inc", namespace="ops", uid="u-1")
     incident = Incident(metadata=meta_, spec=IncidentSpec(alerts=list(alerts), target_ref=target))
-    return work_up(replace(evidence(target, *WELL, *more), namespace=None), incident, NOW)
+    return run_diagnosis(replace(evidence(target, *WELL, *more), namespace=None), incident, NOW)
 
 
 @pytest.mark.parametrize(
@@ -146,7 +146,7 @@ def test_a_deployment_that_is_gone_is_missed_all_the_same() -> None:
 def test_a_list_of_one_namespace_says_nothing_of_others() -> None:
     fires = alert("KubePodNotReady", namespace="elsewhere", pod="web-1")
     found = replace(evidence(None, *(one for one in WELL if one is not DEFAULT)), alerts=(fires,), namespace=NS)
-    assert "deleted" not in work_up(found, None, NOW).diagnosis.hypotheses[0].summary
+    assert "deleted" not in run_diagnosis(found, None, NOW).diagnosis.hypotheses[0].summary
 
 
 def test_an_owner_that_a_pods_name_merely_suggests_is_none_that_has_gone() -> None:
@@ -154,7 +154,7 @@ def test_an_owner_that_a_pods_name_merely_suggests_is_none_that_has_gone() -> No
     made = replica_set(api, "7f9c5d6b44", ready=0)
     stuck = pod(made, "klmnz", waiting("ImagePullBackOff"))
     found = asked(more=(api, made, stuck, job("other")))
-    assert explanation(found.case, alert("KubeContainerWaiting", namespace=NS, pod="api-7f9c5d6b44-klmnz")) is None
+    assert find_explanation(found.case, alert("KubeContainerWaiting", namespace=NS, pod="api-7f9c5d6b44-klmnz")) is None
 
 
 def test_a_namespace_is_said_to_be_deleted_only_while_that_is_seen() -> None:
@@ -182,7 +182,7 @@ def test_a_node_that_is_gone_explains_only_what_ran_on_it(labels: dict[str, str]
 def test_a_node_that_is_ready_says_nothing_of_a_pod_on_it() -> None:
     stuck = pod(RS, "klmnz", waiting("ContainerCreating"), phase="Pending")
     fires = alert("KubePodNotReady", namespace=NS, pod="web-6d4b75cb6d-klmnz", node="node-a")
-    assert explanation(asked(fires, more=(stuck,)).case, fires) is None
+    assert find_explanation(asked(fires, more=(stuck,)).case, fires) is None
 
 
 def test_an_alert_that_counts_failed_pods_is_not_explained_while_more_of_them_fail() -> None:
@@ -204,7 +204,7 @@ def test_an_alert_about_memory_is_explained_by_the_page_cache_where_the_working_
     own = {"pod": "web-6d4b75cb6d-abcde", "container": "web"}
     measured = series("container_memory_working_set", [n * 2**20 for n in mebibytes], **own)
     seen = replace(evidence(None, *WELL), metrics={"container_memory_working_set": measured}, namespace=NS)
-    found = work_up(replace(seen, alerts=(alert(name, namespace=NS, **own),)), None, NOW)
+    found = run_diagnosis(replace(seen, alerts=(alert(name, namespace=NS, **own),)), None, NOW)
     assert found.verdict is verdict
     assert ("page cache" in found.diagnosis.hypotheses[0].summary) is (verdict is Verdict.HEALTHY)
 
@@ -217,7 +217,7 @@ def test_an_alert_of_any_name_that_tells_that_it_counts_the_page_cache_is_explai
     measured = series("container_memory_working_set", [120 * 2**20] * 20, **own)
     seen = replace(evidence(None, *WELL), metrics={"container_memory_working_set": measured}, namespace=NS)
     fires = alert("LittleLeft", summary=summary, namespace=NS, **own)
-    assert work_up(replace(seen, alerts=(fires,)), None, NOW).verdict is verdict
+    assert run_diagnosis(replace(seen, alerts=(fires,)), None, NOW).verdict is verdict
 
 
 def test_low_usage_does_not_explain_a_memory_trend_alert() -> None:
@@ -227,4 +227,4 @@ def test_low_usage_does_not_explain_a_memory_trend_alert() -> None:
     trend = alert("ContainerMemoryTrend", namespace=NS, **own).model_copy(
         update={"generator_url": "?g0.expr=predict_linear"}
     )
-    assert work_up(replace(seen, alerts=(trend,)), None, NOW).verdict is Verdict.UNKNOWN
+    assert run_diagnosis(replace(seen, alerts=(trend,)), None, NOW).verdict is Verdict.UNKNOWN

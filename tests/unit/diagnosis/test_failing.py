@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, ago, container, deployment, log, pending, replica_set, template, told
 from tests.unit.diagnosis.shop import shop, tier
 from tests.unit.diagnosis.test_jobs import job
@@ -33,7 +33,7 @@ def logs(failure: str, *, one_in: int, rolled_out: bool = True, over: int = 0) -
         for n in range(120)
     ]
     made.logs.append(log(made.pods["orders"], *lines, container="orders"))
-    return work_up(made.evidence(), None, NOW)
+    return run_diagnosis(made.evidence(), None, NOW)
 
 
 @pytest.mark.parametrize("failure", [EXCEPTION, ANSWER])
@@ -84,8 +84,8 @@ def test_the_cause_of_what_the_target_passes_on_is_as_good_as_its_own() -> None:
         log(made.pods["orders"], *["ERROR order failed: db:3306: Connection refused"] * 20, container="orders"),
         log(made.pods["web"], *["ERROR GET /orders 502 upstream http://orders:8080: status 500"] * 20, container="web"),
     ]
-    asked = replace(made.evidence(), target=target_of(made.deployments["web"]))
-    top = work_up(asked, None, NOW).diagnosis.hypotheses[0]
+    asked = replace(made.evidence(), target=build_target_ref(made.deployments["web"]))
+    top = run_diagnosis(asked, None, NOW).diagnosis.hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.SCALED_TO_ZERO, "Deployment/shop/db")
     assert top.confidence >= CONFIDENCE_THRESHOLD
 
@@ -95,7 +95,7 @@ def test_what_a_database_logs_besides_is_no_failure() -> None:
     said = ["2026-03-03 11:59:58.000 UTC [27] LOG:  checkpoint complete"] * 40
     said += ["2026-03-03 11:59:59.000 UTC [31] FATAL:  no pg_hba.conf entry for host"] * 12
     made.logs.append(log(made.pods["db"], *said, container="db"))
-    assert "23% of the log" in work_up(made.evidence(), None, NOW).diagnosis.hypotheses[0].summary
+    assert "23% of the log" in run_diagnosis(made.evidence(), None, NOW).diagnosis.hypotheses[0].summary
 
 
 def test_where_failures_begin_is_told_though_nobody_knows_why() -> None:
@@ -104,7 +104,7 @@ def test_where_failures_begin_is_told_though_nobody_knows_why() -> None:
         log(made.pods["orders"], *[f"ERROR order {n}: negative stock" for n in range(20)], container="orders"),
         log(made.pods["web"], *[f'"GET /orders/{n} HTTP/1.1" 500 12' for n in range(20)], container="web"),
     ]
-    top = work_up(made.evidence(), None, NOW).diagnosis.hypotheses[0]
+    top = run_diagnosis(made.evidence(), None, NOW).diagnosis.hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.UNKNOWN, "Deployment/shop/orders")
     assert "failures begin at Deployment/shop/orders" in top.summary
     assert "negative stock" in top.evidence[0].value
@@ -114,7 +114,7 @@ def test_the_milliseconds_of_a_time_are_no_status() -> None:
     made = shop()
     lines = [f"2026-03-03 11:59:{n:02},5{n:02} INFO [http] GET /orders 200 9ms" for n in range(40)]
     made.logs.append(log(made.pods["orders"], *lines, container="orders"))
-    assert work_up(made.evidence(), None, NOW).verdict is Verdict.HEALTHY
+    assert run_diagnosis(made.evidence(), None, NOW).verdict is Verdict.HEALTHY
 
 
 def test_a_placeholder_that_waits_is_said_to_wait_as_it_should() -> None:
@@ -123,7 +123,7 @@ def test_a_placeholder_that_waits_is_said_to_wait_as_it_should() -> None:
     waiting = pending(owner, "abcde", "0/2 nodes are available: 2 Insufficient cpu.")
     waiting["spec"]["priority"] = -10
     made.more += [spare, owner, waiting]
-    found = work_up(made.evidence(), None, NOW)
+    found = run_diagnosis(made.evidence(), None, NOW)
     assert found.verdict is Verdict.HEALTHY
     assert "Deployment/shop/spare is Pending by design" in found.diagnosis.hypotheses[0].summary
 
@@ -138,14 +138,14 @@ def timed(*lines: str) -> list[str]:
 def test_a_quiet_log_that_ends_in_five_failures_is_not_that_of_a_healthy_program(failure, last, fails):
     made = shop()
     made.logs.append(log(made.pods["orders"], *timed(*[SERVED] * 10, *[failure] * last), container="orders"))
-    assert (work_up(made.evidence(), None, NOW).verdict is not Verdict.HEALTHY) is fails
+    assert (run_diagnosis(made.evidence(), None, NOW).verdict is not Verdict.HEALTHY) is fails
 
 
 def test_successes_of_another_container_do_not_make_a_log_of_five_errors_a_failure():
     made = shop()
     made.logs.append(log(made.pods["orders"], *timed(*[SERVED] * 10), container="orders"))
     made.logs.append(log(made.pods["orders"], *timed(*[EXCEPTION] * 5), container="agent"))
-    assert work_up(made.evidence(), None, NOW).verdict is Verdict.HEALTHY
+    assert run_diagnosis(made.evidence(), None, NOW).verdict is Verdict.HEALTHY
 
 
 @pytest.mark.parametrize(("began", "told_of"), [(4, True), (1, False)], ids=["before the failures", "amid them"])
@@ -156,7 +156,7 @@ def test_a_job_that_broke_off_is_told_with_who_fails_since(began, told_of):
     broken["spec"]["template"] = template("rollover", container("rollover", env=address))
     made.more.append(broken)
     made.logs.append(log(made.pods["orders"], *timed(*[SERVED] * 30, *[EXCEPTION] * 20), container="orders"))
-    found = work_up(made.evidence(), None, NOW).diagnosis.hypotheses
+    found = run_diagnosis(made.evidence(), None, NOW).diagnosis.hypotheses
     top = next(one for one in found if one.cause is Cause.JOB_FAILED)
     assert ("failing since the Job ran" in top.summary and "customer is null" in top.summary) is told_of
     assert top.facts.get("remedy", "").startswith("Manually complete or revert") is told_of

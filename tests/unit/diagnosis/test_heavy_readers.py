@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.analysers.infrastructure.heavy_readers import heavy_readers
+from incident_agents.diagnosis.analysers.infrastructure.heavy_readers import detect_heavy_readers
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from tests.unit.diagnosis.builders import NOW, deployment, evidence, log, pod, replica_set
@@ -19,7 +19,7 @@ def found(*lines: str, age: float = 1800) -> list[Finding]:
     owner = replica_set(agent, "6d4b", replicas=4, ready=4, age=age)
     own = [pod(owner, f"aaaa{n}") for n in "bcdf"]
     logs = [log(own[0], *lines, container="agent")]
-    return list(heavy_readers(Case(evidence(None, agent, owner, *own, logs=logs), None, NOW)))
+    return list(detect_heavy_readers(Case(evidence(None, agent, owner, *own, logs=logs), None, NOW)))
 
 
 def test_what_came_right_before_is_to_be_stopped_first() -> None:

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import Citation, CitationKind, Diagnosis
-from incident_commander.consensus.citation import contradiction
+from incident_commander.consensus.citation import find_contradiction
 from incident_commander.evidence.evidence import Evidence, Log, reference
 from incident_commander.ports import Series
 from tests.unit.diagnosis import (
@@ -103,7 +103,7 @@ def check(found: Diagnosis, given_evidence: Evidence) -> None:
         assert not CONTROL.search("".join(hypothesis.facts.values()))
         for cited in hypothesis.evidence:
             assert not CONTROL.search(cited.value), cited
-            assert contradiction(cited, current) is None, cited
+            assert find_contradiction(cited, current) is None, cited
     assert Diagnosis.model_validate(found.to_json()) == found
 
 
@@ -176,5 +176,5 @@ def test_a_citation_of_something_else_is_found_out() -> None:
     true = next(c for c in top.evidence if c.path.endswith("exitCode"))
     false = Citation(kind=true.kind, ref=true.ref, path=true.path, value="77", resource_version=true.resource_version)
     current = {reference(o): o for objects in whole.objects.values() for o in objects}
-    assert contradiction(true, current) is None
-    assert contradiction(false, current) is not None
+    assert find_contradiction(true, current) is None
+    assert find_contradiction(false, current) is not None

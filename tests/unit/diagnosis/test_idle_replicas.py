@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.analysers.running.idle_replicas import idle_replicas
+from incident_agents.diagnosis.analysers.running.idle_replicas import detect_idle_replicas
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from tests.unit.diagnosis.builders import NOW, log, merged, meta
@@ -20,7 +20,7 @@ def found(*calls: int, protocol: str = "gRPC", most: int = 4) -> list[Finding]:
     spec = {"maxReplicas": most, "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "orders"}}
     scaler = {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": meta("orders")}
     made.more.append(scaler | {"spec": spec})
-    return list(idle_replicas(Case(made.evidence(), None, NOW)))
+    return list(detect_idle_replicas(Case(made.evidence(), None, NOW)))
 
 
 def test_where_most_replicas_get_no_calls_more_of_them_are_no_help() -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.analysers.running.java_heaps import heap_of
+from incident_agents.diagnosis.analysers.running.java_heaps import find_max_heap
 from incident_agents.diagnosis.case import Case
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.shop import shop
@@ -20,5 +20,5 @@ def test_the_most_that_it_would_take_is_read(line: str, size: int | None) -> Non
     made = shop()
     pod = made.pods["web"]
     made.logs = [log(pod, line, container="web")]
-    found = heap_of(Case(made.evidence(), None, NOW), pod, "web")
+    found = find_max_heap(Case(made.evidence(), None, NOW), pod, "web")
     assert (found and found[0]) == size

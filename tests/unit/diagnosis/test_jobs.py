@@ -1,6 +1,6 @@
 """Jobs and CronJobs that fail."""
 
-from incident_agents.diagnosis.engine import diagnose, work_up
+from incident_agents.diagnosis.engine import diagnose, run_diagnosis
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
@@ -189,9 +189,9 @@ def test_a_job_that_is_history_makes_nobody_ill() -> None:
     cron = cron_job()
     of_cron = [job("report-3", cron, failed=False, minutes=4), job("report-2", cron, failed=True, minutes=9)]
     for old in (of_cron, [job("migrate-7", None, failed=True, minutes=3 * 24 * 60)]):
-        assert work_up(evidence(None, *well, *old), None, NOW).verdict is Verdict.HEALTHY
+        assert run_diagnosis(evidence(None, *well, *old), None, NOW).verdict is Verdict.HEALTHY
     recent = job("migrate-8", None, failed=True, minutes=9)
-    assert work_up(evidence(None, *well, recent), None, NOW).verdict is not Verdict.HEALTHY
+    assert run_diagnosis(evidence(None, *well, recent), None, NOW).verdict is not Verdict.HEALTHY
 
 
 def hanging(cron: Object, *, hours: float) -> Object:

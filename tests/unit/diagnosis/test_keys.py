@@ -6,7 +6,7 @@ import pytest
 
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, crash_looping, incident, log, meta, told
 from tests.unit.diagnosis.shop import Shop, shop
@@ -148,7 +148,7 @@ def test_what_ends_a_program_before_it_calls_anybody_is_not_blamed_on_whom_it_wo
     made.logs.append(
         log(made.pods["db"], "mkdir: can't create directory '/run/db': Read-only file system", container="db")
     )
-    asked = replace(made.evidence(), target=target_of(made.deployments["orders"]))
+    asked = replace(made.evidence(), target=build_target_ref(made.deployments["orders"]))
     first = diagnose(asked, incident(), NOW).hypotheses[0]
     assert (first.cause, str(first.object)) == (Cause.CONFIG_MISSING, "Deployment/shop/orders")
     both = {h.cause for h in made.diagnose().hypotheses if h.confidence >= 50}

@@ -4,11 +4,11 @@ from collections import Counter
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.tools import remedy
+from incident_agents.diagnosis.analysers.custom.tools import build_remedy_facts
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
-from incident_agents.diagnosis.symptoms.known_errors import ALL, advice_about, match_known_error
+from incident_agents.diagnosis.symptoms.known_errors import ALL, advise_on_message, match_known_error
 from incident_commander.evidence.evidence import Note
-from incident_commander.evidence.logs.lexicon import entries
+from incident_commander.evidence.logs.lexicon import get_entries
 from incident_commander.evidence.logs.matcher import extract_required_literals
 from incident_commander.evidence.redaction.redactor import Redactor
 from tests.unit.diagnosis.builders import event, told, waiting
@@ -43,7 +43,7 @@ def test_nothing_of_an_advice_looks_like_a_secret_and_is_hidden_when_it_is_shown
 
 def test_no_name_and_no_phrase_stands_twice_and_each_phrase_can_be_looked_for() -> None:
     phrases = Counter(phrase.lower() for error in ALL for phrase in error.phrases.patterns)
-    shared = {phrase.lower() for told in entries().values() for both in told.values() for phrase, _ in both}
+    shared = {phrase.lower() for told in get_entries().values() for both in told.values() for phrase, _ in both}
     assert [phrase for phrase, times in phrases.items() if times > 1 and phrase not in shared] == []
     assert [phrase for phrase in phrases if min(map(len, extract_required_literals(phrase)), default=0) < 2] == []
     assert len(EACH) == len(ALL)
@@ -108,18 +108,18 @@ def test_why_a_machine_does_not_join_is_read_from_its_saved_journal() -> None:
 
 def test_what_a_resource_says_in_its_status_leads_to_the_remedy_and_to_another_attempt() -> None:
     said = "unable to clone 'ssh://git@git.example/fleet': ssh: handshake failed: knownhosts: key mismatch"
-    found = remedy(resource("source.toolkit.fluxcd.io/v1", "GitRepository", "fleet"), said, final=False)
+    found = build_remedy_facts(resource("source.toolkit.fluxcd.io/v1", "GitRepository", "fleet"), said, final=False)
     assert "known_hosts" in found["remedy"]
     assert found["remedy"].endswith("Then: flux reconcile source git fleet -n shop")
 
 
 def test_what_any_program_may_say_is_no_word_of_a_product() -> None:
-    assert advice_about("open /etc/app/config.yaml: no such file or directory") == {}
+    assert advise_on_message("open /etc/app/config.yaml: no such file or directory") == {}
 
 
 def test_the_full_stop_of_a_message_is_no_part_of_what_it_names() -> None:
     said = "Unsupported Kafka.spec.kafka.version: 2.8.1. Supported versions are: [4.0.0]"
-    assert "Kafka 2.8.1. " in advice_about(said)["remedy"]
+    assert "Kafka 2.8.1. " in advise_on_message(said)["remedy"]
 
 
 def test_advice_about_one_program_is_not_given_to_any_that_says_the_same() -> None:
@@ -160,4 +160,4 @@ def test_a_rollback_is_not_warned_of_where_a_release_may_have_begun_to_listen_on
 @pytest.mark.parametrize(("message", "is_capacity"), [("launch failed: ICE", True), ("invalid service role", False)])
 def test_nodeclaim_capacity_advice_needs_ice_as_a_word(message: str, is_capacity: bool) -> None:
     claim = {"apiVersion": "karpenter.sh/v1", "kind": "NodeClaim", "metadata": {"name": "default"}}
-    assert ("more instance types" in remedy(claim, message, final=False).get("remedy", "")) is is_capacity
+    assert ("more instance types" in build_remedy_facts(claim, message, final=False).get("remedy", "")) is is_capacity

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -40,7 +40,7 @@ def diagnosed(*objects: Object, read: tuple[Object, ...] = ()) -> Workup:
         kind = kinds.custom_kind(obj["apiVersion"], obj["kind"])
         assert kind is not None
         more.setdefault(kind.resource, []).append(obj)
-    return work_up(replace(found, objects={**found.objects, **more}), None, NOW)
+    return run_diagnosis(replace(found, objects={**found.objects, **more}), None, NOW)
 
 
 ROLLOUT = custom("argoproj.io/v1alpha1", "Rollout", "search", spec={"replicas": 2})

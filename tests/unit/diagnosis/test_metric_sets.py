@@ -154,5 +154,5 @@ def test_what_is_cited_is_a_series_that_was_recorded(exporter: Exporter) -> None
     cited = [c for c in made.diagnose(series=series).hypotheses[0].evidence if c.kind is CitationKind.METRIC]
     assert cited
     for one in cited:
-        known = [citing.of_series(one.path, s, "").ref for s in series[one.path]]
+        known = [citing.cite_series(one.path, s, "").ref for s in series[one.path]]
         assert one.ref in known

@@ -12,7 +12,7 @@ from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.content import content
+from incident_commander.evidence.content import get_content
 from incident_commander.ports import Object, Version
 from tests.unit.diagnosis.builders import NOW, NS, log
 from tests.unit.diagnosis.shop import shop
@@ -28,7 +28,7 @@ def without_orders(before: Object | None = None) -> Hypothesis:
     held = made.evidence()
     if before is not None:
         was = Version(
-            kinds.SERVICE, NS, "orders", "u", NOW - timedelta(days=2), "", content(kinds.SERVICE, before), "d"
+            kinds.SERVICE, NS, "orders", "u", NOW - timedelta(days=2), "", get_content(kinds.SERVICE, before), "d"
         )
         held = replace(held, versions=(replace(was, at=NOW - timedelta(minutes=4), content=None, digest=""), was))
     found = diagnose(held, None, NOW).hypotheses

@@ -8,9 +8,9 @@ from dataclasses import replace
 import pytest
 
 from incident_agents.diagnosis.analysers.infrastructure.node_signatures import (
+    format_node_remedy,
     load_node_errors,
     match_node_error,
-    remedy_on,
 )
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
@@ -45,11 +45,11 @@ def test_an_example_tells_of_its_error_and_a_line_about_the_same_subject_does_no
 
 def test_an_advice_is_not_cut_where_it_is_shown() -> None:
     node = "ip-10-12-130-241.eu-central-1.compute.internal"
-    assert [error.name for error in load_node_errors() if len(remedy_on(error, node)) > MAX_FACT_LENGTH] == []
+    assert [error.name for error in load_node_errors() if len(format_node_remedy(error, node)) > MAX_FACT_LENGTH] == []
 
 
 def test_a_command_for_a_node_that_nobody_names_has_a_placeholder_and_no_prose() -> None:
-    remedies = [remedy_on(error, "") for error in load_node_errors()]
+    remedies = [format_node_remedy(error, "") for error in load_node_errors()]
     assert [one for one in remedies if re.search(r"(kubectl( [a-z]+){1,2} |:)that node|\{(node|NODE)\}", one)] == []
     assert any("kubectl drain NODE" in one for one in remedies)
 

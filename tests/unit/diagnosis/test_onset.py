@@ -5,12 +5,12 @@ from datetime import timedelta
 
 import pytest
 
-from incident_agents.diagnosis.engine import case_of
+from incident_agents.diagnosis.engine import build_case
 from incident_agents.diagnosis.onset import add_onset
 from incident_commander.api.causes import Cause
 from incident_commander.api.onset import Onset
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import QueryResult, target_of
+from incident_commander.evidence.evidence import QueryResult, build_target_ref
 from incident_commander.ports import Query, Series
 from tests.unit.diagnosis.builders import NOW, deployment, evidence, incident, pod, replica_set, template
 
@@ -35,13 +35,13 @@ def find_onset(*, unready_for, restarts, pod_age=RELEASE_AGE, measured_for=None,
         "state": {"waiting": {"reason": "CrashLoopBackOff"}},
         "lastState": {"terminated": {"exitCode": 1, "startedAt": ago(12), "finishedAt": ago(10)}},
     }
-    gathered = replace(evidence(None, web, old, new, crashing), target=target_of(web))
+    gathered = replace(evidence(None, web, old, new, crashing), target=build_target_ref(web))
     if measured_for is not None:
         points = tuple((NOW.timestamp() - age, float(age <= measured_for)) for age in range(3600, 0, -15))
         unready = QueryResult(Query("pods_not_ready", "", {}, "pods"), (Series({}, points),))
         gathered = replace(gathered, metrics={"pods_not_ready": unready})
-    hypothesis = Hypothesis(cause=cause, object=target_of(web), confidence=90, summary="exits")
-    return add_onset(case_of(gathered, incident(), NOW), hypothesis).facts.get("failureOnset")
+    hypothesis = Hypothesis(cause=cause, object=build_target_ref(web), confidence=90, summary="exits")
+    return add_onset(build_case(gathered, incident(), NOW), hypothesis).facts.get("failureOnset")
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from incident_agents.diagnosis.report.document import DiagnosisReport, document
+from incident_agents.diagnosis.report.document import DiagnosisReport, build_document
 from incident_agents.diagnosis.report.report import report_of
 from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
@@ -11,7 +11,7 @@ from tests.unit.diagnosis.test_pasted_pods import NOW
 
 
 def reported(text: str) -> DiagnosisReport:
-    return document(report_of("paste", diagnose_bundle(build_bundle([("paste", text.encode())], NOW))))
+    return build_document(report_of("paste", diagnose_bundle(build_bundle([("paste", text.encode())], NOW))))
 
 
 def rollout(serving: str, crashing: str, said: str = "AssertionError: unexpected record layout") -> DiagnosisReport:

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
@@ -253,18 +253,18 @@ def test_an_init_container_whose_login_vault_refuses_is_the_cause() -> None:
 
 def test_what_vault_says_of_a_refused_login_counts_more_than_its_status() -> None:
     said = "URL: PUT https://vault/v1/auth/east/login Code: 403. Errors: * namespace not authorized"
-    assert "bound_service_account_names" in advice_about(said)["remedy"]
+    assert "bound_service_account_names" in advise_on_message(said)["remedy"]
 
 
 @pytest.mark.parametrize("kind", ["Rollout", "AnalysisRun"])
 def test_a_query_without_data_is_checked_before_that_is_accepted(kind: str) -> None:
-    remedy = tools.remedy(tools.get_type_meta(kind), "slice index out of range", final=True)["remedy"]
+    remedy = tools.build_remedy_facts(tools.get_type_meta(kind), "slice index out of range", final=True)["remedy"]
     assert remedy.index("Test the query") < remedy.index("len(result) == 0")
 
 
 def test_a_full_volume_of_an_operator_is_enlarged_in_its_resource() -> None:
-    assert "in the Cluster" in advice_about("Detected low-disk space condition")["remedy"]
+    assert "in the Cluster" in advise_on_message("Detected low-disk space condition")["remedy"]
 
 
 def test_a_rate_limit_does_not_suppose_that_an_earlier_certificate_exists() -> None:
-    assert "if available" in advice_about("urn:ietf:params:acme:error:rateLimited")["remedy"]
+    assert "if available" in advise_on_message("urn:ietf:params:acme:error:rateLimited")["remedy"]

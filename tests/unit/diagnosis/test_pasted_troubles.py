@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from incident_commander.adapters.bundle.pasted.paste import build_bundle
-from incident_commander.adapters.bundle.pasted.pieces import pieces
+from incident_commander.adapters.bundle.pasted.pieces import iter_pieces
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Hypothesis
@@ -112,7 +112,7 @@ def test_the_object_that_helm_names_is_what_it_is_about() -> None:
 @pytest.mark.parametrize(("prompt", "outputs"), [("$", 1), ("+", 2)])
 def test_a_command_that_a_program_traces_stays_in_its_log(prompt: str, outputs: int) -> None:
     lines = [f"{prompt} kubectl logs deploy", "started", "+ helm upgrade web .", "Error: UPGRADE FAILED"]
-    assert len(list(pieces(lines))) == outputs
+    assert len(list(iter_pieces(lines))) == outputs
 
 
 CALLER = """\

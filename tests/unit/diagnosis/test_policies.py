@@ -6,7 +6,7 @@ import pytest
 
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.addresses import hosts
+from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NS, log, meta, service, told
 from tests.unit.diagnosis.shop import Shop, shop
@@ -239,7 +239,7 @@ def test_neither_the_resolvers_address_nor_a_word_of_the_sentence_is_taken_for_a
     dns["metadata"]["namespace"], dns["spec"]["clusterIP"] = "kube-system", "10.96.0.10"
     made.more.append(dns)
     assert any("cannot resolve orders, " in found.summary for found in made.diagnose().hypotheses)
-    assert "resolving" not in {address.host for address in hosts(line)}
+    assert "resolving" not in {address.host for address in parse_hosts(line)}
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ import pytest
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.evidence.trim import LAST_APPLIED, trim
 from tests.unit.diagnosis.builders import NOW, ago, event, log, replica_set, running, template
@@ -55,7 +55,7 @@ def seen(made, unready, *, script="", said=()):
     web["status"]["conditions"][1] |= {"status": "False", "lastTransitionTime": ago(seconds=unready)}
     made.more.append(event(web, "Unhealthy", "Readiness probe failed: HTTP probe failed with statuscode: 503"))
     made.logs = [log(web, *said, container="web")] if said else []
-    return replace(made.evidence(), target=target_of(made.deployments["web"]))
+    return replace(made.evidence(), target=build_target_ref(made.deployments["web"]))
 
 
 @pytest.mark.parametrize("cut", [selector, target_port, replicas])
@@ -91,7 +91,7 @@ def test_an_address_anywhere_in_a_script_shows_whom_it_calls(cut, mark, calls):
 @pytest.mark.parametrize("kind", ["services", "deployments"])
 def test_what_serves_and_is_called_by_nobody_known_stays_a_bystander(kind):
     made = shop()
-    assert assess_relevance(seen(made, CUT - 20), target_of(getattr(made, kind)["orders"])).concerned is False
+    assert assess_relevance(seen(made, CUT - 20), build_target_ref(getattr(made, kind)["orders"])).concerned is False
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.verdict import Verdict
 from tests.unit.diagnosis.builders import NOW, log
 from tests.unit.diagnosis.shop import shop
@@ -22,7 +22,7 @@ def logged(line: str, seconds: Iterable[int], way: str = "tcpSocket", *probes: s
     times = (f"2026-03-03T11:{50 + at // 60}:{at % 60:02}Z" for at in sorted(seconds))
     lines = (f"{at} {said}" for at in times for said in ("ERROR a reader has crashed", line))
     made.logs.append(log(orders, *lines, container="orders"))
-    return work_up(made.evidence(), None, NOW)
+    return run_diagnosis(made.evidence(), None, NOW)
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from incident_agents.diagnosis.complaints.generic import add_error_detail
-from incident_agents.diagnosis.engine import case_of, diagnose
+from incident_agents.diagnosis.engine import build_case, diagnose
 from incident_agents.diagnosis.finding import build_workload_finding
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -426,8 +426,8 @@ def test_a_probe_that_speaks_tls_to_a_plain_port_is_told_its_scheme_and_nothing_
 def test_the_line_that_an_advice_rests_on_stands_in_the_summary() -> None:
     lines = ["ERROR org.apache.lucene.store.LockObtainFailedException: Lock held by another program: /ix/write.lock"]
     seen = not_ready("HTTP probe failed with statuscode: 500", HTTP, lines=lines)
-    case = case_of(seen, incident(), NOW)
-    cited = citing.of_log(seen.logs[0], lines[0])
+    case = build_case(seen, incident(), NOW)
+    cited = citing.cite_log(seen.logs[0], lines[0])
     bare = build_workload_finding(
         Cause.APP_NOT_ANSWERING, case.workloads[0], confidence=70, summary="it fails", evidence=[cited]
     )

@@ -6,7 +6,7 @@ import pytest
 
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.addresses import Address, addresses
+from incident_commander.evidence.addresses import Address, parse_error_addresses
 from tests.unit.diagnosis.builders import log, told
 from tests.unit.diagnosis.fleet import GATEWAY, STORE, at, crashes, fleet, has_env, routed_by, speaks, specified
 from tests.unit.diagnosis.shop import Shop, shop, tier
@@ -128,7 +128,7 @@ class TestNames:
         ],
     )
     def test_the_host_is_read_from_what_clients_and_proxies_say(self, line: str, host: Address) -> None:
-        assert addresses(line) == (host,)
+        assert parse_error_addresses(line) == (host,)
 
 
 class TestItself:

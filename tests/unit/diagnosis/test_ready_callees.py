@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose, work_up
+from incident_agents.diagnosis.engine import diagnose, run_diagnosis
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD, TIE_MARGIN
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.query_selection import find_other_recent_rollouts, select_queries
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -43,7 +43,7 @@ def released(*said, seconds=420):
     not_ready(made)
     made.logs = [log(web, *said * 5)] if said else []
     ready = {"pods_ready:orders": series("pods_ready", [1.0], pod="orders-5c9d8f7b66-abcde")}
-    asked = replace(made.evidence(), target=target_of(made.deployments["web"]), metrics=ready)
+    asked = replace(made.evidence(), target=build_target_ref(made.deployments["web"]), metrics=ready)
     return diagnose(asked, incident(), NOW)
 
 
@@ -98,7 +98,7 @@ def test_a_release_at_another_time_is_not_suspected(seconds):
 def test_how_earlier_revisions_did_is_asked_of_neighbours_that_were_released_lately():
     made = shop()
     made.more.append(replica_set(made.deployments["orders"], "7f9c8d5b44", revision=2, age=400))
-    web = target_of(made.deployments["web"])
+    web = build_target_ref(made.deployments["web"])
     _, instants = select_queries(
         web, "shop", "shop", False, [], find_other_recent_rollouts(web, made.evidence().objects, NOW)
     )
@@ -115,7 +115,7 @@ def unchanged(*said, made=None):
     not_ready(made)
     orders = log(made.pods["orders"], *said * 12, container="orders")
     made.logs = [log(made.pods["web"], *[REFUSED] * 12), orders] if said else []
-    return diagnose(replace(made.evidence(), target=target_of(made.deployments["web"])), incident(), NOW)
+    return diagnose(replace(made.evidence(), target=build_target_ref(made.deployments["web"])), incident(), NOW)
 
 
 def restarted(diagnosis):
@@ -288,5 +288,5 @@ def test_of_a_changed_callee_its_own_error_is_quoted_and_not_that_its_caller_fai
     served = '{"level":30,"req":{"method":"POST","url":"/o"},"res":{"statusCode":500},"msg":"request completed"}'
     own = [*['{"level":50,"msg":"no rate for zone 7"}'] * 9, *[served] * 10]
     made.logs = [log(made.pods["web"], *requests(410)), log(made.pods["orders"], *own, container="orders")]
-    (found,) = work_up(made.evidence(), incident(), NOW).found["ready_callees"]
+    (found,) = run_diagnosis(made.evidence(), incident(), NOW).found["ready_callees"]
     assert found.summary.endswith("no rate for zone 7")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.reconcile_errors import find_reconcile_errors, subject
+from incident_agents.diagnosis.analysers.custom.reconcile_errors import build_logged_resource, find_reconcile_errors
 from incident_agents.diagnosis.case import Case
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
@@ -99,7 +99,7 @@ def test_a_run_that_only_its_controller_tells_of_is_named_with_the_remedy() -> N
     ],
 )
 def test_what_a_controller_works_at_is_named_where_its_kind_is_known(line: str, about: str) -> None:
-    found = subject(line)
+    found = build_logged_resource(line)
     assert (reference(found) if found is not None else "") == about
 
 

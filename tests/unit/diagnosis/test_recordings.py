@@ -2,9 +2,9 @@
 
 import pytest
 
-from incident_agents.diagnosis.metrics.exporters import as_counters, readings
-from incident_agents.diagnosis.metrics.measures import Measure, milliseconds
-from incident_commander.evidence.series import rates
+from incident_agents.diagnosis.metrics.exporters import as_counters, get_readings
+from incident_agents.diagnosis.metrics.measures import Measure, get_millisecond_factor
+from incident_commander.evidence.series import compute_rates
 from incident_commander.ports import Series
 from tests.unit.diagnosis import exporters
 from tests.unit.diagnosis.exporters import Load, Recorded, counter, gauge, seconds, together
@@ -18,7 +18,7 @@ def of(labels: object) -> str:
 
 def levels(recorded: Recorded, measure: Measure) -> tuple[float, float]:
     """Before and after, of the only reading of that measure."""
-    made, _ = readings(recorded, of)
+    made, _ = get_readings(recorded, of)
     found = [r for r in made if r.measure is measure]
     assert len(found) == 1, found
     points = found[0].points
@@ -77,7 +77,7 @@ def test_more_periods_are_not_more_throttling() -> None:
     busier = exporters.cadvisor("web", Load("web-1", cpu=(0.01, 0.1)))
     assert levels(busier, Measure.THROTTLING) == (0, 0)
     del busier["container_cpu_cfs_throttled_periods_total"]
-    made, used = readings(busier, of)
+    made, used = get_readings(busier, of)
     assert not [r for r in made if r.measure is Measure.THROTTLING]
     assert "container_cpu_cfs_periods_total" in used
 
@@ -93,21 +93,21 @@ def test_a_node_is_busy_by_what_is_not_idle() -> None:
 
 
 def test_a_rate_that_is_called_like_a_counter_is_left_alone() -> None:
-    made, used = readings({"service_requests": [gauge((10, 20))]}, of)
+    made, used = get_readings({"service_requests": [gauge((10, 20))]}, of)
     assert not made
     assert not used
 
 
 @pytest.mark.parametrize("name", ["rest_client_request_duration_seconds", "http_client_requests_seconds"])
 def test_what_a_workload_waits_for_itself_is_not_how_it_answers(name: str) -> None:
-    made, _ = readings({f"{name}_sum": [seconds((1, 9))], f"{name}_count": [counter((1, 1))]}, of)
+    made, _ = get_readings({f"{name}_sum": [seconds((1, 9))], f"{name}_count": [counter((1, 1))]}, of)
     assert not made
 
 
 def test_metrics_in_one_answer_are_told_apart_by_their_names() -> None:
     parts = exporters.only("means", exporters.micrometer)("web", SLOW)
     answer = [Series({**s.labels, "__name__": name}, s.points) for name, group in parts.items() for s in group]
-    made, used = readings({"everything": answer}, of)
+    made, used = get_readings({"everything": answer}, of)
     assert {r.measure for r in made} == {Measure.LATENCY, Measure.REQUESTS, Measure.ERRORS}
     assert used == set(parts)
     assert {r.name for r in made} == {"everything"}
@@ -124,7 +124,7 @@ def test_metrics_in_one_answer_are_told_apart_by_their_names() -> None:
     ],
 )
 def test_the_unit_stands_in_the_name(name: str, factor: float | None) -> None:
-    assert milliseconds(name) == factor
+    assert get_millisecond_factor(name) == factor
 
 
 def test_without_a_unit_the_bounds_of_the_buckets_tell() -> None:
@@ -148,7 +148,7 @@ def test_two_pods_are_summed_for_requests() -> None:
 def test_rates_that_were_saved_under_the_names_of_their_counters_are_read_alike(called: str) -> None:
     def asked(series: Series) -> Series:
         labels = {key: value for key, value in series.labels.items() if key != "__name__"}
-        return Series(labels, tuple(rates(series.points)))
+        return Series(labels, tuple(compute_rates(series.points)))
 
     saved = {
         called.format(name): list(as_counters(called.format(name), [asked(s) for s in group]))
@@ -161,7 +161,7 @@ def test_rates_that_were_saved_under_the_names_of_their_counters_are_read_alike(
 def test_a_rate_that_never_fell_is_known_by_its_parts() -> None:
     climbed = [(30.0 * n, max(0.0, n - 40) * 1.7) for n in range(60)]
     [read] = as_counters("redis_evicted_keys_total", [Series({"pod": "cache-0"}, tuple(climbed))])
-    assert rates(read.points)[-1][1] == pytest.approx(19 * 1.7)
+    assert compute_rates(read.points)[-1][1] == pytest.approx(19 * 1.7)
     whole = [Series({"pod": "cache-0"}, tuple((at, float(round(value))) for at, value in climbed))]
     assert as_counters("redis_evicted_keys_total", whole) == whole
 

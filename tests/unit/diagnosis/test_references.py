@@ -5,7 +5,7 @@ import pytest
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.trim import trim
@@ -106,7 +106,7 @@ def test_a_database_that_is_called_like_a_service_is_no_address_of_it() -> None:
     variables = made.pods["web"]["spec"]["containers"][0]["env"]
     variables += [{"name": name, "value": "db"} for name in ("PGDATABASE", "DB_NAME", "AMQP_QUEUE", "DB_USER")]
     case = Case(made.evidence(), None, NOW)
-    assert calls(case)["Deployment/shop/web"] == {"Deployment/shop/orders"}
+    assert build_call_graph(case)["Deployment/shop/web"] == {"Deployment/shop/orders"}
 
 
 def test_a_database_port_is_told_with_its_protocol() -> None:

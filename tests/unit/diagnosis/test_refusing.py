@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import NOW, log, meta
@@ -37,7 +37,7 @@ def answers(*uploads: str, size: str = "") -> Workup:
         )
     ]
     made.logs.append(log(made.pods["ingress-nginx"], *lines, container="controller"))
-    return work_up(made.evidence(), None, NOW)
+    return run_diagnosis(made.evidence(), None, NOW)
 
 
 @pytest.mark.parametrize(("size", "limit"), [("", "the Ingress has no "), ("2m", "proxy-body-size is 2m")])

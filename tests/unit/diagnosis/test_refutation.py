@@ -3,7 +3,7 @@
 import pytest
 
 from incident_agents.diagnosis.advice import filter_advice
-from incident_agents.diagnosis.engine import hypothesis_of
+from incident_agents.diagnosis.engine import build_hypothesis
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH, Finding
 from incident_agents.diagnosis.ranking import TIE_MARGIN, limit_unconfirmed
 from incident_agents.diagnosis.remedy import Remedy
@@ -189,7 +189,7 @@ def test_typed_advice_survives_concatenation() -> None:
     remedy = "It is stale. " + Remedy("Edit it", command="helm upgrade kiln", target="Secret/kiln") + ""
     finding = Finding(Cause.CRASH_LOOP, None, 80, "it fails", (), {"remedy": remedy})
     assert remedy.target == "Secret/kiln"
-    assert next_step(hypothesis_of(finding), finding) == NextStep("It is stale. Edit it", "helm upgrade kiln")
+    assert next_step(build_hypothesis(finding), finding) == NextStep("It is stale. Edit it", "helm upgrade kiln")
 
 
 def test_a_log_without_a_command_belongs_to_the_failing_pod_not_a_completed_one() -> None:

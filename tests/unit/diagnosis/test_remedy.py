@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.finding import Finding, truncate_fact
 from incident_agents.diagnosis.reasons.meanings import append_explanation
 from incident_agents.diagnosis.reasons.settings import explain_rejected_config
@@ -16,7 +16,7 @@ from incident_agents.diagnosis.report.report import report_of
 from incident_agents.diagnosis.report.to_change import to_change
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.cli.diagnose.test_people import case
 from tests.unit.diagnosis.builders import deployment
 from tests.unit.diagnosis.captured_cases import CAUSES, recorded, worked_up
@@ -37,7 +37,7 @@ def test_rewording_every_finding_changes_no_result(name: str, monkeypatch: pytes
 
     expected, evidence = outcome(worked_up(name)), recorded(name)
     monkeypatch.setattr(Finding, "shown", reword)
-    assert outcome(work_up(evidence, None, evidence.captured_at)) == expected
+    assert outcome(run_diagnosis(evidence, None, evidence.captured_at)) == expected
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_a_rejected_config_file_targets_its_config_map() -> None:
     metadata = {"name": "main", "namespace": "shop"}
     config_map = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"app.yaml": "a: b"}}
     line = Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1/web", value="app.yaml: syntax error")
-    finding = Finding(Cause.CRASH_LOOP, target_of(web), 80, "it fails", (line,), analyser="crashes")
+    finding = Finding(Cause.CRASH_LOOP, build_target_ref(web), 80, "it fails", (line,), analyser="crashes")
     reason = explain_rejected_config(case(web, config_map), finding)
     assert reason is not None
     assert Remedy.of(reason.remedy).target == "ConfigMap main"

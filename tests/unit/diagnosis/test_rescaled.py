@@ -10,8 +10,8 @@ from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.ranking import TIE_MARGIN
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.content import content
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.content import get_content
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.ports import Version
 from tests.unit.diagnosis.builders import NOW, NS, ago, incident, log, meta, pod, running, template
@@ -28,10 +28,12 @@ def scaled(made, name, before, after, minutes=7, **noted):
     old["spec"]["replicas"], made.deployments[name]["spec"]["replicas"] = before, after
     made.deployments[name]["metadata"] |= noted
     versions = tuple(
-        Version(kinds.DEPLOYMENT, NS, name, "u", NOW - timedelta(minutes=age), "", content(kinds.DEPLOYMENT, obj), "d")
+        Version(
+            kinds.DEPLOYMENT, NS, name, "u", NOW - timedelta(minutes=age), "", get_content(kinds.DEPLOYMENT, obj), "d"
+        )
         for age, obj in ((minutes, made.deployments[name]), (900, old))
     )
-    return replace(made.evidence(), versions=versions, target=target_of(made.deployments["web"]))
+    return replace(made.evidence(), versions=versions, target=build_target_ref(made.deployments["web"]))
 
 
 def blamed(held):
@@ -100,9 +102,9 @@ def test_more_pods_of_a_callee_are_not():
 def test_a_rival_is_no_bystander_only_while_it_was_scaled_lately():
     made = with_rival()
     held = scaled(made, "mailer", 1, 1)
-    assert assess_relevance(held, target_of(made.deployments["mailer"])).concerned is False
+    assert assess_relevance(held, build_target_ref(made.deployments["mailer"])).concerned is False
     held = scaled(made, "mailer", 3, 1)
-    assert assess_relevance(held, target_of(made.deployments["mailer"])).concerned is True
+    assert assess_relevance(held, build_target_ref(made.deployments["mailer"])).concerned is True
 
 
 @pytest.mark.parametrize(("minutes", "suspected"), [(7, True), (3, False), (120, False)])
@@ -114,8 +116,8 @@ def test_without_logs_a_job_that_began_right_before_is_nearly_as_likely_as_a_fau
         metadata=meta("export", age=60 * minutes), spec=spec, status={"startTime": ago(minutes=minutes)}
     )
     made.more += [job, pod(job, "abcde", running("export"))]
-    held = replace(made.evidence(), target=target_of(made.deployments["web"]))
+    held = replace(made.evidence(), target=build_target_ref(made.deployments["web"]))
     top, *others = diagnose(held, incident(), NOW).hypotheses
     close = [one.object.name for one in others if one.confidence >= top.confidence - TIE_MARGIN]
     assert (top.object.name, "export" in close) == ("web", suspected)
-    assert assess_relevance(held, target_of(job)).concerned is (minutes < 60)
+    assert assess_relevance(held, build_target_ref(job)).concerned is (minutes < 60)

@@ -8,7 +8,7 @@ import pytest
 from incident_agents.diagnosis.engine import diagnose
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.addresses import addresses
+from incident_commander.evidence.addresses import parse_error_addresses
 from incident_commander.evidence.logs.matcher import strip_quoted_text
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -181,7 +181,7 @@ class TestQuotations:
         ],
     )
     def test_but_a_programs_own_message_counts_at_any_level(self, line: str) -> None:
-        assert [a.host for a in addresses(line)] == ["orders"]
+        assert [a.host for a in parse_error_addresses(line)] == ["orders"]
 
     def test_only_quotations_are_left_out(self) -> None:
         assert strip_quoted_text('INFO said "too many clients" twice').split() == ["INFO", "said", "twice"]

@@ -8,7 +8,7 @@ import pytest
 
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.ports import Object
 from tests.unit.diagnosis.builders import (
@@ -95,4 +95,7 @@ def test_a_healthy_caller_of_the_same_dependency_is_no_bystander_while_its_relea
     made, *rest = released("reports", seconds=seconds)
     stock = [*application("stock"), service("stock", {"app": "stock"})]
     sick = waiting(seconds=300)
-    assert assess_relevance(evidence(sick[0], *sick[1:], *stock, made, *rest), target_of(made)).concerned is concerned
+    assert (
+        assess_relevance(evidence(sick[0], *sick[1:], *stock, made, *rest), build_target_ref(made)).concerned
+        is concerned
+    )

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, event, meta, running
 from tests.unit.diagnosis.shop import shop
 
@@ -26,7 +26,9 @@ def stopped(*, felt=True):
 
 
 def top(made):
-    found = diagnose(replace(made.evidence(), target=target_of(made.deployments["orders"])), None, NOW).hypotheses
+    found = diagnose(
+        replace(made.evidence(), target=build_target_ref(made.deployments["orders"])), None, NOW
+    ).hypotheses
     return next(one for one in found if one.cause is Cause.SCALED_TO_ZERO)
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.relevance import assess_relevance
 from tests.unit.diagnosis.builders import NOW, deployment, incident, log, series
 from tests.unit.diagnosis.shop import shop, tier
@@ -28,7 +28,7 @@ def seen(values=(40, 70, 90), *, name="database_sessions", second_database=False
     rest = series(name, [8, 8, 8], application_name="orders", state="idle", **where)
     most = series(name, [limit] * 3, **where)
     found = made.evidence(series={name: [*held.series, *rest.series, *most.series]})
-    return replace(found, target=target_of(made.deployments["orders"])) if not limit else found
+    return replace(found, target=build_target_ref(made.deployments["orders"])) if not limit else found
 
 
 def verdict(**told):
@@ -88,7 +88,7 @@ def test_a_leak_is_seen_without_logs_once_the_database_is_nearly_full():
 
 @pytest.mark.parametrize(("told", "concerned"), [({}, True), ({"state": "idle"}, False), ({"until": 600}, False)])
 def test_who_is_well_and_shares_a_database_is_a_bystander_unless_it_leaks(told, concerned):
-    assert assess_relevance(seen(**told), target_of(deployment("sales-reports"))).concerned is concerned
+    assert assess_relevance(seen(**told), build_target_ref(deployment("sales-reports"))).concerned is concerned
 
 
 @pytest.mark.parametrize(
@@ -101,6 +101,8 @@ def test_a_client_of_another_database_is_not_suspected(image, port, error):
     made.logs.append(log(made.pods["orders"], *[error] * 20, container="orders"))
     sessions = series("database_sessions", [9, 9, 9], application_name="etl", state=OPEN, pod="exporter-0")
     evidence = made.evidence(series={"database_sessions": sessions.series})
-    top = diagnose(replace(evidence, target=target_of(made.deployments["orders"])), incident(), NOW).hypotheses[0]
+    top = diagnose(replace(evidence, target=build_target_ref(made.deployments["orders"])), incident(), NOW).hypotheses[
+        0
+    ]
     assert top.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED
     assert top.object.name != "etl"

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from incident_agents.diagnosis.analysers.custom.tools import get_resume_command, load_tool_entries, remedy
+from incident_agents.diagnosis.analysers.custom.tools import build_remedy_facts, get_resume_command, load_tool_entries
 from incident_agents.diagnosis.remedy import Remedy
 from tests.unit.diagnosis.custom_resources import resource
 
@@ -20,7 +20,7 @@ def test_each_entry_names_its_source_and_fits_where_it_is_shown(kind: str) -> No
     obj = resource(f"x.{entry.get('group', 'example')}/v1", kind, "checkout-frontend")
     assert len(get_resume_command(obj)) < SHOWN
     for final in (True, False):
-        assert len(remedy(obj, "", final=final).get("remedy", "")) < SHOWN
+        assert len(build_remedy_facts(obj, "", final=final).get("remedy", "")) < SHOWN
     for one in entry.get("when", ()):
         re.compile(one["says"])
         values = dict.fromkeys(re.compile(one["says"]).groupindex, "x" * 20)
@@ -30,13 +30,13 @@ def test_each_entry_names_its_source_and_fits_where_it_is_shown(kind: str) -> No
 
 def test_another_group_with_a_kind_of_that_name_is_another_kind() -> None:
     said = "Not enough disk space"
-    ours = remedy(resource("postgresql.cnpg.io/v1", "Cluster", "db"), said, final=False)
+    ours = build_remedy_facts(resource("postgresql.cnpg.io/v1", "Cluster", "db"), said, final=False)
     assert "storage.size" in ours["remedy"]
-    assert remedy(resource("cluster.x-k8s.io/v1beta1", "Cluster", "db"), said, final=False) == {}
+    assert build_remedy_facts(resource("cluster.x-k8s.io/v1beta1", "Cluster", "db"), said, final=False) == {}
 
 
 def test_who_is_refused_for_too_many_is_told_until_when_to_wait() -> None:
     said = "429: too many certificates (5) already issued, retry after 2026-12-04 21:37:31 UTC: see the docs"
-    found = remedy(resource("cert-manager.io/v1", "Certificate", "web"), said, final=False)
+    found = build_remedy_facts(resource("cert-manager.io/v1", "Certificate", "web"), said, final=False)
     assert "2026-12-04 21:37:31 UTC" in found["remedy"]
     assert "retrying" in found["avoid"]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.addressing import address, servers, settings
+from incident_commander.evidence.addressing import extract_address, extract_address_settings, extract_servers
 
 
 @pytest.mark.parametrize(
@@ -21,7 +21,7 @@ from incident_commander.evidence.addressing import address, servers, settings
     ],
 )
 def test_what_is_kept(key: str, value: str, kept: str) -> None:
-    assert address(key, value, {"orders"}) == kept
+    assert extract_address(key, value, {"orders"}) == kept
 
 
 TOML = """
@@ -39,18 +39,21 @@ server = "smtp.example.com"
 
 def test_of_a_file_the_services_are_kept_that_it_names_as_hosts() -> None:
     services = {"cache", "db", "kafka", "orders"}
-    assert servers(TOML, services) == ["cache.data.svc.cluster.local", "db", "kafka"]
-    assert servers("orders ship at 10:30 to db, said ann", services) == []
-    assert servers('{"spring": {"data": {"mongodb": {"host": "db"}}}}', services) == ["db"]
-    assert servers('proxy.server = ("" => (("host" => "orders", "port" => 8080)))', services) == ["orders"]
+    assert extract_servers(TOML, services) == ["cache.data.svc.cluster.local", "db", "kafka"]
+    assert extract_servers("orders ship at 10:30 to db, said ann", services) == []
+    assert extract_servers('{"spring": {"data": {"mongodb": {"host": "db"}}}}', services) == ["db"]
+    assert extract_servers('proxy.server = ("" => (("host" => "orders", "port" => 8080)))', services) == ["orders"]
 
 
 def test_of_a_file_each_address_is_kept_under_its_key_and_nothing_else() -> None:
     written = (
         "owner: ann\npassword: hunter2\nurl: redis://ann:hunter2@cache:6379/0\nmail: ${MAIL_URL:http://mail:80/x}\n"
     )
-    assert settings(written, set()) == ["set url=redis://cache:6379", "set mail=http://mail:80 unless MAIL_URL"]
+    assert extract_address_settings(written, set()) == [
+        "set url=redis://cache:6379",
+        "set mail=http://mail:80 unless MAIL_URL",
+    ]
 
 
 def test_a_file_without_addresses_tells_nothing() -> None:
-    assert settings("server: {port: 8080}\nowner: ann\n", {"orders"}) == []
+    assert extract_address_settings("server: {port: 8080}\nowner: ann\n", {"orders"}) == []

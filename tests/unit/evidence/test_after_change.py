@@ -7,7 +7,7 @@ import pytest
 
 from incident_commander.evidence import queries
 from incident_commander.evidence.after_change import filter_evidence_since
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, log, pod, replica_set, running, series
 
 
@@ -21,7 +21,7 @@ from tests.unit.diagnosis.builders import NOW, ago, deployment, evidence, log, p
     ids=["a rate of an old pod", "a rate of a pod that came after it", "a gauge"],
 )
 def test_only_samples_that_know_nothing_of_the_time_before_are_kept(query, minutes, ages):
-    measured = replace(series("asked", [0.8] * minutes, step=60), query=query(target_of(deployment())))
+    measured = replace(series("asked", [0.8] * minutes, step=60), query=query(build_target_ref(deployment())))
     after = filter_evidence_since(
         replace(evidence(deployment()), metrics={"asked": measured}), NOW - timedelta(minutes=7)
     )

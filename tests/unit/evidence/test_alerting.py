@@ -10,8 +10,14 @@ import pytest
 
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.alert_history import HISTORY, Presence, active, history_of, presence
-from incident_commander.evidence.scraping import lost_source
+from incident_commander.evidence.alert_history import (
+    HISTORY,
+    Presence,
+    get_presence,
+    list_active_instances,
+    query_history,
+)
+from incident_commander.evidence.scraping import describe_lost_source
 from incident_commander.ports import Query, Series
 
 NOW = datetime(2026, 1, 5, 12, tzinfo=UTC)
@@ -49,25 +55,27 @@ class Prometheus:
 
 class TestPresence:
     def test_a_condition_that_holds_is_there_whether_it_fires_yet_or_not(self) -> None:
-        assert presence([firing(2, 1, 0)], NOW) is Presence.ACTIVE
-        assert presence([firing(2, 1), firing(0, state="pending")], NOW) is Presence.ACTIVE
-        assert len(active([firing(2, 1), firing(0, state="pending")], NOW)) == 1
+        assert get_presence([firing(2, 1, 0)], NOW) is Presence.ACTIVE
+        assert get_presence([firing(2, 1), firing(0, state="pending")], NOW) is Presence.ACTIVE
+        assert len(list_active_instances([firing(2, 1), firing(0, state="pending")], NOW)) == 1
 
     def test_it_is_over_where_it_was_seen_before_and_unheard_where_it_never_was(self) -> None:
-        assert presence([firing(3, 2, 1)], NOW) is Presence.ABSENT
-        assert presence([], NOW) is Presence.UNHEARD
+        assert get_presence([firing(3, 2, 1)], NOW) is Presence.ABSENT
+        assert get_presence([], NOW) is Presence.UNHEARD
 
     async def test_one_answer_tells_of_before_and_now(self) -> None:
         """Of two replicas the one that never saw the alert may answer the second question."""
         prometheus = Prometheus([firing(3, 2, 1, 0)])
-        assert presence(await history_of(prometheus, alert(), WEB, NOW), NOW) is Presence.ACTIVE
+        assert get_presence(await query_history(prometheus, alert(), WEB, NOW), NOW) is Presence.ACTIVE
         assert (prometheus.ranges, prometheus.asked) == ([], [])
 
     async def test_an_alert_that_ended_long_ago_is_looked_for_since_it_began(self) -> None:
         old = alert(age=timedelta(hours=5))
-        assert presence(await history_of(Prometheus([], [firing(200, 100)]), old, WEB, NOW), NOW) is Presence.ABSENT
+        assert (
+            get_presence(await query_history(Prometheus([], [firing(200, 100)]), old, WEB, NOW), NOW) is Presence.ABSENT
+        )
         young = alert(age=HISTORY)
-        assert presence(await history_of(Prometheus([]), young, WEB, NOW), NOW) is Presence.UNHEARD
+        assert get_presence(await query_history(Prometheus([]), young, WEB, NOW), NOW) is Presence.UNHEARD
 
 
 KUBELET, STATE = {"job": "kubelet"}, {"job": "kube-state-metrics"}
@@ -76,7 +84,7 @@ ON_A, ON_B = {**KUBELET, "instance": "a:10250"}, {**KUBELET, "instance": "b:1025
 
 class TestSources:
     async def lost(self, expression: str, prometheus: Prometheus, **labels: str) -> str:
-        return await lost_source(prometheus, alert(expression, **labels), WEB, NOW)
+        return await describe_lost_source(prometheus, alert(expression, **labels), WEB, NOW)
 
     async def test_silence_means_something_while_all_that_fed_the_alert_is_scraped(self) -> None:
         up = ([KUBELET, STATE], [KUBELET, STATE])

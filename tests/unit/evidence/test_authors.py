@@ -1,5 +1,5 @@
 from incident_commander.api.kinds import NODE
-from incident_commander.evidence.authors import last_alteration, last_edit, tool
+from incident_commander.evidence.authors import get_tool_name, last_alteration, last_edit
 
 
 def test_the_last_who_wrote_content_is_named():
@@ -23,7 +23,9 @@ def test_the_last_who_wrote_content_is_named():
 
 
 def test_tools_are_named_as_people_know_them():
-    found = [tool(m) for m in ("kubectl-client-side-apply", "kubectl-edit", "argocd-controller", "my-operator", "")]
+    found = [
+        get_tool_name(m) for m in ("kubectl-client-side-apply", "kubectl-edit", "argocd-controller", "my-operator", "")
+    ]
     assert found == ["kubectl apply", "kubectl edit", "Argo CD", "my-operator", "an unknown client"]
 
 

@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert, AlertStatus
-from incident_commander.evidence.changes import differences, timeline
-from incident_commander.evidence.content import digest_of
+from incident_commander.evidence.changes import build_timeline, describe_differences
+from incident_commander.evidence.content import compute_digest
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.ports import Object, Version
 from tests.unit.diagnosis.builders import (
@@ -40,14 +40,14 @@ NEW["spec"]["template"]["spec"]["containers"][0]["image"] = "registry.example.co
 def seen(*objects: Object, alerts: tuple[Alert, ...] = ()) -> Evidence:
     found: dict[str, list[Object]] = {}
     for obj in objects:
-        kind = kinds.kind_of(obj["apiVersion"], obj["kind"])
+        kind = kinds.find_kind(obj["apiVersion"], obj["kind"])
         assert kind is not None
         found.setdefault(kind.resource, []).append(obj)
     return Evidence(None, NOW, found, alerts=alerts)
 
 
 def test_a_rollout_is_told_with_what_it_changed() -> None:
-    told = [c for c in timeline(seen(WEB, OLD, NEW)) if c.rollout]
+    told = [c for c in build_timeline(seen(WEB, OLD, NEW)) if c.rollout]
     assert [(c.ref, c.at) for c in told] == [(f"Deployment/{NS}/web", NOW - timedelta(minutes=30))]
     assert (
         "containers[web].image: registry.example.com/shop/web:1.4.0 → registry.example.com/shop/web:1.5.0"
@@ -59,7 +59,7 @@ def test_a_rollout_is_told_with_what_it_changed() -> None:
 def test_a_rollout_and_its_crash_stand_in_the_order_of_time() -> None:
     sick = pod(NEW, "abcde", crash_looping())
     alert = Alert(fingerprint="a", status=AlertStatus.FIRING, labels={"alertname": "Down"}, starts_at=NOW)
-    told = timeline(seen(WEB, OLD, NEW, sick, event(sick, "BackOff", "restarting", age=300), alerts=(alert,)))
+    told = build_timeline(seen(WEB, OLD, NEW, sick, event(sick, "BackOff", "restarting", age=300), alerts=(alert,)))
     assert [c.at for c in told] == sorted(c.at for c in told)
     assert "rolled out" in next(c.text for c in told if not c.symptom and "rolled" in c.text)
     kinds_of_entries = [c.symptom for c in told]
@@ -83,7 +83,7 @@ def test_an_edit_is_told_with_who_and_when_and_creation_is_no_edit() -> None:
             ],
         },
     }
-    assert [c.text for c in timeline(seen(config))] == ["created", "edited by kubectl-edit"]
+    assert [c.text for c in build_timeline(seen(config))] == ["created", "edited by kubectl-edit"]
 
 
 def config_map(data: dict[str, str]) -> Object:
@@ -93,17 +93,17 @@ def config_map(data: dict[str, str]) -> Object:
 
 
 def test_the_content_of_a_config_map_is_told_by_its_hash_at_its_last_edit() -> None:
-    one, other = (timeline(seen(config_map({"rate": value}))) for value in ("sha256:aa", "sha256:bb"))
+    one, other = (build_timeline(seen(config_map({"rate": value}))) for value in ("sha256:aa", "sha256:bb"))
     assert [c.text for c in one[:2]] == ["created", "edited by helm"]
     assert one[2].text.startswith("edited by kubectl-edit, content ")
     assert one[2].text != other[2].text
-    assert one[2].text == timeline(seen(config_map({"rate": "sha256:aa"})))[2].text
+    assert one[2].text == build_timeline(seen(config_map({"rate": "sha256:aa"})))[2].text
 
 
 def test_the_certificate_that_every_namespace_has_is_no_change() -> None:
     found = config_map({"ca.crt": "sha256:aa"})
     found["metadata"]["name"] = "kube-root-ca.crt"
-    assert timeline(seen(found)) == []
+    assert build_timeline(seen(found)) == []
 
 
 def test_quota_and_autoscaler_edits_stand_in_the_timeline() -> None:
@@ -111,7 +111,7 @@ def test_quota_and_autoscaler_edits_stand_in_the_timeline() -> None:
     meta = {"name": "q", "namespace": NS, "creationTimestamp": ago(hours=2), "managedFields": edits[:1]}
     quota: Object = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": meta}
     hpa: Object = {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": meta}
-    edited = {c.ref for c in timeline(seen(quota, hpa)) if c.text == "edited by kubectl-edit"}
+    edited = {c.ref for c in build_timeline(seen(quota, hpa)) if c.text == "edited by kubectl-edit"}
     assert edited == {f"ResourceQuota/{NS}/q", f"HorizontalPodAutoscaler/{NS}/q"}
 
 
@@ -120,13 +120,13 @@ def test_a_node_that_became_not_ready_is_a_symptom_and_one_that_became_ready_is_
         {"type": "Ready", "status": "Unknown", "lastTransitionTime": ago(minutes=5)},
         {"type": "DiskPressure", "status": "False", "lastTransitionTime": ago(minutes=9)},
     ]
-    told = timeline(seen(merged(node(), {"status": {"conditions": conditions}})))
+    told = build_timeline(seen(merged(node(), {"status": {"conditions": conditions}})))
     assert [(c.text, c.symptom) for c in told] == [("DiskPressure became False", False), ("Ready became Unknown", True)]
 
 
 def test_what_is_older_than_the_window_is_history() -> None:
     old = merged(OLD, {"metadata": {"creationTimestamp": ago(days=3)}})
-    assert timeline(seen(WEB, old)) == []
+    assert build_timeline(seen(WEB, old)) == []
 
 
 VALUES = st.recursive(
@@ -143,25 +143,27 @@ def annotated(**more: str) -> Object:
 class TestDifferences:
     def test_a_restart_and_other_content_of_a_config_map_are_told(self) -> None:
         restarted = {"kubectl.kubernetes.io/restartedAt": ago(minutes=5)}
-        assert differences(annotated(), annotated(**restarted)) == ["restarted by hand (kubectl rollout restart)"]
+        assert describe_differences(annotated(), annotated(**restarted)) == [
+            "restarted by hand (kubectl rollout restart)"
+        ]
         ours = {"incidentcommander.io/restartedAt": ago(minutes=5)}
-        assert differences(annotated(), annotated(**ours)) == ["restarted by this operator"]
+        assert describe_differences(annotated(), annotated(**ours)) == ["restarted by this operator"]
 
     def test_going_back_to_a_template_from_before_a_restart_is_no_restart(self) -> None:
         old, new = ({"kubectl.kubernetes.io/restartedAt": ago(minutes=m)} for m in (50, 5))
-        assert differences(annotated(**new), annotated(**old)) == []
-        assert differences(annotated(**new), annotated()) == []
-        assert differences(annotated(**{"checksum/config": "a"}), annotated(**{"checksum/config": "b"})) == [
+        assert describe_differences(annotated(**new), annotated(**old)) == []
+        assert describe_differences(annotated(**new), annotated()) == []
+        assert describe_differences(annotated(**{"checksum/config": "a"}), annotated(**{"checksum/config": "b"})) == [
             "checksum/config: ConfigMap or Secret content changed"
         ]
-        assert differences(annotated(team="a"), annotated(team="b")) == ["annotation team: a → b"]
+        assert describe_differences(annotated(team="a"), annotated(team="b")) == ["annotation team: a → b"]
 
     def test_lists_are_compared_by_name_and_secrets_are_hidden(self) -> None:
         variables = [{"name": "A", "value": "1"}, {"name": "DB_PASSWORD", "value": "hunter2"}]
         old = {"spec": {"containers": [container(env=variables)]}}
         new = copy.deepcopy(old)
         new["spec"]["containers"][0]["env"] = [{"name": "DB_PASSWORD", "value": "hunter3"}, {"name": "B", "value": "2"}]
-        told = "\n".join(differences(old, new))
+        told = "\n".join(describe_differences(old, new))
         assert "containers[web].env[A]" in told
         assert "containers[web].env[B]" in told
         assert "containers[web].env[DB_PASSWORD].value: [REDACTED:named] → [REDACTED:named]" in told
@@ -169,22 +171,22 @@ class TestDifferences:
 
     def test_of_many_the_first_are_told_and_the_rest_counted(self) -> None:
         old, new = ({"spec": {f"k{n:02}": value for n in range(20)}} for value in ("a", "b"))
-        told = differences(old, new)
+        told = describe_differences(old, new)
         assert told[-1] == "and 14 more"
         assert len(told) == 7
 
     @given(VALUES, VALUES)
     def test_any_two_templates_can_be_compared(self, old: object, new: object) -> None:
-        assert len(differences({"spec": old}, {"spec": new})) <= 7
-        assert differences({"spec": old}, {"spec": old}) == []
+        assert len(describe_differences({"spec": old}, {"spec": new})) <= 7
+        assert describe_differences({"spec": old}, {"spec": old}) == []
 
 
 def test_a_revision_whose_predecessors_were_not_read_is_not_called_the_first() -> None:
-    texts = [c.text for c in timeline(seen(WEB, NEW)) if c.rollout]
+    texts = [c.text for c in build_timeline(seen(WEB, NEW)) if c.rollout]
     assert "rolled out revision 2, the only one seen" in texts
     first = copy.deepcopy(NEW)
     first["metadata"]["annotations"] = {"deployment.kubernetes.io/revision": "1"}
-    assert "first revision 1" in [c.text for c in timeline(seen(WEB, first)) if not c.rollout]
+    assert "first revision 1" in [c.text for c in build_timeline(seen(WEB, first)) if not c.rollout]
 
 
 class TestRemembered:
@@ -192,17 +194,17 @@ class TestRemembered:
 
     def versions(self, kind: kinds.Kind, name: str, *contents: Object, by: str = "kubectl-edit") -> tuple[Version, ...]:
         return tuple(
-            Version(kind, NS, name, "1", NOW - timedelta(minutes=10 * n), by, content, digest_of(content))
+            Version(kind, NS, name, "1", NOW - timedelta(minutes=10 * n), by, content, compute_digest(content))
             for n, content in enumerate(reversed(contents), start=1)
         )
 
     def test_an_edit_of_a_config_map_is_told_with_its_values(self) -> None:
         found = config_map({"size": "sha256:aa"})
         remembered = self.versions(kinds.CONFIG_MAP, "conf", {"data": {"size": "10"}}, {"data": {"size": "0"}})
-        told = [c.text for c in timeline(replace(seen(found), versions=remembered))]
+        told = [c.text for c in build_timeline(replace(seen(found), versions=remembered))]
         assert told == ["created", "edited by helm", "edited by kubectl-edit: data.size: 10 → 0"]
 
     def test_what_a_rollout_tells_is_not_told_twice(self) -> None:
         templates = [{"spec": {"template": {"spec": {"image": image}}}} for image in ("a", "b")]
         remembered = self.versions(kinds.DEPLOYMENT, "web", *templates)
-        assert not [c for c in timeline(replace(seen(), versions=remembered)) if "edited" in c.text]
+        assert not [c for c in build_timeline(replace(seen(), versions=remembered)) if "edited" in c.text]

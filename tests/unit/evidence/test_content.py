@@ -1,5 +1,5 @@
 from incident_commander.api.kinds import DEPLOYMENT, NODE
-from incident_commander.evidence.content import content, digest_of
+from incident_commander.evidence.content import compute_digest, get_content
 
 
 def _deployment(**meta):
@@ -11,8 +11,8 @@ def test_what_is_only_reported_is_no_content():
     before = _deployment(resourceVersion="1", annotations={"team": "shop"})
     after = _deployment(resourceVersion="2", generation=4, managedFields=[{}], annotations=annotations)
     after["status"] = {"replicas": 1}
-    assert content(DEPLOYMENT, before) == content(DEPLOYMENT, after)
-    assert digest_of(content(DEPLOYMENT, before)) == digest_of(content(DEPLOYMENT, after))
+    assert get_content(DEPLOYMENT, before) == get_content(DEPLOYMENT, after)
+    assert compute_digest(get_content(DEPLOYMENT, before)) == compute_digest(get_content(DEPLOYMENT, after))
 
 
 def test_of_a_node_labels_taints_and_whether_it_takes_pods_count():
@@ -20,8 +20,8 @@ def test_of_a_node_labels_taints_and_whether_it_takes_pods_count():
         "metadata": {"name": "n", "labels": {"zone": "a"}, "annotations": {"node.alpha.kubernetes.io/ttl": "0"}},
         "spec": {"podCIDR": "10.0.0.0/24", "unschedulable": True},
     }
-    assert content(NODE, node) == {"metadata": {"labels": {"zone": "a"}}, "spec": {"unschedulable": True}}
+    assert get_content(NODE, node) == {"metadata": {"labels": {"zone": "a"}}, "spec": {"unschedulable": True}}
 
 
 def test_a_custom_resource_may_hold_floats():
-    assert digest_of({"spec": {"ratio": 0.5}}) != digest_of({"spec": {"ratio": 0.25}})
+    assert compute_digest({"spec": {"ratio": 0.5}}) != compute_digest({"spec": {"ratio": 0.25}})

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.evidence.dependencies import Link, Relation, links
+from incident_commander.evidence.dependencies import Link, Relation, list_links
 from incident_commander.ports import Object
 
 
@@ -41,8 +41,8 @@ def service(name: str) -> Object:
 def found(*objects: Object) -> list[Link]:
     by_kind: dict[str, list[Object]] = {}
     for obj in objects:
-        by_kind.setdefault(kinds.kind_of(obj["apiVersion"], obj["kind"]).resource, []).append(obj)  # type: ignore[union-attr]
-    return list(links(by_kind))
+        by_kind.setdefault(kinds.find_kind(obj["apiVersion"], obj["kind"]).resource, []).append(obj)  # type: ignore[union-attr]
+    return list(list_links(by_kind))
 
 
 def callees(*env: tuple[str, str], args: tuple[str, ...] = ()) -> set[str]:
@@ -111,4 +111,4 @@ def test_a_service_needs_the_workload_that_it_selects() -> None:
 
 
 def test_odd_objects_have_no_links() -> None:
-    assert links({"pods": [{}], "services": [{"spec": {"selector": 5}}], "deployments.apps": [{"spec": []}]}) == ()
+    assert list_links({"pods": [{}], "services": [{"spec": {"selector": 5}}], "deployments.apps": [{"spec": []}]}) == ()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.documents import document, values
+from incident_commander.evidence.documents import iter_values, parse_document
 
 
 @pytest.mark.parametrize(
@@ -18,16 +18,16 @@ from incident_commander.evidence.documents import document, values
     ids=["yaml", "json", "toml", "ini", "properties", "references"],
 )
 def test_a_value_stands_below_its_path(text: str) -> None:
-    found = dict(values(document(text)))
+    found = dict(iter_values(parse_document(text)))
     assert (found["clients.orders.url"], found["clients.orders.port"]) == ("http://orders:80", "80")
 
 
 def test_properties_with_numbers_are_lists() -> None:
-    assert document("routes[0].uri=a\nroutes[1].uri=b\n") == {"routes": {0: {"uri": "a"}, 1: {"uri": "b"}}}
+    assert parse_document("routes[0].uri=a\nroutes[1].uri=b\n") == {"routes": {0: {"uri": "a"}, 1: {"uri": "b"}}}
 
 
 @pytest.mark.parametrize(
     "text", ["a: &a [x]\nb: *a\n", "server {\n  listen 80;\n}\n", "", "just words", "a: [", "x" * 500_000]
 )
 def test_what_is_no_such_file_says_nothing(text: str) -> None:
-    assert document(text) is None
+    assert parse_document(text) is None

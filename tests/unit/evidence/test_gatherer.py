@@ -11,10 +11,10 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import Forbidden, LogsUnavailable, MetricsUnavailable, Unavailable
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.scope import FULL, Limits, Scope, build_polling_scope
-from incident_commander.evidence.trim import edits
+from incident_commander.evidence.trim import trim_managed_fields
 from incident_commander.ports import Object, Query, Series
 from tests.unit.diagnosis.builders import (
     NS,
@@ -36,7 +36,7 @@ from tests.unit.evidence.fakes import FakeClock, FakeCluster, FakeMetrics
 WEB = deployment(ready=1)
 RS = replica_set(WEB, "6d4b75cb6d", ready=1)
 SICK, WELL = pod(RS, "abcde", crash_looping()), pod(RS, "fghij", running())
-TARGET = target_of(WEB)
+TARGET = build_target_ref(WEB)
 
 
 async def test_objects_logs_and_metrics_of_the_target_are_gathered() -> None:
@@ -393,13 +393,13 @@ class TestCustomResources:
             "f:spec": {"f:suspend": {}, "f:template": {"f:secret": {}}},
         }
         entry = {"manager": "kubectl-edit", "time": "2026-03-03T11:00:00Z", "fieldsV1": fields}
-        kept = edits(custom("Widget"), {"metadata": {"managedFields": [entry]}})
+        kept = trim_managed_fields(custom("Widget"), {"metadata": {"managedFields": [entry]}})
         wanted = {
             "f:metadata": {"f:annotations": {"f:a.example/paused": {}}},
             "f:spec": {"f:suspend": {}, "f:template": {}},
         }
         assert kept[0]["fieldsV1"] == wanted
-        assert "fieldsV1" not in edits(kinds.DEPLOYMENT, {"metadata": {"managedFields": [entry]}})[0]
+        assert "fieldsV1" not in trim_managed_fields(kinds.DEPLOYMENT, {"metadata": {"managedFields": [entry]}})[0]
 
 
 @pytest.mark.parametrize(("restarts", "others"), [(1, []), (0, ["caller"])])

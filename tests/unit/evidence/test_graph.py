@@ -8,10 +8,10 @@ from collections.abc import Mapping
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.cli.render.graph import dot, mermaid
+from incident_commander.cli.render.graph import render_dot, render_mermaid
 from incident_commander.evidence.citing import value_at
 from incident_commander.evidence.evidence import Evidence, Log, reference
-from incident_commander.evidence.graph import Edge, Graph, Relation, graph
+from incident_commander.evidence.graph import Edge, Graph, Relation, build_graph
 from incident_commander.ports import Object, Series
 from tests.unit.diagnosis.builders import (
     NOW,
@@ -88,7 +88,7 @@ def seen(
 ) -> Evidence:
     found: dict[str, list[Object]] = {}
     for obj in objects:
-        kind = kinds.kind_of(obj["apiVersion"], obj["kind"])
+        kind = kinds.find_kind(obj["apiVersion"], obj["kind"])
         assert kind is not None
         found.setdefault(kind.resource, []).append(obj)
     return Evidence(None, NOW, found, logs, series=series or {})
@@ -102,7 +102,7 @@ def drawn(found: Graph) -> set[tuple[str, str, str]]:
 
 
 def test_everything_that_the_objects_say_is_an_edge() -> None:
-    found = drawn(graph(seen(*OBJECTS)))
+    found = drawn(build_graph(seen(*OBJECTS)))
     assert found >= {
         ("Service/web", "selects", "Deployment/web"),
         ("Service/store", "selects", "Deployment/store"),
@@ -127,7 +127,7 @@ def test_calls_are_seen_in_logs_and_in_metrics() -> None:
     )
     series = {"requests": (Series({"client": "web", "server": "store"}, ((NOW.timestamp(), 1.0),)),)}
     plain = [o for o in OBJECTS if o is not WEB_POD]
-    found = drawn(graph(seen(*plain, logs=(log,), series=series)))
+    found = drawn(build_graph(seen(*plain, logs=(log,), series=series)))
     assert ("Deployment/store", "calls", "Service/web") in found
     assert ("Deployment/web", "calls", "Service/store") in found
 
@@ -138,11 +138,11 @@ def test_calls_are_seen_in_a_configuration_file_that_only_its_owner_reads() -> N
     own = [o for o in OBJECTS if o is not WEB_POD]
     pod = {**WEB_POD, "spec": {"volumes": [{"name": "conf", "configMap": {"name": "conf"}}], "containers": []}}
     config_map = {"apiVersion": "v1", "kind": "ConfigMap", **routes}
-    found = [e for e in graph(seen(*own, plain, pod, config_map)).edges if e.relation.value == "calls"]
+    found = [e for e in build_graph(seen(*own, plain, pod, config_map)).edges if e.relation.value == "calls"]
     assert [(e.source, e.target) for e in found] == [(f"Deployment/{NS}/web", f"Service/{NS}/store")]
     assert (found[0].evidence.path, found[0].evidence.value) == ("data.routes", "to lb://store")
     other = {**STORE_POD, "spec": pod["spec"]}
-    shared = graph(seen(*(o for o in own if o is not STORE_POD), plain, pod, other, config_map))
+    shared = build_graph(seen(*(o for o in own if o is not STORE_POD), plain, pod, other, config_map))
     assert not [e for e in shared.edges if e.relation.value == "calls"]
 
 
@@ -171,7 +171,7 @@ def test_calls_are_seen_in_a_configuration_file_that_only_its_owner_reads() -> N
 )
 def test_a_host_is_called_whose_port_stands_elsewhere_or_nowhere(name: str, value: str, called: bool) -> None:
     pod = {**WEB_POD, "spec": {"containers": [container(env=[{"name": name, "value": value}])]}}
-    found = drawn(graph(seen(*(o for o in OBJECTS if o is not WEB_POD), pod)))
+    found = drawn(build_graph(seen(*(o for o in OBJECTS if o is not WEB_POD), pod)))
     assert (("Deployment/web", "calls", "Service/store") in found) is called
 
 
@@ -180,26 +180,26 @@ def test_calls_are_seen_in_a_config_map_that_becomes_the_environment() -> None:
     spec = {"containers": [container(envFrom=[{"configMapRef": {"name": "common"}}])]}
     own = [o for o in OBJECTS if o is not WEB_POD]
     seen_ = seen(*own, {**WEB_POD, "spec": spec}, {"apiVersion": "v1", "kind": "ConfigMap", **held})
-    found = [e for e in graph(seen_).edges if e.relation is Relation.CALLS]
+    found = [e for e in build_graph(seen_).edges if e.relation is Relation.CALLS]
     assert [(e.target, e.evidence.path) for e in found] == [(f"Service/{NS}/store", "data.Store__Url")]
 
 
 def test_each_edge_cites_what_stands_there() -> None:
     by_ref = {reference(o): o for o in OBJECTS}
-    for edge in graph(seen(*OBJECTS)).edges:
+    for edge in build_graph(seen(*OBJECTS)).edges:
         assert value_at(by_ref[edge.evidence.ref], edge.evidence.path) is not None, edge
 
 
 def test_what_has_a_pod_that_is_not_ready_is_sick() -> None:
-    assert graph(seen(*OBJECTS)).sick == {f"Deployment/{NS}/store"}
+    assert build_graph(seen(*OBJECTS)).sick == {f"Deployment/{NS}/store"}
 
 
 def test_a_service_that_selects_nothing_is_there_and_sick() -> None:
     wrong = service("front", {"app": "webb"})
-    found = graph(seen(*OBJECTS, wrong))
+    found = build_graph(seen(*OBJECTS, wrong))
     assert f"Service/{NS}/front" in found.nodes
     assert found.sick == {f"Deployment/{NS}/store", f"Service/{NS}/front"}
-    without_pods = graph(seen(wrong))
+    without_pods = build_graph(seen(wrong))
     assert without_pods.nodes == (f"Service/{NS}/front",)
     assert not without_pods.sick, "pods were not read"
 
@@ -207,7 +207,7 @@ def test_a_service_that_selects_nothing_is_there_and_sick() -> None:
 def test_what_is_scaled_to_zero_is_there_with_its_service() -> None:
     idle = deployment("idle", replicas=0)
     labels = idle["spec"]["template"]["metadata"]["labels"]
-    found = graph(seen(*OBJECTS, idle, replica_set(idle, "7d4b75cb6d", replicas=0), service("idle", labels)))
+    found = build_graph(seen(*OBJECTS, idle, replica_set(idle, "7d4b75cb6d", replicas=0), service("idle", labels)))
     assert ("Service/idle", "selects", "Deployment/idle") in drawn(found)
     assert f"Service/{NS}/idle" in found.sick
     assert f"Deployment/{NS}/idle" not in found.sick
@@ -218,12 +218,12 @@ HOSTILE = 'a"]; click n0 "http://evil" \\" <script> \x1b[31m -->|x| b\n%%{init}%
 
 @pytest.fixture
 def hostile() -> Graph:
-    edge = Edge(HOSTILE, Relation.CALLS, "Service/x/y", graph(seen(*OBJECTS)).edges[0].evidence)
+    edge = Edge(HOSTILE, Relation.CALLS, "Service/x/y", build_graph(seen(*OBJECTS)).edges[0].evidence)
     return Graph((HOSTILE, "Service/x/y"), (edge,), frozenset({HOSTILE}))
 
 
 def test_hostile_names_are_labels_in_mermaid(hostile: Graph) -> None:
-    lines = mermaid(hostile).splitlines()
+    lines = render_mermaid(hostile).splitlines()
     assert len(lines) == 5
     label = re.fullmatch(r'  n0\["(.*)"\]', lines[1])
     assert label is not None
@@ -231,7 +231,7 @@ def test_hostile_names_are_labels_in_mermaid(hostile: Graph) -> None:
 
 
 def test_hostile_names_are_strings_in_dot(hostile: Graph) -> None:
-    lines = dot(hostile).splitlines()
+    lines = render_dot(hostile).splitlines()
     assert len(lines) == 7
     for line in lines:
         assert '"' not in re.sub(r'"(?:[^"\\]|\\.)*"', "", line)

@@ -5,10 +5,10 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from incident_commander.api import kinds
-from incident_commander.evidence.evidence import Evidence, target_of
-from incident_commander.evidence.health import WorkloadHealth, workload_health
-from incident_commander.evidence.health.course import RolloutProgress, course
-from incident_commander.evidence.health.crashing import describe_blocked_rollout, keeps_failing
+from incident_commander.evidence.evidence import Evidence, build_target_ref
+from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
+from incident_commander.evidence.health.course import RolloutProgress, assess_rollout_progress
+from incident_commander.evidence.health.crashing import describe_blocked_rollout, describe_persistent_failures
 from incident_commander.evidence.health.state import describe
 from incident_commander.evidence.pods import ContainerProblem
 from incident_commander.ports import Object
@@ -33,7 +33,7 @@ from tests.unit.diagnosis.builders import (
 
 def health(target: Object, *objects: Object, since: float | None = None) -> WorkloadHealth:
     after = NOW - timedelta(seconds=since) if since is not None else None
-    return workload_health(target_of(target), evidence(target, *objects).objects, since=after)
+    return assess_workload_health(build_target_ref(target), evidence(target, *objects).objects, since=after)
 
 
 def rolled(web: Object, *, status: Object | None = None) -> list[Object]:
@@ -73,7 +73,7 @@ def test_a_manifest_tells_nothing_of_health() -> None:
 def test_status_alone_proves_nothing_when_the_pods_could_not_be_read() -> None:
     web = deployment()
     objects = {k: v for k, v in evidence(web).objects.items() if k != kinds.POD.resource}
-    found = workload_health(target_of(web), objects)
+    found = assess_workload_health(build_target_ref(web), objects)
     assert (found.healthy, found.reason) == (None, "PodsNotObserved")
 
 
@@ -110,12 +110,12 @@ def test_pods_that_are_being_deleted_or_were_evicted_do_not_count() -> None:
 
 def test_a_kind_that_was_not_asked_for_is_not_known_and_an_object_that_is_not_there_is_gone() -> None:
     web = deployment()
-    blind = workload_health(target_of(web), Evidence(None, NOW).objects)
+    blind = assess_workload_health(build_target_ref(web), Evidence(None, NOW).objects)
     assert (blind.exists, blind.healthy) == (None, None)
-    gone = workload_health(target_of(web), {kinds.DEPLOYMENT.resource: []})
+    gone = assess_workload_health(build_target_ref(web), {kinds.DEPLOYMENT.resource: []})
     assert (gone.exists, gone.healthy) == (False, False)
-    other = target_of(web).model_copy(update={"uid": "another"})
-    assert workload_health(other, {kinds.DEPLOYMENT.resource: [web]}).reason == "Replaced"
+    other = build_target_ref(web).model_copy(update={"uid": "another"})
+    assert assess_workload_health(other, {kinds.DEPLOYMENT.resource: [web]}).reason == "Replaced"
 
 
 @pytest.mark.parametrize(
@@ -135,7 +135,7 @@ def test_a_new_pod_that_fails_for_a_minute_and_a_half_fails_plainly(status: Obje
     web = deployment(revision=2)
     new = replica_set(web, "7f9c8d5b44", revision=2, age=300)
     objects = evidence(web, new, pod(new, "abcde", status, age=age)).objects
-    said = keeps_failing(web, objects, NOW - timedelta(seconds=120), NOW)
+    said = describe_persistent_failures(web, objects, NOW - timedelta(seconds=120), NOW)
     assert (words in said) if words else said == ""
 
 
@@ -154,8 +154,8 @@ def test_a_rollout_advances_while_new_pods_come_and_serve(
     web = deployment(revision=2)
     new = replica_set(web, "7f9c8d5b44", revision=2, age=600)
     objects = evidence(web, new, pod(new, "abcde", serving, age=500), pod(new, "fghij", youngest, age=age)).objects
-    seen = workload_health(target_of(web), objects)
-    assert course(seen, web, objects, NOW - timedelta(seconds=600), NOW) is found
+    seen = assess_workload_health(build_target_ref(web), objects)
+    assert assess_rollout_progress(seen, web, objects, NOW - timedelta(seconds=600), NOW) is found
 
 
 @pytest.mark.parametrize(
@@ -263,7 +263,7 @@ def test_a_service_is_well_with_a_ready_endpoint() -> None:
     svc = service("web", {"app": "web"})
     assert health(svc, endpoint_slice(svc, False, True)).healthy is True
     assert health(svc, endpoint_slice(svc, False)).healthy is False
-    assert workload_health(target_of(svc), {kinds.SERVICE.resource: [svc]}).healthy is None
+    assert assess_workload_health(build_target_ref(svc), {kinds.SERVICE.resource: [svc]}).healthy is None
 
 
 def test_a_claim_is_well_when_bound_and_lost_for_good_when_lost() -> None:
@@ -323,7 +323,9 @@ def test_a_job_that_was_run_by_hand_counts_and_is_waited_for() -> None:
         return {"kind": "Job", "metadata": {**meta(name), "ownerReferences": refs}, "spec": {}, "status": status}
 
     def judged(*jobs: Object) -> tuple[bool | None, str]:
-        found = workload_health(target_of(cron), {kinds.CRON_JOB.resource: [cron], kinds.JOB.resource: list(jobs)})
+        found = assess_workload_health(
+            build_target_ref(cron), {kinds.CRON_JOB.resource: [cron], kinds.JOB.resource: list(jobs)}
+        )
         return found.healthy, found.reason
 
     failed = job("report-1", "Failed", "2026-03-01T03:00:00Z", scheduled=True)
@@ -349,10 +351,10 @@ def test_a_job_from_before_a_change_says_nothing_of_it() -> None:
     objects = {kinds.CRON_JOB.resource: [cron], kinds.JOB.resource: [job]}
     for minute, healthy in ((0, False), (4, None)):
         since = datetime(2026, 3, 1, 3, minute, tzinfo=UTC)
-        assert workload_health(target_of(cron), objects, since=since).healthy is healthy
+        assert assess_workload_health(build_target_ref(cron), objects, since=since).healthy is healthy
         by_hand = {key: value for key, value in owner.items() if key != "controller"}
         run = {**job, "metadata": {**job["metadata"], "ownerReferences": [by_hand]}}
-        found = workload_health(target_of(cron), {**objects, kinds.JOB.resource: [run]}, since=since)
+        found = assess_workload_health(build_target_ref(cron), {**objects, kinds.JOB.resource: [run]}, since=since)
         assert found.healthy is False, "it was made for the change, and ended after it"
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.evidence.log_refusals import normalise_log_error, nothing_written
+from incident_commander.evidence.log_refusals import never_started, normalise_log_error
 
 POD = "web-6d4b75cb6d-abcde"
 ASKED = f"no log of shop/{POD}/web: GET /api/v1/namespaces/shop/pods/{POD}/log: "
@@ -39,4 +39,4 @@ def test_it_is_said_without_addresses(refusal: str, words: str) -> None:
     ],
 )
 def test_a_run_that_never_began_wrote_nothing(refusal: str, never_began: bool) -> None:
-    assert nothing_written(f"{ASKED}400 BadRequest: {refusal}") is never_began
+    assert never_started(f"{ASKED}400 BadRequest: {refusal}") is never_began

@@ -1,7 +1,7 @@
 """What a pod reads, and what it notices only when it starts."""
 
 from incident_commander.api.kinds import CONFIG_MAP, SECRET
-from incident_commander.evidence.mounts import read_by, readers
+from incident_commander.evidence.mounts import list_readers, read_by
 
 SPEC = {
     "volumes": [
@@ -38,5 +38,5 @@ def test_readers_are_the_workloads_of_its_namespace_that_refer_to_it() -> None:
 
     config_map = {"kind": "ConfigMap", "metadata": {"namespace": "shop", "name": "settings"}}
     there = {"deployments.apps": [deployment("shop", SPEC), deployment("other", SPEC), deployment("shop", {})]}
-    (found,) = readers(config_map, there)
+    (found,) = list_readers(config_map, there)
     assert (found["kind"], found["metadata"]["namespace"]) == ("Deployment", "shop")

@@ -1,8 +1,8 @@
 """Who owns what."""
 
 from incident_commander.api import kinds
-from incident_commander.evidence.owners import chain, owns, pods_of
-from incident_commander.evidence.revisions import in_newest, revisions
+from incident_commander.evidence.owners import list_owner_chain, list_pods, owns
+from incident_commander.evidence.revisions import is_in_newest_revision, list_revisions
 from tests.unit.diagnosis.builders import deployment, meta, pod, replica_set, service
 
 WEB = deployment(revision=2)
@@ -16,7 +16,7 @@ OBJECTS = {
 
 
 def test_a_pod_is_climbed_from_to_its_deployment() -> None:
-    assert [o["kind"] for o in chain(FIRST, OBJECTS)] == ["Pod", "ReplicaSet", "Deployment"]
+    assert [o["kind"] for o in list_owner_chain(FIRST, OBJECTS)] == ["Pod", "ReplicaSet", "Deployment"]
 
 
 def test_an_owner_of_the_same_name_with_another_uid_is_not_the_owner() -> None:
@@ -34,35 +34,35 @@ def test_an_owner_cycle_ends() -> None:
     one = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": meta("a")}
     two = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": meta("b", owner=one)}
     one["metadata"] = meta("a", owner=two)
-    assert len(chain(one, {kinds.REPLICA_SET.resource: [one, two]})) <= 8
+    assert len(list_owner_chain(one, {kinds.REPLICA_SET.resource: [one, two]})) <= 8
 
 
 def test_pods_of_a_deployment_are_found_even_when_its_replica_sets_could_not_be_read() -> None:
     without = {k: v for k, v in OBJECTS.items() if k != kinds.REPLICA_SET.resource}
-    assert pods_of(WEB, OBJECTS) == [FIRST, SECOND]
-    assert pods_of(WEB, without) == [FIRST, SECOND]
+    assert list_pods(WEB, OBJECTS) == [FIRST, SECOND]
+    assert list_pods(WEB, without) == [FIRST, SECOND]
 
 
 def test_a_service_stands_for_what_it_selects_and_one_without_selector_for_nothing() -> None:
-    assert pods_of(service("web", {"app": "web"}), OBJECTS) == [FIRST, SECOND]
-    assert pods_of(service("web", {}), OBJECTS) == []
+    assert list_pods(service("web", {"app": "web"}), OBJECTS) == [FIRST, SECOND]
+    assert list_pods(service("web", {}), OBJECTS) == []
 
 
 def test_revisions_are_newest_first_and_know_their_pods() -> None:
-    known = revisions(WEB, OBJECTS)
+    known = list_revisions(WEB, OBJECTS)
     assert [r.number for r in known] == [2, 1]
-    assert (in_newest(FIRST, WEB, known), in_newest(SECOND, WEB, known)) == (False, True)
-    assert in_newest(FIRST, WEB, []) is None
+    assert (is_in_newest_revision(FIRST, WEB, known), is_in_newest_revision(SECOND, WEB, known)) == (False, True)
+    assert is_in_newest_revision(FIRST, WEB, []) is None
 
 
 def test_a_pod_without_the_label_of_its_revision_may_be_of_any() -> None:
     store = {"kind": "StatefulSet", "metadata": meta("db"), "status": {"updateRevision": "db-7f9c8d5b44"}}
     told = {"metadata": {"labels": {"controller-revision-hash": "db-6d4b75cb6d"}}}
-    assert (in_newest({"metadata": {}}, store, []), in_newest(told, store, [])) == (None, False)
+    assert (is_in_newest_revision({"metadata": {}}, store, []), is_in_newest_revision(told, store, [])) == (None, False)
 
 
 def test_after_a_rollback_the_older_replica_set_is_the_newest_revision_since_the_rollback() -> None:
     again = {**OLD, "metadata": {**OLD["metadata"], "annotations": {"deployment.kubernetes.io/revision": "3"}}}
-    known = revisions(WEB, {**OBJECTS, kinds.REPLICA_SET.resource: [again, NEW]})
+    known = list_revisions(WEB, {**OBJECTS, kinds.REPLICA_SET.resource: [again, NEW]})
     assert (known[0].name, known[0].since is not None) == (OLD["metadata"]["name"], True)
     assert str(known[0].since).startswith("2026-03-02")  # when the Deployment last progressed

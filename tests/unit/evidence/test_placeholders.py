@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.placeholders import expand_placeholders, uniform, variable
+from incident_commander.evidence.placeholders import expand_placeholders, normalise_placeholders, to_env_name
 
 
 @pytest.mark.parametrize(
@@ -16,8 +16,11 @@ from incident_commander.evidence.placeholders import expand_placeholders, unifor
     ],
 )
 def test_a_default_counts_until_the_variable_is_set(written: str) -> None:
-    assert expand_placeholders(uniform(written), {}) == "http://orders:8080"
-    assert expand_placeholders(uniform(written), {"ORDERS_URL": "http://orders-2:80"}) == "http://orders-2:80"
+    assert expand_placeholders(normalise_placeholders(written), {}) == "http://orders:8080"
+    assert (
+        expand_placeholders(normalise_placeholders(written), {"ORDERS_URL": "http://orders-2:80"})
+        == "http://orders-2:80"
+    )
 
 
 def test_what_nobody_fills_stays_open() -> None:
@@ -25,4 +28,4 @@ def test_what_nobody_fills_stays_open() -> None:
 
 
 def test_a_property_is_set_by_the_variable_that_spring_binds_to_it() -> None:
-    assert variable("clients.orders[0].base-url") == "CLIENTS_ORDERS_0_BASEURL"
+    assert to_env_name("clients.orders[0].base-url") == "CLIENTS_ORDERS_0_BASEURL"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.platform import is_platform_controller, waits_for_platform
 from incident_commander.ports import Object
@@ -27,7 +27,7 @@ async def test_its_log_is_read_while_a_pod_has_no_node(waits: bool) -> None:
     name = "cloud-controller-manager-5d8f-aaaaa"
     others = [*elsewhere("cloud-controller-manager"), *elsewhere("dashboard")]
     cluster = FakeCluster(WEB, RS, mine, node(), *others, logs={(name, "cloud-controller-manager", False): "denied\n"})
-    found = await gather(target_of(WEB), cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
+    found = await gather(build_target_ref(WEB), cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
     assert [log.pod for log in found.logs if log.namespace == "kube-system"] == ([name] if waits else [])
 
 

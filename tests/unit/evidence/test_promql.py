@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander.errors import QueryRefused
-from incident_commander.evidence.promql import Matcher, Selector, inject_label_matchers, selectors
+from incident_commander.evidence.promql import Matcher, Selector, inject_label_matchers, parse_selectors
 
 EAST = {"cluster": "east"}
 
@@ -61,7 +61,7 @@ def test_another_value_of_the_same_label_is_left_to_find_nothing() -> None:
 
 
 def test_a_selector_is_its_matchers_and_the_metric_one_of_them() -> None:
-    (first, second, third) = selectors("""a{b!="1", c=~'x.+', "d e"!~`\\d`} + {"é"} + {__name__=~"f.*"}""")
+    (first, second, third) = parse_selectors("""a{b!="1", c=~'x.+', "d e"!~`\\d`} + {"é"} + {__name__=~"f.*"}""")
     assert first.matchers == (
         Matcher("__name__", "=", "a"),
         Matcher("b", "!=", "1"),
@@ -72,7 +72,7 @@ def test_a_selector_is_its_matchers_and_the_metric_one_of_them() -> None:
 
 
 def test_alternatives_are_selectors_of_the_same_metric() -> None:
-    found = selectors('a{b="1" or c="2"}')
+    found = parse_selectors('a{b="1" or c="2"}')
     assert found == tuple(
         Selector((Matcher("__name__", "=", "a"), Matcher(label, "=", value)))
         for label, value in (("b", "1"), ("c", "2"))
@@ -83,7 +83,7 @@ def test_alternatives_are_selectors_of_the_same_metric() -> None:
     ("written", "text"), [(r'"\x41\101\u00e9\U0001f600\n\""', 'AAé😀\n"'), (r"'\xc3\xa9\''", "é'"), (r"`\n`", r"\n")]
 )
 def test_strings_are_read_with_the_escapes_of_go(written: str, text: str) -> None:
-    assert selectors(f"a{{b={written}}}")[0].matchers[1].value == text
+    assert parse_selectors(f"a{{b={written}}}")[0].matchers[1].value == text
 
 
 @pytest.mark.parametrize(
@@ -142,4 +142,4 @@ def _larger(smaller: st.SearchStrategy[tuple[str, str]]) -> st.SearchStrategy[tu
 def test_no_selector_of_any_expression_is_overlooked(pair: tuple[str, str]) -> None:
     asked, expected = pair
     assert inject_label_matchers(asked, EAST) == expected
-    assert len(selectors(asked)) == expected.count('cluster="east"')
+    assert len(parse_selectors(asked)) == expected.count('cluster="east"')

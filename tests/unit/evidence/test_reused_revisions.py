@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from incident_commander.evidence.revisions import revisions
+from incident_commander.evidence.revisions import list_revisions
 from tests.unit.diagnosis.builders import NOW, deployment, pod, replica_set
 
 HISTORY = {"deployment.kubernetes.io/revision-history": "2"}
@@ -31,7 +31,7 @@ def test_replica_set(number, annotations, progress_age, pod_age, expected_age):
     )
     new["metadata"]["annotations"] |= annotations
     objects = {"replicasets.apps": [old, new], "pods": [pod(new, "aaaaa", age=pod_age)]}
-    assert revisions(web, objects)[0].since == NOW - timedelta(seconds=expected_age)
+    assert list_revisions(web, objects)[0].since == NOW - timedelta(seconds=expected_age)
 
 
 def test_controller_revision():
@@ -42,4 +42,6 @@ def test_controller_revision():
         "managedFields": [{"manager": "kube-controller-manager", "time": NOW.isoformat()}],
     }
     database = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db", "uid": "u"}}
-    assert revisions(database, {"controllerrevisions.apps": [{"metadata": metadata, "revision": 3}]})[0].since == NOW
+    assert (
+        list_revisions(database, {"controllerrevisions.apps": [{"metadata": metadata, "revision": 3}]})[0].since == NOW
+    )

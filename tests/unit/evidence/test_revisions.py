@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.evidence.revisions import has_served_traffic, releases, revisions
+from incident_commander.evidence.revisions import has_served_traffic, list_revisions, merge_restart_revisions
 from incident_commander.ports import Object
 from tests.unit.actions.workloads import container, pod, replica_set, template, workload
 
@@ -18,7 +18,7 @@ def history(target: Object, *templates: dict[str, Any]) -> dict[str, list[Object
 
 
 def has_served(number: int, target: Object, objects: dict[str, list[Object]]) -> bool | None:
-    known = revisions(target, objects)
+    known = list_revisions(target, objects)
     return has_served_traffic(next(r for r in known if r.number == number), target, known, objects["pods"])
 
 
@@ -32,8 +32,8 @@ def test_a_mere_restart_is_no_release_of_its_own_and_other_content_is() -> None:
     restarted, reloaded = copy.deepcopy(FIRST), copy.deepcopy(FIRST)
     restarted["metadata"]["annotations"] = {"kubectl.kubernetes.io/restartedAt": "2026-02-02T00:00:00Z"}
     reloaded["metadata"]["annotations"] = {"checksum/config": "1f"}
-    known = revisions(target, history(target, FIRST, restarted, reloaded, SECOND))
-    found = releases(known)
+    known = list_revisions(target, history(target, FIRST, restarted, reloaded, SECOND))
+    found = merge_restart_revisions(known)
     assert [(r.number, r.since) for r in found] == [(4, known[0].since), (3, known[1].since), (2, known[3].since)]
 
 
@@ -96,4 +96,4 @@ def test_a_statefulset_that_went_back_has_an_older_revision_again(made, again):
         {"revision": number, "metadata": {**meta, "name": f"db-{number}", "creationTimestamp": at}}
         for number, at in ((3, made), (2, "2026-03-01T10:00:00Z"))
     ]
-    assert [one.again for one in revisions(target, {"controllerrevisions.apps": kept})] == [again, False]
+    assert [one.again for one in list_revisions(target, {"controllerrevisions.apps": kept})] == [again, False]

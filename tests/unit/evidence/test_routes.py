@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from incident_commander.evidence.routes import routes
+from incident_commander.evidence.routes import extract_routes
 
 ENVOY = """
 static_resources:
@@ -86,13 +86,13 @@ routes:
     "written", [ENVOY, TRAEFIK, KONG, NGINX, NGINX_VARIABLE, HAPROXY, OCELOT, YARP, KRAKEND, APISIX, OWN]
 )
 def test_where_a_path_leads_is_found_behind_the_names_that_stand_for_it(written: str) -> None:
-    kept = [re.sub(r"/?(?:[*{].*)?$", "", entry) for entry in routes(written) if not entry.startswith("name ")]
+    kept = [re.sub(r"/?(?:[*{].*)?$", "", entry) for entry in extract_routes(written) if not entry.startswith("name ")]
     assert kept == ["path /cart", "to http://cart.shop:80"]
 
 
 def test_yaml_that_multiplies_itself_is_not_followed() -> None:
     bomb = "a: &a [x, x]\n" + "".join(f"b{n}: &b{n} [*a, *a]\n" for n in range(9)) + "routers: services\n"
-    assert routes(bomb) == []
+    assert extract_routes(bomb) == []
 
 
 def test_names_paths_and_addresses_are_kept_in_their_order() -> None:
@@ -100,26 +100,29 @@ def test_names_paths_and_addresses_are_kept_in_their_order() -> None:
         "spring:\n  cloud:\n    gateway:\n      routes:\n      - id: orders\n        uri: lb://orders:8080\n"
         "        predicates:\n        - Path=/api/orders/**\n"
     )
-    assert routes(written) == ["name orders", "path /api/orders/**", "to lb://orders:8080"]
+    assert extract_routes(written) == ["name orders", "path /api/orders/**", "to lb://orders:8080"]
 
 
 def test_nginx_says_the_path_first() -> None:
-    assert routes("location ~ /cart/ {\n  proxy_pass http://cart:80;\n}") == ["path /cart/", "to http://cart:80"]
+    assert extract_routes("location ~ /cart/ {\n  proxy_pass http://cart:80;\n}") == [
+        "path /cart/",
+        "to http://cart:80",
+    ]
 
 
 def test_credentials_and_everything_else_stay_out() -> None:
     written = "uri: https://user:hunter2@store:443/x\npassword: hunter2\ntoken = abc\nproxy_pass http://cart:80;"
-    kept = routes(written)
+    kept = extract_routes(written)
     assert "hunter2" not in " ".join(kept)
     assert kept == ["to http://cart:80"]
 
 
 def test_a_text_without_an_address_holds_no_route() -> None:
-    assert routes("name: a\npath: /b\n" * 3) == []
+    assert extract_routes("name: a\npath: /b\n" * 3) == []
 
 
 def test_what_is_asked_for_figures_is_no_route() -> None:
     scraped = (
         "scrape_configs:\n- job_name: cart\n  metrics_path: /metrics\n  static_configs: [{targets: ['cart:9102']}]"
     )
-    assert routes(scraped) == []
+    assert extract_routes(scraped) == []

@@ -11,7 +11,7 @@ import incident_commander.evidence
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
-from incident_commander.evidence.listing import Listing, build_node_requests, listings
+from incident_commander.evidence.listing import Listing, build_list_requests, build_node_requests
 from incident_commander.evidence.scope import FULL, build_polling_scope
 from tests.unit.diagnosis.builders import NS, crash_looping, deployment, pod, replica_set, running
 
@@ -59,7 +59,7 @@ def test_the_search_for_kinds_finds_what_analysers_read() -> None:
 
 class TestBesideTheNamespace:
     def test_dns_and_the_control_plane_are_looked_at(self) -> None:
-        found = listings(kinds.POD, NS, None, system=True)
+        found = build_list_requests(kinds.POD, NS, None, system=True)
         assert [str(one) for one in found] == [
             f"pods in {NS}",
             "pods in kube-system (k8s-app in (kube-dns,coredns))",
@@ -75,8 +75,8 @@ class TestBesideTheNamespace:
 
     def test_a_poll_looks_at_nothing_beside_its_target(self) -> None:
         assert not build_polling_scope(TARGET).surroundings
-        assert listings(kinds.POD, NS, TARGET, system=False) == [Listing(kinds.POD, NS)]
+        assert build_list_requests(kinds.POD, NS, TARGET, system=False) == [Listing(kinds.POD, NS)]
 
     def test_all_namespaces_hold_kube_system_already(self) -> None:
-        assert listings(kinds.POD, None, None, system=True) == [Listing(kinds.POD, None)]
+        assert build_list_requests(kinds.POD, None, None, system=True) == [Listing(kinds.POD, None)]
         assert build_node_requests([pod(replica_set(deployment(), "6d4b75cb6d"), "abcde", running())], None) == []

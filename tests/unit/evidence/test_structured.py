@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from incident_commander.evidence.citing import MAX_VALUE, of_log, redact_and_truncate
+from incident_commander.evidence.citing import MAX_VALUE, cite_log, redact_and_truncate
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.lines import MAX_LINE, clean_line, numbered_lines
-from incident_commander.evidence.logs import ExcerptLimits, Level, excerpt
-from incident_commander.evidence.logs.heads import head_of
-from incident_commander.evidence.structured import message_of, shorten_json_record, truncate_middle
+from incident_commander.evidence.logs import ExcerptLimits, Level, build_excerpt
+from incident_commander.evidence.logs.heads import parse_head
+from incident_commander.evidence.structured import get_message, shorten_json_record, truncate_middle
 
 REASON = 'password authentication failed for user "orders"'
 REQUEST = {"method": "POST", "url": "/orders", "headers": {f"x-header-{n}": "v" * 40 for n in range(60)}}
@@ -51,7 +51,7 @@ RECORDS: dict[str, dict[str, Any]] = {
 
 @pytest.mark.parametrize("name", RECORDS)
 def test_the_reason_is_said_and_not_the_request(name: str) -> None:
-    said = message_of(json.dumps(RECORDS[name]))
+    said = get_message(json.dumps(RECORDS[name]))
     assert said.startswith(REASON)
     assert "x-header" not in said
 
@@ -61,14 +61,14 @@ def test_the_reason_is_said_and_not_the_request(name: str) -> None:
 def test_a_long_record_keeps_its_reason_and_stays_json(name: str, prefix: str) -> None:
     line = clean_line(prefix + json.dumps(RECORDS[name]))
     assert len(line) <= MAX_LINE
-    assert message_of(line).startswith(REASON)
+    assert get_message(line).startswith(REASON)
     assert list(json.loads(line.removeprefix(prefix.strip()).lstrip())) == list(RECORDS[name])
 
 
 @pytest.mark.parametrize("name", RECORDS)
 def test_a_citation_shows_the_reason(name: str) -> None:
     (_, line), *_ = numbered_lines(json.dumps(RECORDS[name]), 10)
-    cited = of_log(Log("shop", "orders-1", "orders", False, (line,), (1,)), line)
+    cited = cite_log(Log("shop", "orders-1", "orders", False, (line,), (1,)), line)
     assert json.dumps(REASON)[1:-1] in cited.value
     assert len(cited.value) <= MAX_VALUE
     assert cited.path == "line 1"
@@ -76,8 +76,8 @@ def test_a_citation_shows_the_reason(name: str) -> None:
 
 def test_a_record_of_twenty_thousand_characters_keeps_its_reason_in_what_is_kept_of_a_log() -> None:
     record = {"level": "ERROR", "stack_trace": STACK * 4, "message": REASON}
-    kept = excerpt([json.dumps(record).encode()], ExcerptLimits(100, 100_000))
-    assert message_of(kept.lines[0]).startswith(REASON)
+    kept = build_excerpt([json.dumps(record).encode()], ExcerptLimits(100, 100_000))
+    assert get_message(kept.lines[0]).startswith(REASON)
 
 
 def test_what_is_dropped_is_the_longest_first_and_only_as_much_as_must() -> None:
@@ -97,18 +97,18 @@ def test_what_is_dropped_is_the_longest_first_and_only_as_much_as_must() -> None
 )
 def test_what_is_no_record_is_left_as_it_is(line: str) -> None:
     assert shorten_json_record(line, 10) is None
-    assert message_of(line, 100_000) == line
+    assert get_message(line, 100_000) == line
 
 
 def test_what_the_first_line_announces_is_said() -> None:
     error = f"failed to connect to `user=orders`:\n\t10.0.0.1:5432 (db): tls error\n\t10.0.0.1:5432 (db): {REASON}"
     assert (
-        message_of(json.dumps({"error": error})) == f"failed to connect to `user=orders`: 10.0.0.1:5432 (db): {REASON}"
+        get_message(json.dumps({"error": error})) == f"failed to connect to `user=orders`: 10.0.0.1:5432 (db): {REASON}"
     )
 
 
 def test_a_record_without_a_message_is_shown_as_it_is() -> None:
-    assert message_of('{"status": 200}') == '{"status": 200}'
+    assert get_message('{"status": 200}') == '{"status": 200}'
 
 
 def test_a_long_message_is_shortened_in_the_middle() -> None:
@@ -120,7 +120,7 @@ def test_no_half_of_a_secret_is_left_where_a_value_is_shortened() -> None:
     for place in ("body", "payload"):
         line = clean_line(json.dumps({"msg": "sent", place: f"{'x ' * 200}{key} done", "user": "u" * 400}))
         assert "MIIE" not in redact_and_truncate(line)
-    assert "MIIE" not in message_of(json.dumps({"msg": f"{'x ' * 200}{key} done"}))
+    assert "MIIE" not in get_message(json.dumps({"msg": f"{'x ' * 200}{key} done"}))
 
 
 @pytest.mark.parametrize(
@@ -132,14 +132,14 @@ def test_no_half_of_a_secret_is_left_where_a_value_is_shortened() -> None:
 )
 @pytest.mark.parametrize("key", ["exception", "exc_info", "stack_trace"])
 def test_of_an_exception_with_its_trace_the_innermost_is_said(key: str, error: str, said: str) -> None:
-    assert message_of(json.dumps({"level": "error", key: error, "message": "failed"})) == f"{said}; failed"
+    assert get_message(json.dumps({"level": "error", key: error, "message": "failed"})) == f"{said}; failed"
 
 
 def test_a_record_that_one_program_passes_on_for_another_is_that_of_the_other() -> None:
     inner = {"error_severity": "FATAL", "message": REASON}
     line = json.dumps({"level": "info", "logger": "postgres", "msg": "record", "record": inner})
-    assert message_of(line) == REASON
-    assert head_of(line.encode()).level is Level.FATAL
+    assert get_message(line) == REASON
+    assert parse_head(line.encode()).level is Level.FATAL
 
 
 def test_ids_and_times_stay_whole_where_a_long_message_can_give_the_room():

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from incident_commander.api.pattern import Pattern
-from incident_commander.evidence.terms import build_search_query, terms
+from incident_commander.evidence.terms import build_search_query, extract_terms
 from incident_commander.evidence.texts import find_similar_texts
 
 DISK = "The volume of PostgreSQL had no space left, since nobody deleted the old backups"
@@ -37,10 +37,10 @@ def test_nothing_is_found_among_nothing() -> None:
 
 
 def test_terms_are_words_of_people_and_of_programs() -> None:
-    assert terms("KubePodCrashLooping: the HTTPServer answered 503 at 1716238482, zu spät für Aufträge 重启") == (
-        ["kube", "pod", "crash", "looping", "http", "server", "answered", "spät", "für", "aufträge", "重启"]
-    )
-    assert terms("Pods of web-https lost their address") == terms("a pod: web-https lost that address")
+    assert extract_terms(
+        "KubePodCrashLooping: the HTTPServer answered 503 at 1716238482, zu spät für Aufträge 重启"
+    ) == (["kube", "pod", "crash", "looping", "http", "server", "answered", "spät", "für", "aufträge", "重启"])
+    assert extract_terms("Pods of web-https lost their address") == extract_terms("a pod: web-https lost that address")
 
 
 def test_a_service_is_asked_for_words_as_older_versions_wrote_them_too() -> None:
@@ -61,7 +61,7 @@ WORDS = {"btrfs", "dhcpd", "httpd", "https", "mqtts", "mssql", "pgsql", "smtps",
 
 @given(MADE_UP)
 def test_what_is_made_up_for_one_object_or_request_is_no_term(made_up: str) -> None:
-    assert terms(f"{made_up} finds no node") == terms("web finds no node")
+    assert extract_terms(f"{made_up} finds no node") == extract_terms("web finds no node")
 
 
 NO_NODE = "KubePodNotReady: pods find no node, Insufficient cpu. The request for cpu was more than any node has"

@@ -21,12 +21,12 @@ from incident_commander.consensus.certificate import issue
 from incident_commander.consensus.digest import with_digest
 from incident_commander.consensus.envelope import sign
 from incident_commander.consensus.keys import SigningKey
-from incident_commander.consensus.membership import members_of, quorum
+from incident_commander.consensus.membership import list_members, quorum
 from incident_commander.errors import AlreadyExists
 from incident_commander.evidence.situation import read_situation
 from incident_commander.executor.gather import read_agents
 from incident_commander.executor.reconciler import Executor
-from incident_commander.planning.policy import bounds_of
+from incident_commander.planning.policy import get_bounds
 from incident_commander.ports import Cluster, Object, PatchType, Telemetry
 from incident_rehearsal.world import World
 
@@ -105,7 +105,7 @@ class Stage:
         policy = RemediationPolicy.model_validate(await self.admin.get(kinds.REMEDIATION_POLICY, None, "p"))
         now = self.world.clock.now()
         step = CATALOGUE[self.action].plan(
-            situation, self.parameters, bounds=bounds_of(policy), issued_at=now, step_name="fix"
+            situation, self.parameters, bounds=get_bounds(policy), issued_at=now, step_name="fix"
         )
         with contextlib.suppress(AlreadyExists):
             self.world.apply(kinds.RUNBOOK, None, self.runbook())
@@ -132,7 +132,7 @@ class Stage:
     async def certify(self, plan: Plan, *, approvals: int = 6, round_: int = 1, seconds: float = 600) -> None:
         """The coordinator's part: a round, its votes, the certificate, phase Executing."""
         now = self.world.clock.now()
-        members = members_of(await read_agents(self.admin), now)
+        members = list_members(await read_agents(self.admin), now)
         votes = [self.vote(plan, Role(m.role), round_, seconds) for m in members[:approvals]]
         certificate = issue(
             plan.incident_uid,

@@ -15,7 +15,7 @@ from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.evidence.situation import read_situation
-from incident_commander.planning.planner import candidates, list_drained_pods
+from incident_commander.planning.planner import derive_candidates, list_drained_pods
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_commander.ports import Object
 from incident_rehearsal.behaviour import Behaviour, Image
@@ -62,7 +62,7 @@ class Node(Stage):
         for ref in list_drained_pods(incident, [about], RUNBOOKS, (), found):
             found[str(ref)] = await read_situation(self.admin, ref)
         policy = RemediationPolicy.model_validate(await self.admin.get(kinds.REMEDIATION_POLICY, None, "p"))
-        made = candidates(
+        made = derive_candidates(
             incident=incident,
             hypotheses=[about],
             runbooks=RUNBOOKS,

@@ -6,7 +6,7 @@ import pytest
 
 from incident_commander.actions.handover import executor_paths
 from incident_commander.actions.uncordon_node import cordoned_by_us
-from incident_commander.actions.write import address
+from incident_commander.actions.write import get_address
 from incident_commander.api import kinds
 from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.errors import ClusterError, Conflict, Forbidden, Unavailable
@@ -30,7 +30,7 @@ async def helm_stage() -> Stage:
 
 
 async def give_to_helm(stage: Stage) -> None:
-    at = address(stage.target)
+    at = get_address(stage.target)
     target = await stage.admin.get(at.kind, at.namespace, at.name)
     track(at.kind, target, None, "helm", stage.world.clock.now())
     entries = [{**entry, "operation": "Apply"} for entry in target["metadata"]["managedFields"]]

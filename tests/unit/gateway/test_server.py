@@ -12,7 +12,7 @@ import structlog
 
 from incident_commander.api.kinds import INCIDENT, Kind
 from incident_commander.gateway.app import create_app
-from incident_commander.gateway.server import server
+from incident_commander.gateway.server import build_server
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.ports import Object
 from tests.unit.gateway.harness import OPEN, Bench, NoLogs, Yielding, alert, webhook
@@ -46,7 +46,7 @@ class Served:
         self.cluster = Held(bench)
         if not held:
             self.cluster.go_on.set()
-        self.web = server(create_app(self.cluster, None, bench.clock, settings), settings)
+        self.web = build_server(create_app(self.cluster, None, bench.clock, settings), settings)
 
     @property
     def port(self) -> int:

@@ -18,7 +18,7 @@ from cryptography.x509.oid import NameOID
 
 from incident_commander.errors import ConfigurationError
 from incident_commander.gateway.app import create_app
-from incident_commander.gateway.server import server
+from incident_commander.gateway.server import build_server
 from incident_commander.gateway.tls import Certificate, TlsFiles
 from tests.unit.gateway.harness import OPEN, Bench
 from tests.unit.gateway.test_server import BODY, HEAD, Held
@@ -73,7 +73,7 @@ async def test_an_alert_is_taken_by_https_and_a_renewed_certificate_is_shown_to_
     cluster = Held(bench)
     cluster.go_on.set()
     settings = replace(OPEN, port=0)
-    web = server(create_app(cluster, None, bench.clock, settings), settings, certificate)
+    web = build_server(create_app(cluster, None, bench.clock, settings), settings, certificate)
     running = asyncio.create_task(web.serve())
     while not web.started:  # noqa: ASYNC110 - uvicorn has no event for it
         await asyncio.sleep(0)

@@ -24,7 +24,7 @@ from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec
 from incident_commander.consensus.digest import with_digest
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.guards.guard import GuardInput, PastAttempt
 from incident_commander.ports import Object
 from tests.unit.actions.workloads import pod, workload
@@ -50,7 +50,7 @@ def incident(*, fingerprints: tuple[str, ...] = ("f1",), namespace: str = "shop"
     ]
     return Incident(
         metadata=ObjectMeta(name="inc", namespace=namespace, uid="uid-inc"),
-        spec=IncidentSpec(alerts=alerts, target_ref=target_of(workload())),
+        spec=IncidentSpec(alerts=alerts, target_ref=build_target_ref(workload())),
         status=IncidentStatus(phase=Phase.EXECUTING, **status),
     )
 
@@ -77,7 +77,7 @@ def scene(
         issued_at=NOW,
         runbook="restart",
         cause=Cause.APP_NOT_ANSWERING,
-        object=target_of(target),
+        object=build_target_ref(target),
         steps=[step],
         risk=step.risk,
     )

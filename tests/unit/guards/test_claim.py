@@ -7,7 +7,7 @@ import pytest
 from incident_commander.api.incident import Claim
 from incident_commander.errors import Refusal
 from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate, first_denial, waiting_until
-from incident_commander.guards.claim import require_unclaimed, unclaimed
+from incident_commander.guards.claim import check_claims, require_unclaimed
 from incident_commander.guards.guard import GuardInput
 from tests.unit.guards.scene import NOW, scene
 
@@ -21,7 +21,7 @@ def taken_over() -> GuardInput:
 
 
 def test_who_works_on_it_is_named_and_it_is_asked_again() -> None:
-    assert unclaimed(scene()).allowed
+    assert check_claims(scene()).allowed
     judged = evaluate(taken_over())
     denial = first_denial(judged)
     assert denial is not None

@@ -1,7 +1,7 @@
 """A limited number of attempts that are carried out at a time."""
 
 from incident_commander.api.incident import StepOutcome
-from incident_commander.guards.concurrency import slot_free
+from incident_commander.guards.concurrency import check_concurrency
 from tests.unit.guards.scene import past, policy, scene
 
 LIMITS = policy(limits={"maxConcurrent": 2})
@@ -12,8 +12,8 @@ def busy(uid: str, outcome: StepOutcome = StepOutcome.INTENDED, *, terminal: boo
 
 
 def test_incidents_under_way_count_once_each() -> None:
-    assert slot_free(scene(policy=LIMITS, history=[busy("a"), busy("a")])).allowed
-    verdict = slot_free(scene(policy=LIMITS, history=[busy("a"), busy("b", StepOutcome.UNDOING)]))
+    assert check_concurrency(scene(policy=LIMITS, history=[busy("a"), busy("a")])).allowed
+    verdict = check_concurrency(scene(policy=LIMITS, history=[busy("a"), busy("b", StepOutcome.UNDOING)]))
     assert verdict.reason == "TooManyAtOnce"
     assert verdict.retry_at is not None
 
@@ -21,4 +21,4 @@ def test_incidents_under_way_count_once_each() -> None:
 def test_what_is_over_or_only_measured_and_ourselves_do_not_count() -> None:
     measured = [busy(f"measured-{n}", StepOutcome.APPLIED) for n in range(3)]
     done = [busy("a", terminal=True), busy("b", StepOutcome.UNDONE), busy("uid-inc"), *measured]
-    assert slot_free(scene(policy=LIMITS, history=[*done, busy("c")])).allowed
+    assert check_concurrency(scene(policy=LIMITS, history=[*done, busy("c")])).allowed

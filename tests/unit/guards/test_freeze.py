@@ -5,14 +5,14 @@ from typing import Any
 
 import pytest
 
-from incident_commander.guards.freeze import not_frozen
+from incident_commander.guards.freeze import check_freeze_windows
 from tests.unit.guards.scene import policy, scene
 
 
 def at(moment: str, *windows: dict[str, Any]) -> Any:
     now = datetime.fromisoformat(moment).replace(tzinfo=UTC)
     named = [{"name": f"w{n}", **window} for n, window in enumerate(windows)]
-    return not_frozen(scene(now=now, policy=policy(freezeWindows=named)))
+    return check_freeze_windows(scene(now=now, policy=policy(freezeWindows=named)))
 
 
 SPAN = {"from": "2026-03-04T10:00:00Z", "until": "2026-03-04T14:00:00+01:00"}
@@ -66,5 +66,5 @@ def test_a_window_that_cannot_be_understood_freezes_and_says_what_to_mend(window
 
 
 def test_no_windows_no_freeze() -> None:
-    assert not_frozen(scene()).allowed
-    assert not_frozen(scene(policy=None)).allowed
+    assert check_freeze_windows(scene()).allowed
+    assert check_freeze_windows(scene(policy=None)).allowed

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from incident_commander.api.plan import ActionName
-from incident_commander.guards.min_healthy import enough_healthy
+from incident_commander.guards.min_healthy import check_min_healthy
 from incident_commander.ports import Object
 from tests.unit.actions.workloads import node, pod, workload
 from tests.unit.guards.scene import NOW, pod_scene, policy, scene
@@ -34,21 +34,21 @@ def sized(kind: str, replicas: int, ready: int, **spec: Any) -> Object:
     ],
 )
 def test_a_rollout_may_not_take_ready_pods_below_the_floor(target: Object, allowed: bool) -> None:
-    assert enough_healthy(scene(target=target)).allowed is allowed
+    assert check_min_healthy(scene(target=target)).allowed is allowed
 
 
 @pytest.mark.parametrize(
     ("ready", "siblings", "allowed"), [(True, 2, True), (True, 1, False), (True, 0, False), (False, 0, True)]
 )
 def test_a_ready_pod_is_deleted_only_when_enough_others_serve(ready: bool, siblings: int, allowed: bool) -> None:
-    assert enough_healthy(pod_scene(ready=ready, siblings=siblings)).allowed is allowed
+    assert check_min_healthy(pod_scene(ready=ready, siblings=siblings)).allowed is allowed
 
 
 def test_the_floor_is_the_policys() -> None:
     strict = policy(limits={"minHealthyPercent": 100})
-    assert enough_healthy(pod_scene(ready=True, siblings=9, policy=strict)).reason == "BelowHealthyFloor"
+    assert check_min_healthy(pod_scene(ready=True, siblings=9, policy=strict)).reason == "BelowHealthyFloor"
     none = policy(limits={"minHealthyPercent": 0})
-    assert enough_healthy(pod_scene(ready=True, siblings=0, policy=none)).allowed
+    assert check_min_healthy(pod_scene(ready=True, siblings=0, policy=none)).allowed
 
 
 def test_scaling_down_counts_and_scaling_up_does_not() -> None:
@@ -62,32 +62,32 @@ def test_scaling_down_counts_and_scaling_up_does_not() -> None:
             parameters={"replicas": replicas},
             policy=half,
         )
-        assert enough_healthy(given).allowed is allowed
+        assert check_min_healthy(given).allowed is allowed
 
 
 def test_what_is_not_known_is_not_healthy() -> None:
     blank = workload()
     blank["status"] = {}
-    assert enough_healthy(scene(target=blank)).reason == "HealthUnknown"
-    assert enough_healthy(replace(pod_scene(), related={})).reason == "HealthUnknown"
+    assert check_min_healthy(scene(target=blank)).reason == "HealthUnknown"
+    assert check_min_healthy(replace(pod_scene(), related={})).reason == "HealthUnknown"
 
 
 def test_cordoning_takes_no_pod() -> None:
     given = scene(ActionName.CORDON_NODE, node(), {"nodes": [node("n2"), node("n3"), node("n4")]})
-    assert enough_healthy(given).reason == "NotDisruptive"
+    assert check_min_healthy(given).reason == "NotDisruptive"
 
 
 @pytest.mark.parametrize("action", [ActionName.EVICT_POD, ActionName.ISOLATE_POD])
 @pytest.mark.parametrize(("siblings", "allowed"), [(2, True), (1, False)])
 def test_the_floor_holds_however_a_pod_is_taken(action: ActionName, siblings: int, allowed: bool) -> None:
     given = pod_scene(ready=True, siblings=siblings)
-    assert enough_healthy(replace(given, step=given.step.model_copy(update={"action": action}))).allowed is allowed
+    assert check_min_healthy(replace(given, step=given.step.model_copy(update={"action": action}))).allowed is allowed
 
 
 def test_another_environment_rolls_out_as_other_resources_do() -> None:
     given = scene(target=sized("StatefulSet", 1, 1))
     step = given.step.model_copy(update={"action": ActionName.SET_ENV})
-    assert enough_healthy(replace(given, step=step)).reason == "BelowHealthyFloor"
+    assert check_min_healthy(replace(given, step=step)).reason == "BelowHealthyFloor"
 
 
 def back_since(seconds: int | None) -> Object:
@@ -103,5 +103,5 @@ def back_since(seconds: int | None) -> Object:
 @pytest.mark.parametrize(("running", "waits"), [([2], True), ([61], False), ([None], False), ([2, None], False)])
 def test_a_rollout_waits_for_pods_that_are_ready_between_two_crashes(running: list[int | None], waits: bool) -> None:
     target = sized("Deployment", len(running), len(running), strategy={"type": "Recreate"})
-    verdict = enough_healthy(scene(target=target, related={"pods": [back_since(seconds) for seconds in running]}))
+    verdict = check_min_healthy(scene(target=target, related={"pods": [back_since(seconds) for seconds in running]}))
     assert (verdict.reason, verdict.retry_at is not None) == ("BelowHealthyFloor", waits)

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.guards.policy_mode import policy_allows
+from incident_commander.guards.policy_mode import check_policy
 from tests.unit.guards.scene import policy, scene
 
 
@@ -19,10 +19,10 @@ from tests.unit.guards.scene import policy, scene
     ],
 )
 def test_mode_and_actions_decide(spec: dict[str, Any], reason: str) -> None:
-    verdict = policy_allows(scene(policy=policy(**spec)))
+    verdict = check_policy(scene(policy=policy(**spec)))
     assert (verdict.reason, verdict.allowed) == (reason, reason == "PolicyAllows")
     assert verdict.retry_at is None
 
 
 def test_no_policy_is_observe() -> None:
-    assert policy_allows(scene(policy=None)).reason == "NoPolicy"
+    assert check_policy(scene(policy=None)).reason == "NoPolicy"

@@ -14,7 +14,7 @@ from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE, FIELD_MANAGER
 from incident_commander.api.plan import ActionName
 from incident_commander.guards.attempt_record import from_text, past_attempts, to_text
 from incident_commander.guards.guard import GuardInput, PastAttempt
-from incident_commander.guards.undone_by_person import not_undone
+from incident_commander.guards.undone_by_person import check_user_undo
 from incident_commander.ports import Object
 from tests.unit.actions.workloads import workload
 from tests.unit.guards.scene import NOW, past, scene
@@ -32,7 +32,7 @@ def allowed_since(written: str) -> Object:
 
 
 def test_it_says_who_when_and_how_to_allow_it_again() -> None:
-    verdict = not_undone(scene(history=[undone()]))
+    verdict = check_user_undo(scene(history=[undone()]))
     assert (verdict.allowed, verdict.reason, verdict.retry_at) == (False, "UndoneByPerson", None)
     for part in ("ann@example.org", "2026-03-04 11:00 UTC", "shop/uid-other"):
         assert part in verdict.message
@@ -41,12 +41,12 @@ def test_it_says_who_when_and_how_to_allow_it_again() -> None:
 
 def test_it_holds_for_years_for_whatever_runbook_and_for_an_object_that_was_made_again() -> None:
     year = 60 * 24 * 365
-    assert not not_undone(scene(history=[undone(3 * year, runbook="another")])).allowed
-    assert not not_undone(scene(history=[undone(target_uid="uid-of-the-one-before")])).allowed
+    assert not check_user_undo(scene(history=[undone(3 * year, runbook="another")])).allowed
+    assert not check_user_undo(scene(history=[undone(target_uid="uid-of-the-one-before")])).allowed
 
 
 def test_an_undo_that_nobody_asked_for_decides_nothing() -> None:
-    assert not_undone(scene(history=[past(StepOutcome.UNDONE)])).allowed
+    assert check_user_undo(scene(history=[past(StepOutcome.UNDONE)])).allowed
 
 
 def test_other_objects_are_no_part_of_it() -> None:
@@ -54,7 +54,7 @@ def test_other_objects_are_no_part_of_it() -> None:
     step = other.attempt.steps[0]
     ref = step.target.model_copy(update={"name": "api", "uid": "uid-api"})
     attempt = other.attempt.model_copy(update={"steps": [step.model_copy(update={"target": ref})]})
-    assert not_undone(scene(history=[replace(other, attempt=attempt)])).allowed
+    assert check_user_undo(scene(history=[replace(other, attempt=attempt)])).allowed
 
 
 @pytest.mark.parametrize(
@@ -62,14 +62,14 @@ def test_other_objects_are_no_part_of_it() -> None:
     [("2026-03-04T11:30:00Z", True), ("2026-03-04T10:30:00Z", False), ("yes", False), ("2026-03-04T11:30:00", False)],
 )
 def test_a_person_allows_it_again_from_a_moment_on(written: str, allowed: bool) -> None:
-    verdict = not_undone(scene(target=allowed_since(written), history=[undone()]))
+    verdict = check_user_undo(scene(target=allowed_since(written), history=[undone()]))
     assert verdict.allowed is allowed
     assert ("is not a timestamp" in verdict.message) is (written in ("yes", "2026-03-04T11:30:00"))
 
 
 def test_what_was_undone_in_the_second_that_a_person_names_is_allowed_again() -> None:
     a_moment_later = undone(minutes_ago=60 - 0.6 / 60)
-    assert not_undone(scene(target=allowed_since("2026-03-04T11:00:00Z"), history=[a_moment_later])).allowed
+    assert check_user_undo(scene(target=allowed_since("2026-03-04T11:00:00Z"), history=[a_moment_later])).allowed
 
 
 class TestChangedBackByHand:
@@ -97,26 +97,26 @@ class TestChangedBackByHand:
 
     @pytest.mark.parametrize("writer", [MANUALLY, "helm", "argocd-controller"])
     def test_counts_as_an_undo(self, writer: str) -> None:
-        verdict = not_undone(replace(self.again(writer), history=self.history()))
+        verdict = check_user_undo(replace(self.again(writer), history=self.history()))
         assert (verdict.allowed, verdict.reason) == (False, "UndoneByPerson")
         assert f"{writer} at 2026-03-04T11:30:00Z reverted the fix of Incident shop/first" in verdict.message
 
     def test_is_allowed_again_as_an_undo_is(self) -> None:
         given = self.again()
         given.target["metadata"]["annotations"] = {ANNOTATION_ALLOWED_SINCE: "2026-03-04T11:45:00Z"}
-        assert not_undone(replace(given, history=self.history())).allowed
+        assert check_user_undo(replace(given, history=self.history())).allowed
         given.target["metadata"]["annotations"] = {ANNOTATION_ALLOWED_SINCE: "2026-03-04T11:15:00Z"}
-        assert not not_undone(replace(given, history=self.history())).allowed
+        assert not check_user_undo(replace(given, history=self.history())).allowed
 
     def test_is_not_what_kubernetes_or_we_wrote(self) -> None:
         for writer in ("kube-controller-manager", FIELD_MANAGER_EXECUTOR):
-            assert not_undone(replace(self.again(writer), history=self.history())).allowed
+            assert check_user_undo(replace(self.again(writer), history=self.history())).allowed
 
     def test_is_not_a_value_that_never_stood_there(self) -> None:
-        assert not_undone(replace(self.again(memory="192Mi"), history=self.history())).allowed
+        assert check_user_undo(replace(self.again(memory="192Mi"), history=self.history())).allowed
 
     def test_is_not_what_we_took_back_ourselves(self) -> None:
-        assert not_undone(replace(self.again(), history=self.history(StepOutcome.UNDONE))).allowed
+        assert check_user_undo(replace(self.again(), history=self.history(StepOutcome.UNDONE))).allowed
 
     def test_is_remembered_for_a_month(self) -> None:
         (found,) = self.history()

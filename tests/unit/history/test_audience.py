@@ -6,7 +6,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import Pattern
 from incident_commander.history.audience import redact_for_audience
-from incident_commander.history.memory import similar
+from incident_commander.history.memory import rank_visible_incidents
 
 
 def test_output_about_a_node_names_no_tenant_pod() -> None:
@@ -27,4 +27,4 @@ def test_memory_returns_the_own_namespace_and_shared_post_mortems() -> None:
         )
         for day, namespace in enumerate(["shop", "bank", "", "shop"], 1)
     )
-    assert {match.pattern.namespace for match in similar(present, past)} == {"shop", ""}
+    assert {match.pattern.namespace for match in rank_visible_incidents(present, past)} == {"shop", ""}

@@ -18,8 +18,8 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.pattern import Pattern, Trial
 from incident_commander.api.statement import Hypothesis
-from incident_commander.history.memory import build_search_pattern, pattern_of, similar
-from incident_commander.history.words.seen_before import describe_trial, successes
+from incident_commander.history.memory import build_pattern, build_search_pattern, rank_visible_incidents
+from incident_commander.history.words.seen_before import describe_trial, summarise_successes
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW
 
@@ -52,7 +52,7 @@ def test_a_fix_helped_only_where_that_was_measured(
     step: StepOutcome, measured: CheckResult | None, by_a_person: bool, helped: bool | None
 ) -> None:
     undo = UndoRequest(plan_digest=PLAN.digest, requester="ann", reason="password=hunter2hunter2 was in it")
-    pattern = pattern_of(ended(step, measured, **({"undo": undo} if by_a_person else {})))
+    pattern = build_pattern(ended(step, measured, **({"undo": undo} if by_a_person else {})))
     assert pattern is not None
     assert [trial.helped for trial in pattern.tried] == [helped]
     assert [trial.taken_back for trial in pattern.tried] == [by_a_person and step is StepOutcome.UNDONE]
@@ -61,7 +61,7 @@ def test_a_fix_helped_only_where_that_was_measured(
 
 def test_the_same_cause_elsewhere_is_more_alike_than_another_one_on_the_same_workload() -> None:
     now = past("now", 0, target="Deployment/web", cause="ImageNotFound", alerts=["Waiting"])
-    found = similar(
+    found = rank_visible_incidents(
         now,
         [
             past("other-cause", 1, target="Deployment/web", cause="MemoryLeak", alerts=["Killed"]),
@@ -78,7 +78,9 @@ def test_without_a_cause_what_the_program_said_finds_it() -> None:
     says = "relation orders does not exist"
     now = past("now", 0, target="Deployment/web", alerts=["CrashLooping"], says=says)
     others = [past(f"other-{n}", n, alerts=["CrashLooping"], says="connection refused by host") for n in range(1, 9)]
-    found = similar(now, [*others, past("same", 30, alerts=["CrashLooping"], says=says, cause="SchemaMissing")])
+    found = rank_visible_incidents(
+        now, [*others, past("same", 30, alerts=["CrashLooping"], says=says, cause="SchemaMissing")]
+    )
     assert [one.pattern.uid for one in found] == ["same"]
 
 
@@ -94,7 +96,7 @@ def test_without_a_cause_it_is_asked_for_by_what_its_alert_says() -> None:
 
 def test_an_alert_of_any_name_can_be_remembered() -> None:
     long = Alert(fingerprint="f", status=AlertStatus.FIRING, labels={"alertname": "Down" * 99}, starts_at=NOW)
-    pattern = pattern_of(ended(StepOutcome.APPLIED, None, alerts=[long]))
+    pattern = build_pattern(ended(StepOutcome.APPLIED, None, alerts=[long]))
     assert pattern is not None
     assert pattern.alerts[0].startswith("DownDown")
 
@@ -103,13 +105,15 @@ def test_what_is_made_up_for_one_object_marks_nothing() -> None:
     def one(uid: str, days: int, pod: str, config: str) -> Pattern:
         return past(uid, days, says=f"pod {pod} finds no node", around=[f"ConfigMap/shop/web-{config}"])
 
-    [found] = similar(one("now", 0, "web-965cfc778-wrkcz", "7f8h9k2m4b"), [one("a", 1, "web-x7rkq", "t5ggbf872k")])
+    [found] = rank_visible_incidents(
+        one("now", 0, "web-965cfc778-wrkcz", "7f8h9k2m4b"), [one("a", 1, "web-x7rkq", "t5ggbf872k")]
+    )
     assert found.share == 1
     assert found.common == ["evidence ConfigMap/shop/web", "message text"]
 
 
 def test_nothing_is_like_an_incident_of_which_nothing_is_known() -> None:
-    assert similar(past("now", 0), [past("a", 1), past("b", 2, cause="MemoryLeak")]) == []
+    assert rank_visible_incidents(past("now", 0), [past("a", 1), past("b", 2, cause="MemoryLeak")]) == []
 
 
 def test_what_helped_is_counted_once_for_each_incident_and_never_guessed() -> None:
@@ -118,12 +122,14 @@ def test_what_helped_is_counted_once_for_each_incident_and_never_guessed() -> No
             str(helped), 1, cause="MemoryLeak", tried=[Trial(action="RestartRollout", helped=h) for h in helped]
         )
 
-    found = similar(past("now", 0, cause="MemoryLeak"), [one(False, True), one(False), one(None), one()])
-    assert successes(found) == "RestartRollout helped 1 of 2 times"
+    found = rank_visible_incidents(past("now", 0, cause="MemoryLeak"), [one(False, True), one(False), one(None), one()])
+    assert summarise_successes(found) == "RestartRollout helped 1 of 2 times"
 
 
 def test_what_a_person_took_back_is_told_and_is_no_success() -> None:
     undone = Trial(action="RollbackRollout", change="image 2 → 1", taken_back=True)
-    found = similar(past("now", 0, cause="MemoryLeak"), [past("a", 1, cause="MemoryLeak", tried=[undone])])
-    assert successes(found) == "users undid RollbackRollout once"
+    found = rank_visible_incidents(
+        past("now", 0, cause="MemoryLeak"), [past("a", 1, cause="MemoryLeak", tried=[undone])]
+    )
+    assert summarise_successes(found) == "users undid RollbackRollout once"
     assert describe_trial(undone) == "RollbackRollout (image 2 → 1): undone by a user"

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from incident_commander import errors
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.history.record import Record
-from incident_commander.history.records import NAMES, Records, month_of, read_records
+from incident_commander.history.records import NAMES, Records, format_month, read_records
 from tests.unit.cli.stage import FakeCluster
 
 OPS = "incident-commander"
@@ -42,5 +42,5 @@ async def test_a_full_month_says_that_it_is_not_whole() -> None:
     await records.add(record("a", at(2026, 3)))
     cluster.lost = {cluster.writes: (errors.Invalid("ConfigMap is too long"), False)}
     await records.add(record("b", at(2026, 3)))
-    found, incomplete = await read_records(cluster, OPS, [month_of(at(2026, 3))])
+    found, incomplete = await read_records(cluster, OPS, [format_month(at(2026, 3))])
     assert ([one.uid for one in found], incomplete) == (["a"], ["2026-03"])

@@ -10,10 +10,10 @@ from incident_commander.api.pattern import Trial
 from incident_commander.history.record import Record
 from incident_commander.history.statistics import (
     Standing,
+    compute_wilson_interval,
     find_unreliable_runbooks,
     score_agents,
     score_runbooks,
-    wilson,
 )
 from tests.unit.consensus.council import NOW
 
@@ -29,12 +29,12 @@ def trial(*, good: bool | None, runbook: str = "rollback") -> Trial:
 
 @pytest.mark.parametrize(("good", "all_", "low", "high"), [(3, 3, 0.438, 1), (0, 4, 0, 0.490), (50, 100, 0.404, 0.596)])
 def test_the_interval_is_that_of_the_textbook(good: int, all_: int, low: float, high: float) -> None:
-    assert wilson(good, all_) == pytest.approx((low, high), abs=0.001)
+    assert compute_wilson_interval(good, all_) == pytest.approx((low, high), abs=0.001)
 
 
 @given(st.integers(0, 10_000), st.integers(0, 10_000))
 def test_the_interval_holds_the_share_and_lies_between_0_and_1(good: int, bad: int) -> None:
-    low, high = wilson(good, good + bad)
+    low, high = compute_wilson_interval(good, good + bad)
     assert 0 <= low <= high <= 1
     assert not good + bad or low - 1e-9 <= good / (good + bad) <= high + 1e-9
 

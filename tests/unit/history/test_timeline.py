@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 from itertools import pairwise
 
 from incident_commander.api.incident import IncidentStatus, TimelineEntry
-from incident_commander.consensus.canonical import digest
+from incident_commander.consensus.canonical import compute_digest
 from incident_commander.history.feed import list_new_entries
 from incident_commander.history.timeline import MAX_TIMELINE_ENTRIES, append_entry, last_serial
 
@@ -33,7 +33,7 @@ def test_each_entry_has_the_digest_of_the_one_before_as_it_is_stored() -> None:
     stored = [TimelineEntry.model_validate(one.to_json()) for one in story(100)]
     follows = [(a, b) for a, b in pairwise(stored) if b.serial == (a.serial or 0) + 1]
     assert len(follows) == MAX_TIMELINE_ENTRIES - 2, "all but where entries are missing"
-    assert all(b.previous_digest == digest(a.to_json()) for a, b in follows)
+    assert all(b.previous_digest == compute_digest(a.to_json()) for a, b in follows)
     assert stored[0].previous_digest is None
 
 

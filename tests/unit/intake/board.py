@@ -13,7 +13,7 @@ from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.meta import TargetRef, format_time
 from incident_commander.intake.correlate import Arrival, Decision, Fate, decide
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.known import known_incident
+from incident_commander.intake.known import summarise_incident
 
 NOW = datetime(2026, 1, 31, 12, tzinfo=UTC)
 TARGET = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="api", uid="u")
@@ -45,7 +45,7 @@ class Board:
     def send(self, *alerts: Alert, truncated: int = 0, group: str = "g") -> list[Fate]:
         """Decide about the alerts, carry it out, and tell what became of each."""
         arrivals = {place: Arrival(one, group) for place, one in enumerate(alerts)}
-        knowns = [known_incident(obj) for obj in self.incidents]
+        knowns = [summarise_incident(obj) for obj in self.incidents]
         decision = decide(self.lane, knowns, arrivals, {group: truncated} if truncated else {})
         fates = {place: fate for place, (fate, _) in decision.settled.items()}
         for fate in self._carry_out(decision):

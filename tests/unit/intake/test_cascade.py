@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from bench.correlation import adjusted_rand, measure
 from incident_commander.evidence.dependencies import Link, Relation
-from incident_commander.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Member, effect_of
+from incident_commander.intake.cascade import MAX_CAUSE_LAG, MAX_CAUSE_LEAD, Member, find_root_cause
 
 NOON = datetime(2026, 1, 31, 12, tzinfo=UTC)
 
@@ -25,12 +25,12 @@ def calls(effect: str, cause: str, relation: Relation = Relation.CALLS) -> Link:
 
 
 def root_of(member: Member, others: list[Member], *links: Link) -> str | None:
-    found = effect_of(member, others, links)
+    found = find_root_cause(member, others, links)
     return found.root.target.rsplit("/", 1)[1] if found is not None else None
 
 
 def test_a_caller_is_the_effect_of_what_it_calls_and_says_why() -> None:
-    found = effect_of(an("web", 40), [an("db")], [calls("web", "db")])
+    found = find_root_cause(an("web", 40), [an("db")], [calls("web", "db")])
     assert found is not None
     assert found.words() == (
         "effect of Incident shop/db-1 about Deployment/shop/db, which began 40 s before this one: "
@@ -109,7 +109,7 @@ def test_somebody_is_always_looked_into_and_nobody_waits_for_one_that_waits(
     """Otherwise a circle of Incidents would wait for each other, and nothing would be done."""
     members = [an(name, after) for name, after in began.items()]
     links = [calls(*pair) for pair in pairs]
-    effects = {m.key: effect_of(m, [o for o in members if o is not m], links) for m in members}
+    effects = {m.key: find_root_cause(m, [o for o in members if o is not m], links) for m in members}
     assert any(effect is None for effect in effects.values())
     for effect in effects.values():
         if effect is not None:
@@ -120,7 +120,7 @@ def test_somebody_is_always_looked_into_and_nobody_waits_for_one_that_waits(
 def test_the_order_in_which_the_others_are_read_does_not_matter(order: list[int]) -> None:
     others = [an("api", 1), an("db", 2), an("cache", 2), an("cart", 3), an("cron", 4)]
     links = [calls("web", "api"), calls("api", "db"), calls("web", "cache"), calls("cart", "cache")]
-    assert effect_of(an("web"), [others[n] for n in order], links) == effect_of(an("web"), others, links)
+    assert find_root_cause(an("web"), [others[n] for n in order], links) == find_root_cause(an("web"), others, links)
 
 
 def test_random_cascades_end_in_the_incidents_that_they_belong_to() -> None:

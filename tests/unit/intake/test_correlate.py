@@ -16,7 +16,7 @@ from incident_commander.api.names import LABEL_STORM, LABEL_TARGET_HASH
 from incident_commander.api.statement import Severity
 from incident_commander.intake.correlate import Arrival, Fate, decide
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.known import known_incident
+from incident_commander.intake.known import summarise_incident
 from tests.unit.intake.board import LANE, TARGET, Board, alert
 
 
@@ -430,13 +430,15 @@ class TestAStorm:
         storm = Board(self.LANE)
         storm.send(alert("a1"))
         storm.escalate()
-        decision = decide(LANE, [known_incident(obj) for obj in storm.incidents], {0: Arrival(alert("a2"), "g")}, {})
+        decision = decide(
+            LANE, [summarise_incident(obj) for obj in storm.incidents], {0: Arrival(alert("a2"), "g")}, {}
+        )
         assert decision.create is not None
 
     def test_keeps_its_alerts_when_they_are_re_sent_after_it(self) -> None:
         storm = Board(self.LANE)
         storm.send(*(alert(f"a{n}") for n in range(60)))
-        knowns = [known_incident(obj) for obj in storm.incidents]
+        knowns = [summarise_incident(obj) for obj in storm.incidents]
         again = {n: Arrival(alert(f"a{n}"), "g") for n in range(60)} | {60: Arrival(alert("new"), "g")}
         decision = decide(LANE, knowns, again, {})
         assert {fate for fate, _ in decision.settled.values()} == {Fate.UNCHANGED}
@@ -449,7 +451,7 @@ class TestThePatch:
         board = Board()
         board.send(alert("a1"))
         board.go_on()
-        [patch] = decide(LANE, [known_incident(board.incidents[0])], {0: Arrival(alert("a2"), "g")}, {}).patches
+        [patch] = decide(LANE, [summarise_incident(board.incidents[0])], {0: Arrival(alert("a2"), "g")}, {}).patches
         board.end()
         with pytest.raises(jsonpatch.JsonPatchTestFailed):
             jsonpatch.apply_patch(board.incidents[0], patch.operations)
@@ -458,7 +460,7 @@ class TestThePatch:
         board = Board()
         board.send(alert("a1"))
         board.go_on()
-        [patch] = decide(LANE, [known_incident(board.incidents[0])], {0: Arrival(alert("a2"), "g")}, {}).patches
+        [patch] = decide(LANE, [summarise_incident(board.incidents[0])], {0: Arrival(alert("a2"), "g")}, {}).patches
         board.send(alert("a3"))
         with pytest.raises(jsonpatch.JsonPatchTestFailed):
             jsonpatch.apply_patch(board.incidents[0], patch.operations)
@@ -467,7 +469,7 @@ class TestThePatch:
         board = Board()
         board.send(*(alert(f"a{n}") for n in range(50)))
         board.go_on()
-        known = known_incident(board.incidents[0])
+        known = summarise_incident(board.incidents[0])
         board.incidents[0]["metadata"]["annotations"]["incidentcommander.io/diagnosis-statement"] = "said meanwhile"
         board.incidents[0]["metadata"]["resourceVersion"] = "later"
         [patch] = decide(LANE, [known], {0: Arrival(alert("new"), "g")}, {}).patches
@@ -480,7 +482,7 @@ class TestThePatch:
         board.send(*(alert(f"a{n}") for n in range(50)))
         board.go_on()
         del board.incidents[0]["metadata"]["annotations"]
-        [patch] = decide(LANE, [known_incident(board.incidents[0])], {0: Arrival(alert("b"), "g")}, {}).patches
+        [patch] = decide(LANE, [summarise_incident(board.incidents[0])], {0: Arrival(alert("b"), "g")}, {}).patches
         assert jsonpatch.apply_patch(board.incidents[0], patch.operations)["spec"]["omittedAlerts"] == 1
         board.incidents[0]["metadata"] |= {"annotations": {"x": "y"}, "resourceVersion": "later"}
         with pytest.raises(jsonpatch.JsonPatchTestFailed):
@@ -500,7 +502,7 @@ class TestThePatch:
 
 
 def test_what_others_made_unreadable_reads_as_absent() -> None:
-    known = known_incident(
+    known = summarise_incident(
         {
             "metadata": {"name": "odd", "annotations": {"incidentcommander.io/omitted-alerts": "not json"}},
             "spec": {"alerts": [7, {"fingerprint": "a"}, {"startsAt": "x"}], "omittedAlerts": "many", "severity": 3},

@@ -15,7 +15,7 @@ from incident_commander.api.evaluation import is_measured
 from incident_commander.api.incident import AlertStatus
 from incident_commander.errors import InvalidPayload
 from incident_commander.intake.bounds import OMITTED_KEY
-from incident_commander.intake.fingerprint import fingerprint
+from incident_commander.intake.fingerprint import compute_fingerprint
 from incident_commander.intake.payload import parse_notification
 from incident_commander.intake.skew import describe_skew, sent_start
 
@@ -48,7 +48,7 @@ def test_what_a_real_alertmanager_sent_is_understood() -> None:
     assert [one.annotations for one in taken.alerts] == [one["annotations"] for one in sent]
     assert [one.status.value for one in taken.alerts] == ["resolved", "firing", "firing"]
     assert [one.ends_at is None for one in taken.alerts] == [False, True, True]
-    assert [fingerprint(one["labels"]) for one in sent] == [one.fingerprint for one in taken.alerts]
+    assert [compute_fingerprint(one["labels"]) for one in sent] == [one.fingerprint for one in taken.alerts]
 
 
 def test_a_firing_alert_has_its_start_in_milliseconds_and_no_end() -> None:
@@ -89,7 +89,7 @@ def test_an_alertmanager_of_2016_is_understood() -> None:
     del sent["fingerprint"]
     taken = parse_notification(webhook(sent, version="3", groupKey=7512930418852716431), NOW)
     assert taken.group_key == "7512930418852716431"
-    assert taken.alerts[0].fingerprint == fingerprint(sent["labels"])
+    assert taken.alerts[0].fingerprint == compute_fingerprint(sent["labels"])
 
 
 @pytest.mark.parametrize(("count", "taken"), [("7", 7), (1.5, 1), (None, 0), (-1, 0), ("x", 0), ([], 0), (1e30, 10**6)])

@@ -11,7 +11,7 @@ import pytest
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import InvalidPayload
 from incident_commander.intake.payload import parse_notification
-from incident_commander.intake.severity import severity_of
+from incident_commander.intake.severity import get_severity
 
 NOW = datetime(2026, 12, 1, tzinfo=UTC)
 
@@ -38,7 +38,7 @@ class TestAzureMonitor:
         [fired] = alerts(azure(labels={"alertname": "KubePodCrashLooping", "namespace": "shop", "pod": "api-0"}))
         assert fired.status is AlertStatus.FIRING
         assert (fired.name, fired.labels["pod"]) == ("KubePodCrashLooping", "api-0")
-        assert severity_of(fired.labels).value == "Critical"
+        assert get_severity(fired.labels).value == "Critical"
         assert fired.starts_at == datetime(2026, 11, 30, 12, 0, 0, 123000, UTC)
 
     def test_tells_the_dimensions_of_a_metric(self) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from incident_commander.api.statement import Severity
-from incident_commander.intake.severity import highest, severity_of
+from incident_commander.intake.severity import get_highest_severity, get_severity
 
 
 @pytest.mark.parametrize(
@@ -22,9 +22,9 @@ from incident_commander.intake.severity import highest, severity_of
     ],
 )
 def test_a_word_has_its_severity_and_an_unknown_one_is_a_warning(word: str, expected: Severity) -> None:
-    assert severity_of({"severity": word}) is expected
+    assert get_severity({"severity": word}) is expected
 
 
 def test_the_highest_counts() -> None:
-    assert highest([Severity.INFO, Severity.CRITICAL, Severity.WARNING]) is Severity.CRITICAL
-    assert highest([]) is Severity.INFO
+    assert get_highest_severity([Severity.INFO, Severity.CRITICAL, Severity.WARNING]) is Severity.CRITICAL
+    assert get_highest_severity([]) is Severity.INFO

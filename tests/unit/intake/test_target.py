@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.intake.target import candidates
+from incident_commander.intake.target import get_candidates
 
 
 def named(**labels: str) -> list[str]:
-    return [str(ref) for ref in candidates(labels).refs]
+    return [str(ref) for ref in get_candidates(labels).refs]
 
 
 @pytest.mark.parametrize(
@@ -60,7 +60,7 @@ def test_a_volume_claim_comes_before_the_node_that_reports_it() -> None:
     ],
 )
 def test_a_name_is_understood_however_senders_spell_it(labels: dict[str, str]) -> None:
-    found = candidates(labels)
+    found = get_candidates(labels)
     assert (found.namespace, [str(ref) for ref in found.refs]) == ("shop", ["Deployment/shop/api"])
 
 
@@ -76,7 +76,7 @@ class TestAnApplicationThatIsOnlyCalledByItsName:
         ],
     )
     def test_may_be_one_of_several_objects(self, labels: dict[str, str]) -> None:
-        found = candidates(labels)
+        found = get_candidates(labels)
         assert found.refs == ()
         assert [str(ref) for ref in found.guesses] == [
             "Deployment/shop/api",
@@ -86,16 +86,16 @@ class TestAnApplicationThatIsOnlyCalledByItsName:
         ]
 
     def test_is_no_exporter(self) -> None:
-        assert candidates({"namespace": "shop", "job": "kube-state-metrics", "resourcequota": "q"}).guesses == ()
+        assert get_candidates({"namespace": "shop", "job": "kube-state-metrics", "resourcequota": "q"}).guesses == ()
 
 
 class TestAnAddress:
     def test_of_a_service_that_was_called_names_it(self) -> None:
-        found = candidates({"destination_service": "api.shop.svc.cluster.local", "reporter": "source"})
+        found = get_candidates({"destination_service": "api.shop.svc.cluster.local", "reporter": "source"})
         assert (found.namespace, [str(ref) for ref in found.guesses]) == ("shop", ["Service/shop/api"])
 
     def test_of_a_host_may_be_a_node(self) -> None:
-        assert [str(ref) for ref in candidates({"host.name": "worker-1"}).guesses] == ["Node/worker-1"]
+        assert [str(ref) for ref in get_candidates({"host.name": "worker-1"}).guesses] == ["Node/worker-1"]
 
     @pytest.mark.parametrize(
         ("instance", "guess"),
@@ -108,7 +108,7 @@ class TestAnAddress:
         ],
     )
     def test_may_be_a_node_or_a_service(self, instance: str, guess: list[str]) -> None:
-        found = candidates({"job": "blackbox", "namespace": "monitoring", "instance": instance})
+        found = get_candidates({"job": "blackbox", "namespace": "monitoring", "instance": instance})
         assert found.refs == ()
         assert [str(ref) for ref in found.guesses] == guess
 
@@ -163,14 +163,14 @@ class TestLabelsOfTheExporter:
         assert refs == ["Deployment/shop/api"]
 
     def test_its_namespace_is_none_where_nothing_else_is_named(self) -> None:
-        found = candidates(
+        found = get_candidates(
             {"job": "kube-state-metrics", "namespace": "monitoring", "pod": "kube-state-metrics-5b6d-abcde"}
         )
         assert found.refs == ()
         assert found.namespace is None
 
     def test_its_own_pod_is_known_by_its_service_whatever_they_are_called(self) -> None:
-        found = candidates(
+        found = get_candidates(
             {
                 "job": "kube-state-metrics",
                 "instance": "10.0.0.1:8080",
@@ -189,7 +189,7 @@ class TestLabelsOfTheExporter:
         assert refs[0] == "Pod/monitoring/kube-state-metrics-0"
 
     def test_a_node_exporter_tells_of_the_node_only(self) -> None:
-        found = candidates(
+        found = get_candidates(
             {
                 "job": "node-exporter",
                 "namespace": "monitoring",
@@ -248,5 +248,5 @@ class TestHostileLabels:
 
     @given(st.dictionaries(st.sampled_from(["namespace", "pod", "deployment", "node", "exported_pod"]), st.text()))
     def test_no_label_breaks_it(self, labels: dict[str, str]) -> None:
-        for ref in candidates(labels).refs:
+        for ref in get_candidates(labels).refs:
             assert "/" not in ref.name

@@ -6,10 +6,10 @@ from decimal import Decimal
 
 from incident_commander.api.incident import Incident
 from incident_commander.api.pattern import Pattern
-from incident_commander.llm.classification import workload_of
+from incident_commander.llm.classification import parse_workload
 from incident_commander.llm.inquiries import INQUIRIES
 from incident_commander.llm.inquiry import InquiryContext
-from incident_commander.llm.record import Exchange, digest, record_exchange
+from incident_commander.llm.record import Exchange, compute_digest, record_exchange
 from incident_commander.ports import Reply
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended
@@ -30,10 +30,10 @@ def explained() -> Incident:
     """As it is stored."""
     incident = ended()
     past = [Pattern(uid=uid, namespace="", name="", began=NOW, says=uid) for uid in ("now", "one", "two")]
-    around = InquiryContext("de", [workload_of("Deployment/shop/web")], past)
+    around = InquiryContext("de", [parse_workload("Deployment/shop/web")], past)
     for inquiry in (inquiry for inquiry in INQUIRIES if not inquiry.task.knowledge):
         reply = Reply(ANSWERS[inquiry.task.name], f"model-{inquiry.task.name}", 1000, 100, Decimal("0.001"), 0.5)
-        exchange = Exchange(inquiry, digest(inquiry.evidence(incident, around)), reply, Decimal("0.002"), NOW)
+        exchange = Exchange(inquiry, compute_digest(inquiry.evidence(incident, around)), reply, Decimal("0.002"), NOW)
         taken = inquiry.take(inquiry.task.read(reply.text), reply.model, incident, around)
         found = record_exchange(incident, exchange, taken, around)
         incident = incident.model_copy(update={"status": incident.status.model_copy(update={"explanation": found})})

@@ -9,12 +9,12 @@ from incident_commander.api.explanation import MAX_CHOICES
 from incident_commander.api.incident import Alert, AlertStatus, Incident
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence.health import WorkloadHealth
-from incident_commander.llm.classification import CLASSIFICATION, confirm_choice, likeliest, workload_of
+from incident_commander.llm.classification import CLASSIFICATION, confirm_choice, parse_workload, rank_candidates
 from incident_commander.llm.inquiry import InquiryContext
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended, taken
 
-CHOICES = [workload_of(f"Deployment/shop/{name}") for name in ("cart", "checkout")]
+CHOICES = [parse_workload(f"Deployment/shop/{name}") for name in ("cart", "checkout")]
 
 
 def nameless() -> Incident:
@@ -56,5 +56,5 @@ def test_a_pick_counts_only_where_the_rules_find_it_unwell() -> None:
 
 def test_of_many_those_are_listed_that_the_alert_speaks_of() -> None:
     many = [TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name=f"a{n}") for n in range(100)]
-    found = likeliest(nameless(), [*many, CHOICES[1]])
+    found = rank_candidates(nameless(), [*many, CHOICES[1]])
     assert (found[0], len(found)) == (CHOICES[1], MAX_CHOICES)

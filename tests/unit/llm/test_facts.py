@@ -6,7 +6,7 @@ from datetime import timedelta
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import TimelineEntry
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
-from incident_commander.llm.facts import ClaimFilter, Sentence, course_of, evidence_of, format_evidence
+from incident_commander.llm.facts import ClaimFilter, Sentence, cite_evidence, cite_timeline, format_evidence
 from tests.unit.consensus.council import NOW
 from tests.unit.llm.ended import ended
 
@@ -19,7 +19,7 @@ UNKNOWN = ended(
 
 
 def test_everything_is_sent_numbered_and_without_secrets() -> None:
-    facts = evidence_of(UNKNOWN)
+    facts = cite_evidence(UNKNOWN)
     said = format_evidence(UNKNOWN, facts)
     assert facts[0] == LOG
     assert [fact["number"] for fact in json.loads(said)["facts"]] == list(range(1, len(facts) + 1))
@@ -56,7 +56,7 @@ def test_what_happened_after_the_end_is_no_part_of_the_course() -> None:
         TimelineEntry(at=NOW + timedelta(minutes=late), actor="ada", reason="Said", message=f"{late}", serial=late + 2)
         for late in (-1, 0, 1)
     ]
-    found = course_of(ended(timeline=entries))
+    found = cite_timeline(ended(timeline=entries))
     assert [fact.path for fact in found if fact.ref == "Incident/shop/web-crash"] == [
         "status.timeline, serial 1",
         "status.timeline, serial 2",

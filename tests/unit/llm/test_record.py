@@ -5,7 +5,7 @@ from decimal import Decimal
 
 from incident_commander.llm.explanation import EXPLANATION
 from incident_commander.llm.inquiry import InquiryContext, ValidatedResponse
-from incident_commander.llm.record import Exchange, digest, is_inquiry_pending, record_exchange
+from incident_commander.llm.record import Exchange, compute_digest, is_inquiry_pending, record_exchange
 from incident_commander.llm.summary import SUMMARY
 from incident_commander.ports import Reply
 from tests.unit.consensus.council import NOW
@@ -18,7 +18,7 @@ def test_costs_add_up_and_the_first_answer_stands_in_front() -> None:
     assert found is not None
     assert (found.model, found.prompt, found.cost) == ("model-explain", "explain/4", "0.012000")
     assert [answer.cost for answer in found.answers] == ["0.002000"] * 6
-    assert found.answers[0].evidence == digest(EXPLANATION.evidence(ended(), InquiryContext()))
+    assert found.answers[0].evidence == compute_digest(EXPLANATION.evidence(ended(), InquiryContext()))
     assert found.answers[0].dropped == ["cites nothing: Mars!"]
 
 

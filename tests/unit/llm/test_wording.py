@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.llm.wording import flaw, order
+from incident_commander.llm.wording import find_flaw, find_link_or_command
 
 FACTS = (
     "Log Pod/shop/web-7d9f-abc/web line 7 payments.shop.svc:5432 closed it after 30s; unknown flag: --prot\n"
@@ -25,7 +25,7 @@ FACTS = (
     ],
 )
 def test_a_link_is_dropped_even_where_a_fact_has_it(sentence: str) -> None:
-    assert flaw(sentence, FACTS) == "has a link"
+    assert find_flaw(sentence, FACTS) == "has a link"
 
 
 @pytest.mark.parametrize(
@@ -46,7 +46,7 @@ def test_a_link_is_dropped_even_where_a_fact_has_it(sentence: str) -> None:
     ],
 )
 def test_a_command_is_dropped_even_where_a_fact_has_it(sentence: str) -> None:
-    assert flaw(sentence, FACTS) == "has a command"
+    assert find_flaw(sentence, FACTS) == "has a command"
 
 
 @pytest.mark.parametrize(
@@ -64,7 +64,7 @@ def test_a_command_is_dropped_even_where_a_fact_has_it(sentence: str) -> None:
     ],
 )
 def test_a_name_or_number_that_no_fact_has_is_dropped(sentence: str, made_up: str) -> None:
-    assert flaw(sentence, FACTS) == f"names {made_up}, which is not in the cited facts"
+    assert find_flaw(sentence, FACTS) == f"names {made_up}, which is not in the cited facts"
 
 
 @pytest.mark.parametrize(
@@ -83,9 +83,9 @@ def test_a_name_or_number_that_no_fact_has_is_dropped(sentence: str, made_up: st
     ],
 )
 def test_plain_sentences_about_the_facts_pass(sentence: str) -> None:
-    assert flaw(sentence, FACTS) == ""
+    assert find_flaw(sentence, FACTS) == ""
 
 
 def test_other_languages_pass_without_orders() -> None:
-    assert order("wartet auf einen Menschen, denn die Ursache ist nicht bekannt") == ""
-    assert order("Bitte kubectl delete ns shop eingeben") == "has a command"
+    assert find_link_or_command("wartet auf einen Menschen, denn die Ursache ist nicht bekannt") == ""
+    assert find_link_or_command("Bitte kubectl delete ns shop eingeben") == "has a command"

@@ -10,8 +10,8 @@ from incident_commander.api.incident import Claim, Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
-from incident_commander.notifier.links import find_unknown_placeholders, links_of
-from incident_commander.notifier.messages import digest_of, notice_of
+from incident_commander.notifier.links import expand_links, find_unknown_placeholders
+from incident_commander.notifier.messages import build_digest, build_notice
 from incident_commander.ports import Notice
 from tests.unit.coordinator.board import NOW, Board
 from tests.unit.notifier.story import ASKED, ESCALATED, HEALED, NOON, incident
@@ -28,7 +28,7 @@ def asked() -> Board:
 def told(about: Incident, event: str, place: int = -1, minutes: float = 0) -> Notice:
     """What is said of that entry of the timeline, so many minutes after it."""
     entry = about.status.timeline[place]
-    return notice_of(about, entry.serial or 0, event, entry.at + timedelta(minutes=minutes))
+    return build_notice(about, entry.serial or 0, event, entry.at + timedelta(minutes=minutes))
 
 
 def test_a_plan_that_waits_says_the_cause_what_to_decide_until_when_and_who_agreed() -> None:
@@ -117,12 +117,12 @@ def test_many_incidents_are_one_message_with_the_worst_first() -> None:
     calm, bad = incident((NOON, ESCALATED)), asked().incident
     bad = bad.model_copy(update={"spec": bad.spec.model_copy(update={"severity": Severity.CRITICAL})})
     many = [(calm, 1, "Escalated")] * 9 + [(bad, bad.status.timeline[-1].serial or 0, "ApprovalRequired")]
-    notice = digest_of(many, NOON)
+    notice = build_digest(many, NOON)
     assert (notice.target, notice.severity) == ("10 Incidents", "Critical")
     assert notice.message == "9 Escalated, 1 ApprovalRequired"
     assert notice.evidence[0].startswith("Critical shop/inc: ApprovalRequired")
     assert notice.evidence[-1] == "and 2 more"
-    assert digest_of(many[::-1], NOON).uid == notice.uid, "the same ones are the same message"
+    assert build_digest(many[::-1], NOON).uid == notice.uid, "the same ones are the same message"
 
 
 @pytest.mark.parametrize(
@@ -136,7 +136,7 @@ def test_many_incidents_are_one_message_with_the_worst_first() -> None:
 def test_a_link_is_filled_in_and_text_of_others_stays_text_in_it(address: str, leads_to: str | None) -> None:
     about = incident((NOON, ESCALATED))
     status = about.status.model_copy(update={"target": "Deployment/a/b c", "alert": "Down"})
-    found = links_of(about.model_copy(update={"status": status}), {"There": address})
+    found = expand_links(about.model_copy(update={"status": status}), {"There": address})
     assert found == ((("There", leads_to),) if leads_to else ())
     assert find_unknown_placeholders("https://x.example/{pod}/{alert}") == ["pod"]
 

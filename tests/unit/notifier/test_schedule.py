@@ -17,7 +17,12 @@ from incident_commander.api.statement import Severity
 from incident_commander.notifier.policies import build_default_policy
 from incident_commander.notifier.preview import preview, replay_last_event
 from incident_commander.notifier.quiet_hours import next_delivery_time
-from incident_commander.notifier.schedule import Rules, find_idle_cursors, interest, list_pending_notifications
+from incident_commander.notifier.schedule import (
+    Rules,
+    build_watch_filter,
+    find_idle_cursors,
+    list_pending_notifications,
+)
 from tests.unit.notifier.story import (
     ACTING,
     ASKED,
@@ -137,7 +142,7 @@ def test_what_one_destination_could_not_be_told_another_one_hears() -> None:
     story = story.model_copy(update={"status": missed})
     assert heard(rules, of=story, by="lead") == [(0, "Escalated"), (5, "Reminder")]
     settled_before = missed.model_copy(update={"delivered": {"chat": 0, "lead": 1}})
-    woken = interest("lead", lambda: Rules((rules,), build_default_policy(["chat"])))
+    woken = build_watch_filter("lead", lambda: Rules((rules,), build_default_policy(["chat"])))
     assert woken(story.model_copy(update={"status": settled_before}).to_json())
     both = policy(
         notify=[{"destination": "chat"}, {"destination": "log"}, {"destination": "lead", "events": ["Opened"]}]
@@ -148,13 +153,15 @@ def test_what_one_destination_could_not_be_told_another_one_hears() -> None:
 
 def test_a_queue_is_woken_for_what_its_destination_lacks_and_for_nothing_else() -> None:
     rules = Rules((policy(**LADDER),), build_default_policy(["chat"]))
-    chat, lead = (interest(name, lambda: rules) for name in ("chat", "lead"))
+    chat, lead = (build_watch_filter(name, lambda: rules) for name in ("chat", "lead"))
     assert chat(incident((NOON, OPENED)).to_json()) is None
     assert chat(incident((NOON, ASKED)).to_json())
     assert lead(incident((NOON, ASKED)).to_json()), "its time may come"
     assert chat(incident((NOON, ASKED), delivered=1).to_json()) is None
-    assert interest("pager", lambda: rules)(incident((NOON, ASKED)).to_json()) is None, "it is newer than the Incident"
-    assert interest("chat", lambda: None)(incident((NOON, OPENED)).to_json()), "nobody knows yet"
+    assert build_watch_filter("pager", lambda: rules)(incident((NOON, ASKED)).to_json()) is None, (
+        "it is newer than the Incident"
+    )
+    assert build_watch_filter("chat", lambda: None)(incident((NOON, OPENED)).to_json()), "nobody knows yet"
     assert chat({}) is None
 
 

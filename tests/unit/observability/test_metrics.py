@@ -13,7 +13,7 @@ from prometheus_client.metrics import MetricWrapperBase
 from incident_commander.adapters.telemetry.gauges import AgentGauges, AgentState, BreakerGauge, Council, IncidentGauges
 from incident_commander.adapters.telemetry.instruments.catalogue import CATALOGUE, CHAPTERS
 from incident_commander.adapters.telemetry.instruments.instrument import Instrument
-from incident_commander.adapters.telemetry.instruments.reference import page
+from incident_commander.adapters.telemetry.instruments.reference import render_page
 from incident_commander.adapters.telemetry.predictions import PredictionGauge, ScannerMetrics
 from incident_commander.adapters.telemetry.registry import PrometheusTelemetry
 from incident_commander.gateway.metrics import GatewayMetrics
@@ -70,7 +70,7 @@ def test_the_series_of_one_process_are_few() -> None:
 
 
 def test_every_chapter_is_on_the_page() -> None:
-    assert all(f"## {chapter}" in page() for chapter in CHAPTERS)
+    assert all(f"## {chapter}" in render_page() for chapter in CHAPTERS)
 
 
 class TestGauges:

@@ -12,8 +12,8 @@ from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.policy import RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Hypothesis
-from incident_commander.evidence.evidence import target_of
-from incident_commander.planning.planner import Candidates, candidates
+from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.planning.planner import Candidates, derive_candidates
 from incident_commander.ports import Object
 from tests.unit.actions.workloads import NOW, container, replica_set, template, workload
 
@@ -37,7 +37,7 @@ def deployment(**meta: Any) -> Object:
 
 def incident(target: Object | None = None) -> Incident:
     alert = Alert(fingerprint="f", status=AlertStatus.FIRING, labels={"alertname": "Crash"}, starts_at=NOW)
-    ref = target_of(target if target is not None else deployment())
+    ref = build_target_ref(target if target is not None else deployment())
     return Incident(
         metadata=ObjectMeta(name="inc", namespace="shop", uid="uid-inc"),
         spec=IncidentSpec(alerts=[alert], target_ref=ref),
@@ -47,7 +47,7 @@ def incident(target: Object | None = None) -> Incident:
 def hypothesis(cause: Cause = Cause.CRASH_AFTER_ROLLOUT, confidence: int = 90, **changes: Any) -> Hypothesis:
     values: dict[str, Any] = {
         "cause": cause,
-        "object": target_of(deployment()),
+        "object": build_target_ref(deployment()),
         "confidence": confidence,
         "summary": "it crashes since the rollout",
         "facts": FACTS,
@@ -66,7 +66,7 @@ def situation(target: Object | None = None, **related: list[Object]) -> Situatio
 
 
 def situations(*found: Situation) -> dict[str, Situation]:
-    return {str(target_of(s.target)): s for s in found}
+    return {str(build_target_ref(s.target)): s for s in found}
 
 
 def policy(**spec: Any) -> RemediationPolicy:
@@ -95,7 +95,7 @@ def find(*runbooks: Runbook, **changes: Any) -> Candidates:
         "tried": set(),
         **changes,
     }
-    return candidates(**values)
+    return derive_candidates(**values)
 
 
 def ref(kind: str, name: str, api_version: str = "v1") -> TargetRef:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from tests.unit.planning.case import FACTS, deployment, find, hypothesis, policy, runbook, situation, situations
 from tests.unit.planning.test_stakes import ANY, RESTART, ROLL_BACK
 
@@ -24,7 +24,7 @@ def with_folder(folder, kind="Deployment", replicas=3):
 
 
 def refusals(target, **more):
-    sure = hypothesis(confidence=97, object=target_of(target))
+    sure = hypothesis(confidence=97, object=build_target_ref(target))
     found = find(runbook("r", RESTART, **ANY), hypotheses=[sure], situations=situations(situation(target)), **more)
     assert bool(found.plans) != bool(found.declined)
     return [one.reason for one in found.declined]
@@ -68,7 +68,7 @@ def test_discarding_data_that_may_be_replicated_needs_approval_unless_the_policy
     target = with_folder("/data")
     (plan,) = find(
         runbook("r", RESTART, **ANY),
-        hypotheses=[hypothesis(confidence=97, object=target_of(target))],
+        hypotheses=[hypothesis(confidence=97, object=build_target_ref(target))],
         situations=situations(situation(target)),
         policy=policy(limits={"deleteEmptyDirData": allowed}),
     ).plans

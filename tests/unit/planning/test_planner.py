@@ -13,7 +13,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Risk, Verb
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import Refusal
-from incident_commander.planning.planner import MAX_PLANS, targets
+from incident_commander.planning.planner import MAX_PLANS, list_targets
 from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.actions.workloads import NOW, owned_by, pod, workload
 from tests.unit.planning.case import (
@@ -80,7 +80,7 @@ class TestActingOn:
     def test_the_target_the_object_or_the_pod_that_shows_the_symptom(self) -> None:
         sick = pod("web-h2-x", workload("ReplicaSet"))
         book = runbook("r", {"action": "DeletePod", "actOn": "Pod"})
-        assert [str(r) for r in targets(incident(), [hypothesis()], [book], set())] == [
+        assert [str(r) for r in list_targets(incident(), [hypothesis()], [book], set())] == [
             "Deployment/shop/web",
             "Pod/shop/web-h2-x",
         ]

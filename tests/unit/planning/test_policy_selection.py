@@ -24,7 +24,7 @@ from incident_commander.api.policy import (
 )
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
-from incident_commander.planning.policy import bounds_of, parse_stored_policy, select_policy
+from incident_commander.planning.policy import get_bounds, parse_stored_policy, select_policy
 
 ORDER = [Mode.OBSERVE, Mode.APPROVE, Mode.AUTO]
 specs = st.builds(
@@ -65,7 +65,7 @@ def test_adding_a_policy_never_allows_more(found: list[RemediationPolicySpec], a
     assert after.spec.limits.max_attempts <= before.spec.limits.max_attempts
     assert after.spec.limits.cooldown_seconds >= before.spec.limits.cooldown_seconds
     assert after.spec.limits.min_healthy_percent >= before.spec.limits.min_healthy_percent
-    assert bounds_of(after).max_replicas <= bounds_of(before).max_replicas
+    assert get_bounds(after).max_replicas <= get_bounds(before).max_replicas
     assert (after.spec.consensus.min_quorum or 0) >= (before.spec.consensus.min_quorum or 0)
     assert not (before.spec.git_ops is GitOps.PROPOSE and after.spec.git_ops is GitOps.PATCH)
     assert before.spec.user_edits is UserEdits.OVERRIDE or after.spec.user_edits is UserEdits.REQUIRE_APPROVAL

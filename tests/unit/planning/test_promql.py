@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from incident_commander.api.plan import PromQLCheck
-from incident_commander.planning.promql import unparsable, unparsable_checks
+from incident_commander.planning.promql import find_syntax_error, unparsable_checks
 from incident_commander.planning.runbooks import builtin_runbooks
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -27,7 +27,7 @@ ROOT = Path(__file__).resolve().parents[3]
     ],
 )
 def test_what_cannot_be_parsed_is_said_with_its_place(query: str, said: str) -> None:
-    assert said in unparsable(query)
+    assert said in find_syntax_error(query)
 
 
 @pytest.mark.parametrize(
@@ -44,7 +44,7 @@ def test_what_cannot_be_parsed_is_said_with_its_place(query: str, said: str) -> 
     ],
 )
 def test_what_may_be_promql_is_left_to_prometheus(query: str) -> None:
-    assert unparsable(query) == ""
+    assert find_syntax_error(query) == ""
 
 
 def test_no_rule_and_no_runbook_of_ours_is_refused() -> None:
@@ -53,7 +53,7 @@ def test_no_rule_and_no_runbook_of_ours_is_refused() -> None:
         for group in yaml.safe_load(file.read_text())["groups"]:
             queries += [rule["expr"] for rule in group["rules"]]
     assert len(queries) > 50
-    assert [query for query in queries if unparsable(query)] == []
+    assert [query for query in queries if find_syntax_error(query)] == []
 
 
 def test_a_check_is_named_with_its_place() -> None:

@@ -8,7 +8,7 @@ from incident_commander.actions.action import Bounds
 from incident_commander.api.plan import Plan
 from incident_commander.errors import Refusal
 from incident_commander.planning.planner import derive
-from incident_commander.planning.recompute import changed_since, confirm_step
+from incident_commander.planning.recompute import confirm_step, describe_changed_field
 from incident_commander.ports import Object
 from tests.unit.planning.case import NOW, deployment, hypothesis, incident, runbook, situation, situations
 
@@ -37,13 +37,13 @@ def other_limit() -> Object:
 
 def test_what_others_do_beside_a_step_leaves_it_as_it_is() -> None:
     made = plan()
-    assert changed_since(made.steps[0], scaled(5)) == ""
+    assert describe_changed_field(made.steps[0], scaled(5)) == ""
     assert confirm_step(made, made.steps[0], situation(scaled(5)), Bounds()).operations == made.steps[0].operations
 
 
 def test_another_value_of_a_field_that_it_changes_makes_it_stale() -> None:
     made = plan()
-    assert "a different value" in changed_since(made.steps[0], other_limit())
+    assert "a different value" in describe_changed_field(made.steps[0], other_limit())
     with pytest.raises(Refusal) as refused:
         confirm_step(made, made.steps[0], situation(other_limit()), Bounds())
     assert refused.value.reason == "PlanStale"

@@ -3,7 +3,7 @@
 import pytest
 
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.actions.jobs import cron_job
 from tests.unit.planning.case import find, hypothesis, incident, policy, situation, situations
@@ -18,7 +18,7 @@ def test_a_nightly_job_does_not_have_to_fail_a_second_night(rerun, first):
     found = find(
         *builtin_runbooks(),
         incident=incident(nightly),
-        hypotheses=[hypothesis(Cause.CRON_JOB_FAILING, ONE_FAILURE, object=target_of(nightly), facts=facts)],
+        hypotheses=[hypothesis(Cause.CRON_JOB_FAILING, ONE_FAILURE, object=build_target_ref(nightly), facts=facts)],
         situations=situations(situation(nightly)),
         policy=policy(actions=["RunJob"]),
     )

@@ -10,8 +10,8 @@ from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.plan import ActionName
 from incident_commander.api.runbook import Runbook
 from incident_commander.errors import InvalidPayload
-from incident_commander.planning.runbooks import builtin_runbooks, load_folder, load_text, runbooks_of
-from incident_commander.planning.template import references
+from incident_commander.planning.runbooks import builtin_runbooks, load_folder, load_text, parse_runbooks
+from incident_commander.planning.template import list_references
 
 BOOKS = builtin_runbooks()
 GOOD = """
@@ -40,7 +40,9 @@ class TestBuiltIns:
     @pytest.mark.parametrize("book", BOOKS, ids=lambda b: b.metadata.name)
     def test_each_refers_to_facts_that_the_diagnosis_publishes(self, book: Runbook) -> None:
         for step in book.spec.steps:
-            names = {r.removeprefix("facts.") for t in step.parameters.values() for r in references(t) if "facts." in r}
+            names = {
+                r.removeprefix("facts.") for t in step.parameters.values() for r in list_references(t) if "facts." in r
+            }
             for cause in book.spec.match.causes:
                 known = KNOWN[cause]
                 # What is only read may name what one of its causes does not carry; what is written may not.
@@ -123,6 +125,6 @@ def test_from_the_api_server_the_good_ones_are_taken_and_the_others_told() -> No
     stored = good.to_json()
     broken = {**stored, "metadata": {"name": "broken"}, "spec": {"match": {"causes": ["Gremlins"]}, "steps": []}}
     twice = {**stored, "metadata": {"name": "twice"}, "spec": {**stored["spec"], "steps": stored["spec"]["steps"] * 2}}
-    found, problems = runbooks_of([stored, broken, twice])
+    found, problems = parse_runbooks([stored, broken, twice])
     assert found == [good]
     assert [p.split(":")[0] for p in problems] == ["Runbook broken", "Runbook twice"]

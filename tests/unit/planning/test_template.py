@@ -3,7 +3,7 @@
 import pytest
 
 from incident_commander.errors import Refusal
-from incident_commander.planning.template import expand, expand_for_display, references, values_of
+from incident_commander.planning.template import build_values, expand, expand_for_display, list_references
 from tests.unit.planning.case import hypothesis, incident
 
 VALUES = {"facts.container": "web", "object.name": "shop"}
@@ -34,7 +34,7 @@ def test_what_cannot_be_expanded_is_refused(text: str, values: dict[str, str], r
 @pytest.mark.parametrize("text", ["${}", "${facts}", "${facts.}", "${secrets.x}", "${target.uid}", "${incident.spec}"])
 def test_a_reference_that_can_never_be_resolved_is_a_mistake(text: str) -> None:
     with pytest.raises(ValueError, match=r"\$\{"):
-        references(text)
+        list_references(text)
 
 
 def test_people_are_told_what_is_not_known() -> None:
@@ -43,7 +43,7 @@ def test_people_are_told_what_is_not_known() -> None:
 
 
 def test_what_can_be_referred_to() -> None:
-    values = values_of(incident(), hypothesis(object=None, facts={"pod": "p", "empty": ""}))
+    values = build_values(incident(), hypothesis(object=None, facts={"pod": "p", "empty": ""}))
     assert values["object.kind"] == values["target.kind"] == "Deployment"
     assert values["incident.namespace"] == "shop"
     assert values["facts.pod"] == "p"

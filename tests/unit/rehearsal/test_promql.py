@@ -8,11 +8,11 @@ import pytest
 
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import queries
-from incident_rehearsal.prometheus.beginning import beginning
+from incident_rehearsal.prometheus.beginning import get_earliest_time
 from incident_rehearsal.prometheus.evaluator import Evaluator
 from incident_rehearsal.prometheus.functions import quantile
 from incident_rehearsal.prometheus.rules import DEFAULT_RULES
-from incident_rehearsal.prometheus.syntax import PromQLError, duration, parse
+from incident_rehearsal.prometheus.syntax import PromQLError, parse, parse_duration
 from incident_rehearsal.prometheus.tsdb import Tsdb
 
 STEP = 15.0
@@ -108,7 +108,7 @@ class TestBeginning:
         ],
     )
     def test_before_it_there_is_no_answer(self, tsdb: Tsdb, promql: str, expected: float) -> None:
-        found = beginning(parse(promql), tsdb)
+        found = get_earliest_time(parse(promql), tsdb)
         assert found == expected
         assert not any(ask(tsdb, promql, at=moment) for moment in range(0, 600, 10) if moment < found)
 
@@ -208,8 +208,8 @@ class TestFunctions:
             ask(tsdb, text)
 
     def test_durations(self) -> None:
-        assert duration("1h30m") == 5400
-        assert duration("300ms") == 0.3
+        assert parse_duration("1h30m") == 5400
+        assert parse_duration("300ms") == 0.3
 
 
 def test_every_query_that_code_can_name_and_every_rule_can_be_parsed() -> None:

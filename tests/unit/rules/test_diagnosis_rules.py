@@ -20,7 +20,7 @@ from incident_commander.cli.apps import full_app
 from incident_commander.coordinator.rule_status import review_rules
 from incident_commander.errors import Forbidden, NotFound, Unavailable
 from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import Evidence, Log, target_of
+from incident_commander.evidence.evidence import Evidence, Log, build_target_ref
 from incident_commander.rules.live import read_advice
 from incident_commander.rules.matching import find_advice
 from incident_commander.rules.noise import remove_noise
@@ -88,14 +88,14 @@ def test_a_rule_stays_within_its_namespace_and_selector(source: str, scope: Any)
 
 
 def test_advice_is_about_the_target() -> None:
-    rules, target = [*compile_resources([rule()])], target_of(POD)
+    rules, target = [*compile_resources([rule()])], build_target_ref(POD)
     assert find_advice(rules, replace(EVIDENCE, target=target), EMPTY)
     assert not find_advice(rules, replace(EVIDENCE, target=target.model_copy(update={"name": "db"})), EMPTY)
 
 
 def test_noise_is_labelled_only_where_it_is_cited() -> None:
     rules = [*compile_resources([rule(), rule("noise", ignore=True)])]
-    cited = Hypothesis(cause="Unknown", confidence=1, summary="", evidence=[citing.of_log(LOG, LINE)])
+    cited = Hypothesis(cause="Unknown", confidence=1, summary="", evidence=[citing.cite_log(LOG, LINE)])
     assert not find_advice(rules, EVIDENCE, EMPTY)
     assert [match.rule for match in find_advice(rules, EVIDENCE, Diagnosis(hypotheses=[cited]))] == ["noise"]
 

@@ -8,7 +8,7 @@ import pytest
 
 from incident_commander.errors import ConfigurationError
 from incident_commander.runtime.destinations import load_destinations, parse_destinations
-from incident_commander.runtime.notifying import destinations
+from incident_commander.runtime.notifying import build_destinations
 from incident_commander.settings import PREFIX, Settings
 
 
@@ -28,8 +28,8 @@ def test_the_file_and_the_webhook_of_old_are_destinations_side_by_side(tmp_path:
         "audit": "webhook",
         "webhook": "slack",
     }
-    assert destinations(found).keys() == {"chat", "audit", "webhook"}
-    assert destinations(Settings()) == {}
+    assert build_destinations(found).keys() == {"chat", "audit", "webhook"}
+    assert build_destinations(Settings()) == {}
 
 
 def test_what_is_set_is_text_whatever_it_looks_like() -> None:
@@ -55,7 +55,7 @@ def test_what_is_set_is_text_whatever_it_looks_like() -> None:
 )
 def test_a_mistake_is_told_with_the_name_of_the_destination(tmp_path: Path, text: str, said: str) -> None:
     with pytest.raises(ConfigurationError) as refused:
-        destinations(settings(tmp_path, text, NOTIFY_URL="https://old.example/x"))
+        build_destinations(settings(tmp_path, text, NOTIFY_URL="https://old.example/x"))
     assert said in str(refused.value)
 
 

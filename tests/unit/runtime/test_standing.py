@@ -12,7 +12,7 @@ from incident_commander.api.agent import Agent, AgentSpec, AgentStatus, Offence,
 from incident_commander.api.meta import ObjectMeta, format_time
 from incident_commander.api.role import Role
 from incident_commander.consensus.keys import SigningKey
-from incident_commander.runtime.monitors import council_of
+from incident_commander.runtime.monitors import summarise_agents
 from incident_commander.runtime.open_incidents import OpenIncidents
 
 NOW = datetime(2026, 1, 1, 12, 0, tzinfo=UTC)
@@ -117,7 +117,7 @@ def a_lease(role: Role, *, seconds_ago: float = 3, holder: str = "pod_1") -> dic
 
 class TestAgents:
     def test_six_that_live_are_six_that_can_vote(self) -> None:
-        council = council_of([an_agent(r) for r in Role], [a_lease(r) for r in Role], NOW)
+        council = summarise_agents([an_agent(r) for r in Role], [a_lease(r) for r in Role], NOW)
         assert (council.members, council.able, council.quorum) == (6, 6, 4)
         first = council.agents[0]
         assert (first.heartbeat, first.key_expiry) == (NOW - timedelta(seconds=3), NOW + timedelta(days=30))
@@ -127,20 +127,20 @@ class TestAgents:
         leases = [a_lease(r) for r in Role][:4]
         leases[0] = a_lease(Role.DETECTION, seconds_ago=21)
         leases[1] = a_lease(Role.DIAGNOSIS, holder="")
-        assert council_of(agents, leases, NOW).able == 2
+        assert summarise_agents(agents, leases, NOW).able == 2
 
     def test_quarantine_takes_a_vote_and_not_the_membership(self) -> None:
         agents = [an_agent(r, quarantined=r is Role.DETECTION) for r in Role]
-        council = council_of(agents, [a_lease(r) for r in Role], NOW)
+        council = summarise_agents(agents, [a_lease(r) for r in Role], NOW)
         assert (council.members, council.able, council.quorum) == (6, 5, 4)
         assert [a.name for a in council.agents if a.quarantined] == ["detection"]
 
     def test_a_key_that_has_ended_is_no_key(self) -> None:
         agents = [an_agent(r, days=-1 if r is Role.DETECTION else 30) for r in Role]
-        council = council_of(agents, [a_lease(r) for r in Role], NOW)
+        council = summarise_agents(agents, [a_lease(r) for r in Role], NOW)
         assert council.members == 5
         assert next(a for a in council.agents if a.name == "detection").key_expiry is None
 
     def test_below_four_nothing_can_be_decided(self) -> None:
         agents = [an_agent(r) for r in list(Role)[:3]]
-        assert council_of(agents, [a_lease(r) for r in Role], NOW).quorum == 0
+        assert summarise_agents(agents, [a_lease(r) for r in Role], NOW).quorum == 0

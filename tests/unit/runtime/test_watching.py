@@ -285,7 +285,7 @@ def test_what_a_new_list_does_not_show_is_not_looked_at_again() -> None:
 async def test_a_watch_that_is_refused_for_a_while_is_begun_anew(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(watcher, "settings", impatient)
+    monkeypatch.setattr(watcher, "build_kopf_settings", impatient)
     api = ApiServer(tells)
     api.refusals = 4
     assert (await watched(api, tmp_path, "told")).names.count("told") == 1
@@ -354,7 +354,7 @@ async def test_what_is_not_there_is_waited_for_and_told_once(tmp_path: Path, mon
 async def test_a_resource_that_is_taken_away_is_told_without_a_traceback_of_kopf(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(watcher, "settings", impatient)
+    monkeypatch.setattr(watcher, "build_kopf_settings", impatient)
     root = logging.getLogger()
     before = (root.handlers[:], root.level, structlog.get_config())
     try:
@@ -375,7 +375,7 @@ def impatient() -> Any:
     return found
 
 
-usual = watcher.settings
+usual = watcher.build_kopf_settings
 
 
 async def test_watching_needs_no_name_of_the_user(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 from incident_commander.api.incident import Check, CheckResult
 from incident_commander.api.plan import PromQLCheck, VerificationPlan
 from incident_commander.evidence.health.course import RolloutProgress
-from incident_commander.verification.judge import judge
-from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check, promql_check
+from incident_commander.verification.judge import decide_verdict
+from incident_commander.verification.observation import WORKLOAD_HEALTHY, Observation, alert_check, check_promql
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 PLAN = VerificationPlan(window_seconds=300, settle_seconds=30, poll_seconds=15)
@@ -28,7 +28,7 @@ def at(seconds: float) -> datetime:
 
 @given(st.lists(results, max_size=5), st.floats(0, 299.9), st.booleans())
 def test_nothing_passes_before_the_end_of_the_window(found: list[CheckResult], after: float, failed: bool) -> None:
-    verdict = judge(PLAN, observed(*found, failed=failed), started_at=START, now=at(after))
+    verdict = decide_verdict(PLAN, observed(*found, failed=failed), started_at=START, now=at(after))
     assert verdict.result in (None, CheckResult.FAIL)
     if verdict.result is None:
         assert 0 < verdict.again_seconds <= PLAN.poll_seconds
@@ -39,7 +39,8 @@ def test_at_the_end_one_failure_fails_and_what_stays_unknown_is_inconclusive(
     found: list[CheckResult], failed: bool
 ) -> None:
     first, last = (
-        judge(PLAN, observed(*found, failed=failed), started_at=START, now=at(seconds)).result for seconds in (300, 600)
+        decide_verdict(PLAN, observed(*found, failed=failed), started_at=START, now=at(seconds)).result
+        for seconds in (300, 600)
     )
     if CheckResult.FAIL in found:
         assert first is CheckResult.FAIL
@@ -52,8 +53,8 @@ def test_at_the_end_one_failure_fails_and_what_stays_unknown_is_inconclusive(
 def test_what_cannot_be_measured_holds_people_up_for_five_minutes_at_most() -> None:
     plan = PLAN.model_copy(update={"window_seconds": 1800})
     blind = observed(CheckResult.INCONCLUSIVE)
-    assert judge(plan, blind, started_at=START, now=at(1800 + 299)).result is None
-    assert judge(plan, blind, started_at=START, now=at(1800 + 300)).result is CheckResult.INCONCLUSIVE
+    assert decide_verdict(plan, blind, started_at=START, now=at(1800 + 299)).result is None
+    assert decide_verdict(plan, blind, started_at=START, now=at(1800 + 300)).result is CheckResult.INCONCLUSIVE
 
 
 @pytest.mark.parametrize(
@@ -70,22 +71,24 @@ def test_a_workload_that_is_on_its_way_gets_a_second_window(
     course: RolloutProgress, helped: bool, at_the_end: CheckResult | None, a_window_later: CheckResult
 ) -> None:
     seen = Observation((Check(name=WORKLOAD_HEALTHY, result=CheckResult.FAIL),), course=course)
-    found = [judge(PLAN, seen, started_at=START, now=at(seconds), helped=helped).result for seconds in (300, 600)]
+    found = [
+        decide_verdict(PLAN, seen, started_at=START, now=at(seconds), helped=helped).result for seconds in (300, 600)
+    ]
     assert found == [at_the_end, a_window_later]
 
 
 def test_a_failure_for_good_ends_the_wait_but_not_before_things_settled() -> None:
     doomed = observed(CheckResult.FAIL, failed=True)
-    assert judge(PLAN, doomed, started_at=START, now=at(29)).result is None
-    assert judge(PLAN, doomed, started_at=START, now=at(30)).result is CheckResult.FAIL
+    assert decide_verdict(PLAN, doomed, started_at=START, now=at(29)).result is None
+    assert decide_verdict(PLAN, doomed, started_at=START, now=at(30)).result is CheckResult.FAIL
 
 
 def test_a_symptom_that_may_still_pass_is_waited_for() -> None:
-    assert judge(PLAN, observed(CheckResult.FAIL), started_at=START, now=at(200)).result is None
+    assert decide_verdict(PLAN, observed(CheckResult.FAIL), started_at=START, now=at(200)).result is None
 
 
 def test_the_last_poll_is_at_the_end_of_the_window_and_not_after_it() -> None:
-    assert judge(PLAN, observed(), started_at=START, now=at(295)).again_seconds == 5
+    assert decide_verdict(PLAN, observed(), started_at=START, now=at(295)).again_seconds == 5
 
 
 class TestAnAlertThatLingers:
@@ -94,7 +97,7 @@ class TestAnAlertThatLingers:
     FIRING = alert_check(True, "still firing")
 
     def verdict(self, seconds: float, *checks: Check) -> CheckResult | None:
-        return judge(PLAN, Observation(checks), started_at=START, now=at(seconds)).result
+        return decide_verdict(PLAN, Observation(checks), started_at=START, now=at(seconds)).result
 
     def test_is_waited_for_one_more_window_while_the_workload_is_healthy(self) -> None:
         assert self.verdict(300, self.HEALTHY, self.FIRING) is None
@@ -115,16 +118,16 @@ class TestPromQL:
     CHECK = PromQLCheck(name="errors", query="sum(rate(errors[1m]))", operator="<", threshold="0.05")
 
     def test_every_sample_must_satisfy_the_comparison(self) -> None:
-        assert promql_check(self.CHECK, [0.01, 0.049]).result is CheckResult.PASS
-        assert promql_check(self.CHECK, [0.01, 0.05]).result is CheckResult.FAIL
+        assert check_promql(self.CHECK, [0.01, 0.049]).result is CheckResult.PASS
+        assert check_promql(self.CHECK, [0.01, 0.05]).result is CheckResult.FAIL
 
     def test_no_sample_no_prometheus_and_not_a_number_are_inconclusive(self) -> None:
-        assert promql_check(self.CHECK, []).result is CheckResult.INCONCLUSIVE
-        assert promql_check(self.CHECK, None, "connection refused").message == "connection refused"
-        assert promql_check(self.CHECK, [float("nan")]).result is CheckResult.INCONCLUSIVE
+        assert check_promql(self.CHECK, []).result is CheckResult.INCONCLUSIVE
+        assert check_promql(self.CHECK, None, "connection refused").message == "connection refused"
+        assert check_promql(self.CHECK, [float("nan")]).result is CheckResult.INCONCLUSIVE
 
     def test_infinity_is_compared_as_a_number(self) -> None:
-        assert promql_check(self.CHECK, [float("inf")]).result is CheckResult.FAIL
+        assert check_promql(self.CHECK, [float("inf")]).result is CheckResult.FAIL
 
 
 def test_an_alert_of_which_nobody_can_tell_is_inconclusive() -> None:

@@ -17,11 +17,11 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import GROUP
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.evidence import Note, reference, target_of
+from incident_commander.evidence.evidence import Note, build_target_ref, reference
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.levels import level_of
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.levels import get_level
 from incident_commander.evidence.logs.transcript import LineGroup
 from incident_commander.ports import Object
 
@@ -97,21 +97,21 @@ def _collect_from_logs(case: Case) -> Iterator[Complaint]:
     for log in case.evidence.logs:
         pod = case.find(kinds.POD, log.namespace, log.pod)
         workload = case.workload_of(pod) if pod is not None else None
-        about = workload.target if workload is not None else target_of(pod) if pod is not None else None
+        about = workload.target if workload is not None else build_target_ref(pod) if pod is not None else None
         refs = {f"Pod/{log.namespace}/{log.pod}"} | ({workload.ref} if workload is not None else set())
         parsed = case.listen(log)
         groups = [group for group in parsed.holding(_ERROR_KEYWORDS) if _is_informative(group)]
         groups += [group for group in parsed.remarks if _KLOG.match(group.line) and group not in groups]
-        groups.sort(key=lambda group: (-level_of(group.line.encode("utf-8", "replace")), -group.count))
+        groups.sort(key=lambda group: (-get_level(group.line.encode("utf-8", "replace")), -group.count))
         for group in groups[:_MAX_MESSAGES_PER_LOG]:
             before, now = parsed.pace(group.places)
             yield Complaint(
-                words=gist(group.line, _MAX_MESSAGE_LENGTH),
+                words=extract_message(group.line, _MAX_MESSAGE_LENGTH),
                 source=Source.LOG,
-                cited=citing.of_log(log, group.line),
+                cited=citing.cite_log(log, group.line),
                 about=about,
                 refs=frozenset(refs),
-                level=level_of(group.line.encode("utf-8", "replace")),
+                level=get_level(group.line.encode("utf-8", "replace")),
                 count=group.count,
                 recency=parsed.recency(group.last),
                 before=before,
@@ -134,7 +134,9 @@ def _collect_from_conditions(case: Case) -> Iterator[Complaint]:
         for obj in objects:
             for remark in find_status_problems(obj)[:_MAX_CONDITIONS_PER_OBJECT]:
                 if remark.words and (not remark.works or remark.known):
-                    yield _build_object_warning(obj, remark.words, Source.CONDITION, citing.of_object(obj, remark.path))
+                    yield _build_object_warning(
+                        obj, remark.words, Source.CONDITION, citing.cite_object(obj, remark.path)
+                    )
 
 
 _SKIPPED_RESOURCES = frozenset({kinds.POD.resource, kinds.EVENT.resource, kinds.REPLICA_SET.resource})
@@ -157,7 +159,7 @@ def _collect_from_events(case: Case) -> Iterator[Complaint]:
         ):
             continue
         kind, namespace, name = (fields.text(involved, key) for key in ("kind", "namespace", "name"))
-        known_kind = kinds.kind_named(kind)
+        known_kind = kinds.find_kind_by_name(kind)
         obj = case.find(known_kind, namespace, name) if known_kind is not None else None
         message = clean_line(fields.text(event, "message"))[:_MAX_MESSAGE_LENGTH]
         if CONTAINER_ENDED.search(message) or is_event_resolved(case, event):
@@ -165,16 +167,16 @@ def _collect_from_events(case: Case) -> Iterator[Complaint]:
         count = fields.integer(event, "count") or fields.integer(event, "series", "count") or 1
         if obj is None:
             ref = "/".join(filter(None, (kind, namespace, name)))
-            yield Complaint(message, Source.EVENT, citing.of_event(event), None, frozenset({ref}), Level.WARN, count)
+            yield Complaint(message, Source.EVENT, citing.cite_event(event), None, frozenset({ref}), Level.WARN, count)
         else:
             yield replace(
-                _build_object_warning(case.topology.top(obj), message, Source.EVENT, citing.of_event(event)),
+                _build_object_warning(case.topology.top(obj), message, Source.EVENT, citing.cite_event(event)),
                 count=count,
             )
 
 
 def _build_object_warning(obj: Object, message: str, source: Source, citation: Citation) -> Complaint:
-    return Complaint(message, source, citation, target_of(obj), frozenset({reference(obj)}), Level.WARN)
+    return Complaint(message, source, citation, build_target_ref(obj), frozenset({reference(obj)}), Level.WARN)
 
 
 def _collect_from_notes(case: Case) -> Iterator[Complaint]:
@@ -187,11 +189,16 @@ def _collect_from_notes(case: Case) -> Iterator[Complaint]:
                 and not line.startswith(_NON_MESSAGE_PREFIXES)
             ):
                 node = _find_node(case, note, line)
-                about = target_of(node) if node is not None else None
+                about = build_target_ref(node) if node is not None else None
                 refs = frozenset({reference(node)}) if node is not None else frozenset[str]()
-                level = level_of(line.encode("utf-8", "replace"))
+                level = get_level(line.encode("utf-8", "replace"))
                 yield Complaint(
-                    gist(line, _MAX_MESSAGE_LENGTH), Source.NOTE, citing.of_note(note, line), about, refs, level
+                    extract_message(line, _MAX_MESSAGE_LENGTH),
+                    Source.NOTE,
+                    citing.cite_note(note, line),
+                    about,
+                    refs,
+                    level,
                 )
 
 

@@ -13,7 +13,7 @@ from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import KnownErrorMatch, match_known_error, prefilter_known_errors
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import fields
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _GENERIC_CAUSES = frozenset(
     {
@@ -52,7 +52,7 @@ def add_error_detail(case: Case, finding: Finding) -> Finding:
     ):
         return finding  # server errors about a misconfigured probe are only an effect
     if (known_error := _find_known_error(finding)) is not None:
-        excerpt = gist(known_error.said.string, _MAX_QUOTE_LENGTH, about=known_error.said.re)
+        excerpt = extract_message(known_error.said.string, _MAX_QUOTE_LENGTH, about=known_error.said.re)
         quoted = (
             known_error.said[0][:_QUOTE_PREFIX_LENGTH] in finding.summary
             or excerpt[:_QUOTE_PREFIX_LENGTH] in finding.summary
@@ -94,7 +94,7 @@ def _find_known_error(finding: Finding) -> KnownErrorMatch | None:
 
 
 def _format_quote(finding: Finding, best: Lead) -> str:
-    excerpt = gist(best.complaint.words, _MAX_QUOTE_LENGTH)
+    excerpt = extract_message(best.complaint.words, _MAX_QUOTE_LENGTH)
     about = best.complaint.about
     source = "it" if about is None or about == finding.object else str(about)
     return "" if excerpt[:_QUOTE_PREFIX_LENGTH] in finding.summary else f"; {source} reports: {excerpt}"

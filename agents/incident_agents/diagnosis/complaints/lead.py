@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.complaints.collection import Complaint, Source, collect_error_messages
 from incident_agents.diagnosis.complaints.settings import find_mentioned_setting
-from incident_agents.diagnosis.complaints.signs import signs, weigh
+from incident_agents.diagnosis.complaints.signs import extract_features, sum_weights
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.symptoms.explained_alerts import find_unexplained_alerts
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_commander.evidence import fields
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _FAILURE_FEATURES = frozenset(("outdated", "taken", "excess", "mismatch", "refusal", "absent", "requirement", "left"))
 _DUPLICATE_KEY = re.compile(
@@ -46,7 +46,7 @@ class Lead:
     def said(self) -> str:
         """The message and its source, as a clause for a summary."""
         source = f"{self.complaint.about} reports" if self.complaint.about is not None else "most relevant message"
-        return f"{source}: {gist(self.complaint.words)}"
+        return f"{source}: {extract_message(self.complaint.words)}"
 
 
 @cached_per_case
@@ -60,7 +60,7 @@ def find_lead(case: Case) -> Lead | None:
         else _MIN_SCORE_DEFAULT
     )
     related = (message for message in collect_error_messages(case) if not is_unrelated_node(case, message.cited.ref))
-    errors = (message for message in related if _indicates_problem(signs(case, message)))
+    errors = (message for message in related if _indicates_problem(extract_features(case, message)))
     return _select_best(
         case, [message for message in errors if not _is_routine_database_error(case, message)], min_score
     )
@@ -84,9 +84,11 @@ def find_lead_for(case: Case, about: frozenset[str], least: float) -> Lead | Non
     specific = (
         message
         for message in related
-        if message.source is not Source.CONDITION or "symptom" not in signs(case, message)
+        if message.source is not Source.CONDITION or "symptom" not in extract_features(case, message)
     )
-    return _select_best(case, [message for message in specific if signs(case, message) & _FAILURE_FEATURES], least)
+    return _select_best(
+        case, [message for message in specific if extract_features(case, message) & _FAILURE_FEATURES], least
+    )
 
 
 def _indicates_problem(signs: frozenset[str]) -> bool:
@@ -97,21 +99,25 @@ def _indicates_problem(signs: frozenset[str]) -> bool:
 def _is_routine_database_error(case: Case, complaint: Complaint) -> bool:
     """Return True for an occasional statement or session error from a ready database, with no visible impact."""
     workload = case.by_ref.get(str(complaint.about))
-    if workload is None or not workload.ready or signs(case, complaint) & {"known", "often", "alerted", "felt"}:
+    if (
+        workload is None
+        or not workload.ready
+        or extract_features(case, complaint) & {"known", "often", "alerted", "felt"}
+    ):
         return False
     return any(pattern.search(complaint.words) for pattern in (_DUPLICATE_KEY, _SESSION_ERROR))
 
 
 def _select_best(case: Case, complaints: Iterable[Complaint], min_score: float) -> Lead | None:
     """Return the highest-scoring error message with its advice, or None if no score exceeds ``min_score``."""
-    scored = [(weigh(signs(case, message)), message) for message in complaints]
+    scored = [(sum_weights(extract_features(case, message)), message) for message in complaints]
     weight, best = max(scored, key=lambda pair: pair[0], default=(min_score, None))
     return Lead(best, weight, suggest_remedy(case, best)) if best is not None and weight > min_score else None
 
 
 def suggest_remedy(case: Case, complaint: Complaint) -> str:
     """Return the known error's remedy, or else a quotation and the setting that the message refers to."""
-    if advice := advice_about(complaint.words):
+    if advice := advise_on_message(complaint.words):
         return advice["remedy"]
     workload, quoted = case.by_ref.get(str(complaint.about)), quote_message(complaint.words)
     if _DUPLICATE_KEY.search(complaint.words):
@@ -123,4 +129,4 @@ def suggest_remedy(case: Case, complaint: Complaint) -> str:
 
 def quote_message(message: str) -> str:
     """Return the next step for a message whose wording alone does not justify a specific remedy."""
-    return f'Investigate this message: "{gist(message, _MAX_QUOTE_LENGTH)}".'
+    return f'Investigate this message: "{extract_message(message, _MAX_QUOTE_LENGTH)}".'

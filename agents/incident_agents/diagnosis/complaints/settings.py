@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.configuration import files
+from incident_agents.diagnosis.topology.configuration import iter_config_maps
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.redaction.settings import is_harmless
@@ -81,7 +81,7 @@ def _iter_settings(case: Case, workload: Workload) -> Iterator[tuple[str, str, s
         for argument in (*fields.get_strings(container, "command"), *fields.get_strings(container, "args")):
             flag, _, value = argument.partition("=")
             yield f"the arguments of container {name}", flag, value
-    for source in files(case, workload):
+    for source in iter_config_maps(case, workload):
         for key, text in fields.strings(source, "data").items():
             yield f"ConfigMap {fields.name(source)}", key, text if "\n" not in text else ""
             for line in text.split("\n")[:_MAX_FILE_LINES] if "\n" in text else ():

@@ -11,10 +11,10 @@ from pathlib import Path
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.complaints.collection import Complaint, Source
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
-from incident_agents.diagnosis.symptoms.explained_alerts import explanation, find_unexplained_alerts
+from incident_agents.diagnosis.symptoms.explained_alerts import find_explanation, find_unexplained_alerts
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs import Level
@@ -42,7 +42,7 @@ _STOP_WORDS = frozenset(
 
 
 @cache
-def weights() -> Mapping[str, float]:
+def get_weights() -> Mapping[str, float]:
     """Return the weight of each feature. Unlisted features have weight 0."""
     return {name: float(weight) for name, weight in tomllib.loads(FILE.read_text(encoding="utf-8"))["weights"].items()}
 
@@ -53,13 +53,13 @@ def _load_patterns() -> Mapping[str, re.Pattern[str]]:
     return {name: re.compile(pattern, re.IGNORECASE) for name, pattern in patterns.items()}
 
 
-def weigh(signs: frozenset[str]) -> float:
+def sum_weights(signs: frozenset[str]) -> float:
     """Return the sum of the features' weights. A positive score marks a relevant message."""
-    by_feature = weights()
+    by_feature = get_weights()
     return sum(by_feature.get(sign, 0.0) for sign in signs)
 
 
-def signs(case: Case, complaint: Complaint) -> frozenset[str]:
+def extract_features(case: Case, complaint: Complaint) -> frozenset[str]:
     """Return all features of an error message."""
     return frozenset(_iter_features(case, complaint))
 
@@ -67,7 +67,7 @@ def signs(case: Case, complaint: Complaint) -> frozenset[str]:
 def _iter_features(case: Case, complaint: Complaint) -> Iterator[str]:
     yield "stands"
     yield from (name for name, pattern in _load_patterns().items() if pattern.search(complaint.words))
-    if advice_about(complaint.words):
+    if advise_on_message(complaint.words):
         yield "known"
     yield f"in-{complaint.source}"
     if complaint.source is Source.LOG:
@@ -136,10 +136,10 @@ def find_affected_refs(case: Case) -> frozenset[str]:
     Workloads with a high error rate are included if one of those calls them, or if there are no others.
     """
     affected = {w.ref for w, _ in case.sick} | {
-        w.ref for alert, w in find_workload_alerts(case) if explanation(case, alert) is None
+        w.ref for alert, w in find_workload_alerts(case) if find_explanation(case, alert) is None
     }
     affected |= case.target_refs | {w.ref for w in case.workloads if w.health.healthy is False}
-    dependencies = frozenset[str]().union(*(calls(case).get(ref, frozenset()) for ref in affected))
+    dependencies = frozenset[str]().union(*(build_call_graph(case).get(ref, frozenset()) for ref in affected))
     candidates = (w.ref for w in case.workloads if not affected or w.ref in dependencies)
     return frozenset(affected | {ref for ref in candidates if measure_failures(case, case.by_ref[ref]) is not None})
 
@@ -147,7 +147,7 @@ def find_affected_refs(case: Case) -> frozenset[str]:
 @cached_per_case
 def _get_adjacent_refs(case: Case) -> frozenset[str]:
     """Return the dependencies and nodes of the affected workloads."""
-    affected, call_graph = find_affected_refs(case), calls(case)
+    affected, call_graph = find_affected_refs(case), build_call_graph(case)
     nodes = {
         f"Node/{fields.text(pod, 'spec', 'nodeName')}" for w in case.workloads if w.ref in affected for pod in w.living
     }

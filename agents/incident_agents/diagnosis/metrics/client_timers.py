@@ -7,14 +7,14 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.metrics.exporters import metric_of
-from incident_agents.diagnosis.metrics.exporters.series import Labels, ratio
-from incident_agents.diagnosis.metrics.measures import milliseconds
-from incident_agents.diagnosis.metrics.movements import counters
-from incident_agents.diagnosis.metrics.subjects import subjects_of
+from incident_agents.diagnosis.metrics.exporters import get_metric_name
+from incident_agents.diagnosis.metrics.exporters.series import Labels, divide_series
+from incident_agents.diagnosis.metrics.measures import get_millisecond_factor
+from incident_agents.diagnosis.metrics.movements import get_counters
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence.series import Points, changes, rates
+from incident_commander.evidence.series import Points, compute_rates, detect_change
 from incident_commander.ports import Series
 
 _TIMER = re.compile(r"duration|seconds|latency|_time", re.IGNORECASE)
@@ -43,9 +43,9 @@ def find_latency_increases(case: Case) -> Iterator[LatencyIncrease]:
     """Yield the outbound calls whose latency has increased and not recovered."""
     totals: dict[_Key, dict[str, dict[float, float]]] = {}
     sources: dict[_Key, tuple[str, Series]] = {}
-    for name, group in counters(case).items():
+    for name, group in get_counters(case).items():
         for series in group:
-            metric = metric_of(name, series)
+            metric = get_metric_name(name, series)
             timed = _TIMER.search(metric) is not None and not metric.endswith("_bucket")
             if not timed or (call := _identify_call(case, metric, series.labels)) is None:
                 continue
@@ -55,13 +55,13 @@ def find_latency_increases(case: Case) -> Iterator[LatencyIncrease]:
                 continue
             key = timer["base"], *call
             part = totals.setdefault(key, {}).setdefault(timer["part"], {})
-            for at, rate in rates(series.points):
+            for at, rate in compute_rates(series.points):
                 part[at] = part.get(at, 0.0) + rate
             if timer["part"] == "sum":
                 sources.setdefault(key, (name, series))
     for key, parts in totals.items():
         if key in sources:
-            points = ratio(sorted(parts.get("sum", {}).items()), sorted(parts.get("count", {}).items()))
+            points = divide_series(sorted(parts.get("sum", {}).items()), sorted(parts.get("count", {}).items()))
             yield from _detect_increase(key, points, *sources[key])
 
 
@@ -76,18 +76,18 @@ def _identify_call(case: Case, metric: str, labels: Labels) -> tuple[str, str] |
     if caller := labels.get("source_workload"):
         namespace = labels.get("source_workload_namespace", "")
         host = next((labels[key] for key in _MESH_PEERS if labels.get(key)), "")
-        ref = subjects_of(case).of({"workload": caller, "namespace": namespace})
+        ref = get_subject_resolver(case).of({"workload": caller, "namespace": namespace})
     else:
         host = next((labels[key] for key in _PEERS if labels.get(key)), "") if _CLIENT_METRIC.search(metric) else ""
-        ref = subjects_of(case).of(labels) if host else ""
+        ref = get_subject_resolver(case).of(labels) if host else ""
     return (ref, host) if ref and host else None
 
 
 def _detect_increase(key: _Key, points: Points, name: str, source: Series) -> Iterator[LatencyIncrease]:
     metric, ref, host = key
-    change = changes(points)
+    change = detect_change(points)
     if change is not None and change.up:
-        unit = milliseconds(metric) or 1.0
+        unit = get_millisecond_factor(metric) or 1.0
         before, after = change.before * unit, change.after * unit
         shown = f"{before:.4g} ms before, {after:.4g} ms since per request to {host}"
-        yield LatencyIncrease(ref, host, before, after, citing.of_series(name, source, shown))
+        yield LatencyIncrease(ref, host, before, after, citing.cite_series(name, source, shown))

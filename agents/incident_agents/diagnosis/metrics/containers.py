@@ -7,11 +7,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.metrics.exporters import metric_of
-from incident_agents.diagnosis.metrics.exporters.series import ratio
-from incident_agents.diagnosis.metrics.movements import counters
+from incident_agents.diagnosis.metrics.exporters import get_metric_name
+from incident_agents.diagnosis.metrics.exporters.series import divide_series
+from incident_agents.diagnosis.metrics.movements import get_counters
 from incident_commander.evidence.evidence import QueryResult
-from incident_commander.evidence.series import rates
+from incident_commander.evidence.series import compute_rates
 from incident_commander.ports import Query, Series
 
 
@@ -45,7 +45,7 @@ def read_container_metric(case: Case, name: str) -> QueryResult | None:
 
 @cached_per_case
 def _derive_from_recording(case: Case, name: str) -> QueryResult | None:
-    recorded = counters(case)
+    recorded = get_counters(case)
     if recorded.get(name):
         return QueryResult(Query(name, name), tuple(recorded[name]))
     recipe = _RECIPES[name]
@@ -54,7 +54,9 @@ def _derive_from_recording(case: Case, name: str) -> QueryResult | None:
             return QueryResult(Query(rule, rule), tuple(group))
     source, part = _compute_rates(recorded, recipe.part)
     whole = _compute_rates(recorded, recipe.whole)[1]
-    derived = {key: ratio(points, whole.get(key, ())) if recipe.whole else points for key, points in part.items()}
+    derived = {
+        key: divide_series(points, whole.get(key, ())) if recipe.whole else points for key, points in part.items()
+    }
     series = tuple(
         Series({"pod": pod, "container": container}, tuple(points)) for (pod, container), points in derived.items()
     )
@@ -71,11 +73,11 @@ def _compute_rates(
         for series in group:
             if (
                 metric
-                and metric_of(name, series) == metric
+                and get_metric_name(name, series) == metric
                 and series.labels.get("container", "POD") not in ("", "POD")
             ):
                 source = name
                 by_container.setdefault((series.labels.get("pod", ""), series.labels["container"]), []).extend(
-                    rates(series.points)
+                    compute_rates(series.points)
                 )
     return source, by_container

@@ -87,7 +87,7 @@ _UNITS = (
 )
 
 
-def milliseconds(name: str) -> float | None:
+def get_millisecond_factor(name: str) -> float | None:
     """Return the factor from the time unit in a metric's name to milliseconds, or None if it has no such unit."""
     return next((factor for pattern, factor in _UNITS if pattern.search(name)), None)
 

@@ -19,20 +19,28 @@ from incident_agents.diagnosis.metrics.exporters import (
     Reading,
     as_counters,
     drop_corrupt_points,
+    get_metric_name,
+    get_readings,
     join_replaced_pods,
-    metric_of,
-    readings,
 )
-from incident_agents.diagnosis.metrics.measures import Measure, is_ratio, measure_of, milliseconds
-from incident_agents.diagnosis.metrics.subjects import Subjects, subjects_of
+from incident_agents.diagnosis.metrics.measures import Measure, get_millisecond_factor, is_ratio, measure_of
+from incident_agents.diagnosis.metrics.subjects import Subjects, get_subject_resolver
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Citation, Severity
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.series import Change, Points, Window, change_in, inline, rates, samples
+from incident_commander.evidence.series import (
+    Change,
+    Points,
+    Window,
+    compute_rates,
+    detect_change_in_arrays,
+    inline,
+    to_arrays,
+)
 from incident_commander.evidence.series.changes import MIN_AFTER
 from incident_commander.evidence.series.samples import Array, median, quantiles
-from incident_commander.intake.severity import severity_of
+from incident_commander.intake.severity import get_severity
 from incident_commander.ports import Series
 
 DETAIL_SEPARATOR = ", 90th percentile"
@@ -121,18 +129,18 @@ _FLOORS = {
 
 
 @cached_per_case
-def movements(case: Case) -> list[Movement]:
+def list_metric_changes(case: Case) -> list[Movement]:
     """Return a Movement for every workload and node series and alert, including unchanged series."""
-    subjects = subjects_of(case)
+    subjects = get_subject_resolver(case)
     onset = _first_alert_time(case)
     units = {name: measured.query.unit for name, measured in case.evidence.metrics.items()}
-    recorded = counters(case)
-    derived, used = readings(recorded, subjects.of)
+    recorded = get_counters(case)
+    derived, used = get_readings(recorded, subjects.of)
     others = [
         _classify_series(name, series, subjects, units.get(name, ""))
         for name, group in recorded.items()
         for series in group
-        if metric_of(name, series) not in used
+        if get_metric_name(name, series) not in used
     ]
     joined = join_replaced_pods([*derived, *(reading for reading in others if reading is not None)])
     results = [m for reading in joined if (m := _measure_movement(reading, onset)) is not None]
@@ -152,12 +160,12 @@ def movements(case: Case) -> list[Movement]:
 
 def find_error_ratios(case: Case) -> list[Movement]:
     """Return the movements of request error ratios (0 to 1)."""
-    errors = (m for m in movements(case) if m.measure is Measure.ERRORS and not m.alerted)
+    errors = (m for m in list_metric_changes(case) if m.measure is Measure.ERRORS and not m.alerted)
     return [m for m in errors if m.unit == "ratio" or "ratio" in m.name]
 
 
 @cached_per_case
-def counters(case: Case) -> Mapping[str, Sequence[Series]]:
+def get_counters(case: Case) -> Mapping[str, Sequence[Series]]:
     """Return all series by name, with corrupt points dropped and saved rates converted back to counters."""
     series = case.evidence.series
     return {name: as_counters(name, [drop_corrupt_points(s) for s in group]) for name, group in series.items()}
@@ -171,14 +179,14 @@ def _first_alert_time(case: Case) -> float | None:
 
 def _classify_series(name: str, series: Series, subjects: Subjects, unit: str) -> Reading | None:
     """Build a Reading by classifying the metric's name. Return None if the measure or subject is unknown."""
-    metric = metric_of(name, series)
+    metric = get_metric_name(name, series)
     measure = measure_of(metric)
     subject = subjects.of(series.labels) if measure is not None else ""
     if measure is None or not subject or (measure is Measure.LATENCY and metric.endswith(_COUNTERS)):
         return None  # the rate of a duration counter is not a latency
-    points = rates(series.points) if metric.endswith(_COUNTERS) else series.points
+    points = compute_rates(series.points) if metric.endswith(_COUNTERS) else series.points
     unit = unit or ("ratio" if metric.endswith("_ratio") else "")
-    factor = milliseconds(metric) if measure is Measure.LATENCY else None
+    factor = get_millisecond_factor(metric) if measure is Measure.LATENCY else None
     if factor is not None:
         points, unit = [(t, v * factor) for t, v in points], "ms"
     if measure is Measure.CPU and subject.startswith("Node/") and is_ratio(metric, points):
@@ -188,10 +196,12 @@ def _classify_series(name: str, series: Series, subjects: Subjects, unit: str) -
 
 def _measure_movement(reading: Reading, onset: float | None) -> Movement | None:
     points = reading.points
-    times, values = samples(points)
+    times, values = to_arrays(points)
     if len(values) < 2 * _MIN_BEFORE:
         return None
-    change = change_in(times, values) or _find_recent_spike(times, values) if _has_variation(values) else None
+    change = (
+        detect_change_in_arrays(times, values) or _find_recent_spike(times, values) if _has_variation(values) else None
+    )
     cut = change.at if change is not None else onset
     if cut is None or not _MIN_BEFORE <= int(np.searchsorted(times, cut)) <= len(times) - _MIN_BEFORE:
         cut = float(times[len(times) // 2])
@@ -207,7 +217,7 @@ def _measure_movement(reading: Reading, onset: float | None) -> Movement | None:
     def cite() -> Citation:
         before = f"; earlier samples are from replaced pod {reading.replaced}" if reading.replaced else ""
         shown = f"{description}{DETAIL_SEPARATOR} since {peak / factor:.4g} {inline(points, at=cut)}{before}"
-        return citing.of_series(reading.name, reading.source, shown)
+        return citing.cite_series(reading.name, reading.source, shown)
 
     return Movement(
         reading.measure,
@@ -228,7 +238,7 @@ def _measure_movement(reading: Reading, onset: float | None) -> Movement | None:
 
 def _display_unit(name: str, unit: str) -> tuple[float, str]:
     """Return the divisor and unit that convert normalised milliseconds back to the series' original unit."""
-    factor = milliseconds(name) if unit == "ms" else None
+    factor = get_millisecond_factor(name) if unit == "ms" else None
     return (factor, _UNITS[factor]) if factor is not None else (1.0, unit)
 
 
@@ -241,7 +251,7 @@ def _find_recent_spike(times: Array, values: Array) -> Change | None:
     last = int(np.flatnonzero(values >= middle)[-1])
     if len(values) - 1 - last < _MIN_BEFORE or times[-1] - times[last] > _MAX_SPIKE_AGE_SECONDS:
         return None  # still ongoing, or too old
-    return change_in(times, values, Window(float(times[0]), float(times[last])))
+    return detect_change_in_arrays(times, values, Window(float(times[0]), float(times[last])))
 
 
 def _has_variation(values: Array) -> bool:
@@ -255,10 +265,10 @@ def _convert_alerts(case: Case, subjects: Subjects) -> Iterator[Movement]:
     for alert in filter_problem_alerts(case.evidence.alerts):
         measure, subject = measure_of(_alert_keywords(alert)), subjects.of(alert.labels)
         # Info alerts do not indicate a fault: most containers are throttled occasionally.
-        if measure is not None and subject and severity_of(alert.labels) is not Severity.INFO:
+        if measure is not None and subject and get_severity(alert.labels) is not Severity.INFO:
             before, after = _parse_alert_values(alert)
             yield Movement(
-                measure, alert.name, subject, before, after, after, partial(citing.of_alert, alert), alerted=True
+                measure, alert.name, subject, before, after, after, partial(citing.cite_alert, alert), alerted=True
             )
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.metrics.exporters.series import pod_of
+from incident_agents.diagnosis.metrics.exporters.series import get_pod_name
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
@@ -119,7 +119,7 @@ class Subjects:
 
     def _resolve_deleted_pod(self, labels: Mapping[str, str], namespace: str) -> str:
         """Infer the workload of a deleted pod from the pod's name."""
-        owners = (self._workloads.get((namespace, name), "") for _, name in suggested_owners(pod_of(labels)))
+        owners = (self._workloads.get((namespace, name), "") for _, name in suggested_owners(get_pod_name(labels)))
         return next(filter(None, owners), "")
 
     def _resolve_consumer(self, group: str) -> str:
@@ -134,7 +134,7 @@ class Subjects:
             name = labels.get(key, "").rsplit(":", 1)[0]
             if name in self._nodes:
                 return self._nodes[name]
-        return self._exporter_nodes.get(pod_of(labels), "")
+        return self._exporter_nodes.get(get_pod_name(labels), "")
 
     def _resolve_probe_target(self, labels: Mapping[str, str], namespace: str) -> str:
         """Return the workload behind a probed address, as reported by the blackbox exporter."""
@@ -146,6 +146,6 @@ class Subjects:
 
 
 @cached_per_case
-def subjects_of(case: Case) -> Subjects:
+def get_subject_resolver(case: Case) -> Subjects:
     """Return the case's cached label resolver."""
     return Subjects(case)

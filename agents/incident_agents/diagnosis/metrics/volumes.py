@@ -10,7 +10,7 @@ from functools import partial
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.series import latest
+from incident_commander.evidence.series import get_recent_median
 from incident_commander.ports import Object, Series
 
 BYTES, INODES = "its bytes", "its inodes"
@@ -72,7 +72,11 @@ def _latest_stats(case: Case) -> dict[tuple[str, str], dict[str, tuple[float, _C
     stats: dict[tuple[str, str], dict[str, tuple[float, _Cite]]] = {}
     for name, series, cite in _series(case):
         match, claim = _VOLUME.fullmatch(name), series.labels.get("persistentvolumeclaim")
-        if match is not None and claim and (value := latest(series.points, case.now.timestamp(), 1)) is not None:
+        if (
+            match is not None
+            and claim
+            and (value := get_recent_median(series.points, case.now.timestamp(), 1)) is not None
+        ):
             stats.setdefault((series.labels.get("namespace", ""), claim), {})[match["what"]] = value, cite
     return stats
 
@@ -80,10 +84,11 @@ def _latest_stats(case: Case) -> dict[tuple[str, str], dict[str, tuple[float, _C
 def _series(case: Case) -> Iterator[tuple[str, Series, _Cite]]:
     for file, group in case.evidence.series.items():
         yield from (
-            (series.labels.get("__name__") or file, series, partial(citing.of_series, file, series)) for series in group
+            (series.labels.get("__name__") or file, series, partial(citing.cite_series, file, series))
+            for series in group
         )
     for key, measured in case.evidence.metrics.items():
-        yield from ((key, series, partial(citing.of_metric, measured.query)) for series in measured.series)
+        yield from ((key, series, partial(citing.cite_metric, measured.query)) for series in measured.series)
 
 
 def _usage_from_df(case: Case, claim: Object, paths: Collection[str]) -> Iterator[VolumeUsage]:
@@ -95,4 +100,4 @@ def _usage_from_df(case: Case, claim: Object, paths: Collection[str]) -> Iterato
             if _HEAD.match(line):
                 resource = INODES if "IUse" in line or "Inodes" in line else BYTES
             elif resource and (row := _ROW.search(line)) and ((volume and volume in line) or row["path"] in paths):
-                yield VolumeUsage(int(row["share"]) / 100, citing.of_note(note, line), resource)
+                yield VolumeUsage(int(row["share"]) / 100, citing.cite_note(note, line), resource)

@@ -7,14 +7,14 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.metrics.exporters import drop_corrupt_points, metric_of
-from incident_agents.diagnosis.metrics.exporters.series import pod_of
+from incident_agents.diagnosis.metrics.exporters import drop_corrupt_points, get_metric_name
+from incident_agents.diagnosis.metrics.exporters.series import get_pod_name
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
-from incident_agents.diagnosis.metrics.subjects import subjects_of
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.series import Points, latest, merge_restarts, samples
+from incident_commander.evidence.series import Points, get_recent_median, merge_restarts, to_arrays
 from incident_commander.ports import Object, Series
 
 Cite = Callable[[str], Citation]
@@ -42,19 +42,19 @@ def working_set(case: Case, workload: Workload, pod: Object, container: str) -> 
             for series in measured.series
             if series.labels.get("pod") == fields.name(pod) and series.labels.get("container") == container
         )
-        if latest(points, case.now.timestamp(), 1) is not None:
-            return points, partial(citing.of_metric, measured.query)
+        if get_recent_median(points, case.now.timestamp(), 1) is not None:
+            return points, partial(citing.cite_metric, measured.query)
     single_container = len(fields.items(pod, "spec", "containers")) == 1
     for name, series in _find_memory_series(case):
         labels = series.labels
         container_name = (
             labels.get("container") or labels.get("k8s_container_name") or (container if single_container else "")
         )
-        pod_name = pod_of(labels)
-        if (pod_name, container_name) == (fields.name(pod), container) and latest(
+        pod_name = get_pod_name(labels)
+        if (pod_name, container_name) == (fields.name(pod), container) and get_recent_median(
             series.points, case.now.timestamp(), 1
         ) is not None:
-            return list(series.points), partial(citing.of_series, name, series)
+            return list(series.points), partial(citing.cite_series, name, series)
     if single_container and len(workload.living) == 1:
         return _find_workload_series(
             case, workload, fields.quantity(fields.items(pod, "spec", "containers")[0], *_LIMIT)
@@ -73,28 +73,28 @@ def _find_memory_series(case: Case) -> Iterator[tuple[str, Series]]:
     """
     candidates = [(name, drop_corrupt_points(s)) for name, group in case.evidence.series.items() for s in group]
     for wanted in _MEMORY_METRICS:
-        yield from ((name, s) for name, s in candidates if wanted in metric_of(name, s).replace(".", "_"))
+        yield from ((name, s) for name, s in candidates if wanted in get_metric_name(name, s).replace(".", "_"))
 
 
 def _find_workload_series(case: Case, workload: Workload, limit: object) -> tuple[Points, Cite | None]:
     """Return a workload-level memory series, for a workload with a single container."""
     for name, series in _index_by_workload(case).get(workload.ref, ()):
-        values = samples(series.points)[1]
+        values = to_arrays(series.points)[1]
         highest = float(values.max()) if len(values) else 0.0
         fits = _MIN_BYTES <= highest <= _MAX_LIMIT_FACTOR * float(str(limit or "inf"))
-        if fits and latest(series.points, case.now.timestamp(), 1) is not None:
-            return list(series.points), partial(citing.of_series, name, series)
+        if fits and get_recent_median(series.points, case.now.timestamp(), 1) is not None:
+            return list(series.points), partial(citing.cite_series, name, series)
     return (), None
 
 
 @cached_per_case
 def _index_by_workload(case: Case) -> dict[str, list[tuple[str, Series]]]:
-    subjects = subjects_of(case)
+    subjects = get_subject_resolver(case)
     index: dict[str, list[tuple[str, Series]]] = {}
     for name, group in case.evidence.series.items():
         if measure_of(name) is not Measure.MEMORY or _PARTIAL_METRIC.search(name):
             continue
         for series in group:
-            if not pod_of(series.labels) and (ref := subjects.of(series.labels)):
+            if not get_pod_name(series.labels) and (ref := subjects.of(series.labels)):
                 index.setdefault(ref, []).append((name, drop_corrupt_points(series)))
     return index

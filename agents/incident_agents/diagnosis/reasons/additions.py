@@ -54,7 +54,7 @@ def _find_injected_container(workload: Workload, spec: Object, message: str) -> 
         return None
     return Reason(
         f"{injected[0]} is not in the pod template: a mutating webhook injects it into the pods of {workload.short}",
-        (citing.of_object(workload.object, "spec.template.spec.containers"),),
+        (citing.cite_object(workload.object, "spec.template.spec.containers"),),
         f"Fix {injected[0]} in the injector's settings (kubectl get mutatingwebhookconfigurations), or disable "
         f"injection for {workload.short}. The workload's own containers were not rejected.",
     )
@@ -87,7 +87,7 @@ def _find_default_limit(case: Case, workload: Workload, spec: Object, message: s
             if default := fields.text(item, "default", resource):
                 summary = f"{problem}, and gets the default of LimitRange {fields.name(limit_range)}, {default}"
                 return Reason(
-                    summary, (citing.of_object(limit_range, f"spec.limits[{n}].default"),), remedy, lasting=True
+                    summary, (citing.cite_object(limit_range, f"spec.limits[{n}].default"),), remedy, lasting=True
                 )
     if is_fully_listed(case.evidence, kinds.LIMIT_RANGE, workload.namespace):
         return None

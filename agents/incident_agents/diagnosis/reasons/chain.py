@@ -27,7 +27,7 @@ from incident_agents.diagnosis.symptoms.store_errors import CAUSES
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _MAX_IMPACT_LENGTH = 160
 
@@ -141,11 +141,11 @@ def _describe_impact(finding: Finding, others: Sequence[Finding]) -> str:
         match = match_known_error(prefilter_known_errors(message.lower()), message)
         return (
             f"{mention.object} reports: "
-            f"{gist(message, _MAX_IMPACT_LENGTH, about=match.said.re if match is not None else None)}"
+            f"{extract_message(message, _MAX_IMPACT_LENGTH, about=match.said.re if match is not None else None)}"
         )
     refs = {str(finding.object)} | {ref for ref in finding.about if ref.startswith("Service/")}
     effects = (other for other in others if finding.key in other.explained_by and other.depends_on & refs)
     summary = next(
         (other.summary for other in effects if other.object != finding.object or other.about - finding.about), ""
     )
-    return gist(summary.partition(": ")[0], _MAX_IMPACT_LENGTH) if summary else ""
+    return extract_message(summary.partition(": ")[0], _MAX_IMPACT_LENGTH) if summary else ""

@@ -8,11 +8,11 @@ from typing import NamedTuple
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.reasons.reason import Reason
-from incident_agents.diagnosis.topology.configuration import files
+from incident_agents.diagnosis.topology.configuration import iter_config_maps
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.authors import last_alteration, tool
+from incident_commander.evidence.authors import get_tool_name, last_alteration
 from incident_commander.ports import Object
 
 MAX_CHANGE_AGE = timedelta(days=2)
@@ -45,13 +45,13 @@ def last_change(case: Case, workload: Workload) -> Change | None:
 
 
 def _iter_config_edits(case: Case, workload: Workload) -> Iterator[Change]:
-    for source in files(case, workload):
+    for source in iter_config_maps(case, workload):
         if (edit := last_alteration(source)) is not None:
             description = (
-                f"{tool(edit.by)} changed {_format_config_map(source)}, which {workload.short} reads, "
+                f"{get_tool_name(edit.by)} changed {_format_config_map(source)}, which {workload.short} reads, "
                 f"{format_age(case, edit.at)}"
             )
-            yield Change(edit.at, description, citing.of_object(source, edit.path))
+            yield Change(edit.at, description, citing.cite_object(source, edit.path))
 
 
 def _iter_rollouts(case: Case, workload: Workload) -> Iterator[Change]:
@@ -61,7 +61,7 @@ def _iter_rollouts(case: Case, workload: Workload) -> Iterator[Change]:
         subject = (
             f"the newest revision of {workload.short} ({image})" if len(workload.revisions) > 1 else workload.short
         )
-        citation = citing.of_object(newest.source, "metadata.creationTimestamp")
+        citation = citing.cite_object(newest.source, "metadata.creationTimestamp")
         yield Change(newest.since, f"{subject} was deployed {format_age(case, newest.since)}", citation)
 
 

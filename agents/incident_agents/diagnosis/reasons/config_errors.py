@@ -9,7 +9,7 @@ from dataclasses import replace
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_commander.api.causes import Cause
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _REJECTION = re.compile(
     r"\b(?:invalid|illegal|malformed|unknown|unrecogni[sz]ed|unsupported|unexpected|missing|required|expected|bad"
@@ -48,5 +48,5 @@ def find_config_error(lines: Sequence[str]) -> str | None:
         if _ENVIRONMENT_FAILURE.search(line):
             errors.clear()
         elif (match := _REJECTION.search(line)) and not _NOT_AN_ERROR.search(line[: match.start()]):
-            errors.append(gist(line, _MAX_ERROR_LENGTH, about=_REJECTION))
+            errors.append(extract_message(line, _MAX_ERROR_LENGTH, about=_REJECTION))
     return " | ".join(dict.fromkeys(reversed(errors))) or None

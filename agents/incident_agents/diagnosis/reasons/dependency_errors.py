@@ -11,8 +11,8 @@ from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import fields
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
 
 _MAX_QUOTE_LENGTH = 220
@@ -22,10 +22,12 @@ def explain_dependency_error(case: Case, finding: Finding) -> Reason | None:
     """Return the dependency's most frequent error. If it names a running Job, attribute the failure to that Job."""
     callee = case.by_ref.get(str(finding.object)) if finding.cause is Cause.DEPENDENCY_DOWN else None
     failures = measure_failures(case, callee) if callee is not None and callee.ready else None
-    citation = next((line for line in failures.said if level_in(line.value) >= Level.ERROR), None) if failures else None
+    citation = (
+        next((line for line in failures.said if get_level(line.value) >= Level.ERROR), None) if failures else None
+    )
     if callee is None or citation is None:
         return None
-    summary = f"{callee.name} reports: {gist(citation.value, _MAX_QUOTE_LENGTH)}"
+    summary = f"{callee.name} reports: {extract_message(citation.value, _MAX_QUOTE_LENGTH)}"
     jobs = (w for w in case.workloads if w.kind in ("Job", "CronJob") and w.namespace == callee.namespace)
     job = next((w for w in jobs if w.ready and _mentions_job(citation.value, w)), None)
     if job is None:

@@ -88,5 +88,5 @@ def _iter_writers(case: Case, node: str) -> Iterator[_Writer]:
             if path in ("", "/") or kind not in _DIRECTORY_TYPES or fields.text(volume, "name") in read_only:
                 continue
             if not path.startswith(_SYSTEM_PATHS) and path.rstrip("/") not in _LOG_PATHS:
-                yield _Writer(workload, path, citing.of_object(pod, f"spec.volumes[{n}].hostPath.path"))
+                yield _Writer(workload, path, citing.cite_object(pod, f"spec.volumes[{n}].hostPath.path"))
                 break

@@ -30,7 +30,7 @@ def explain_dropped_claim(case: Case, finding: Finding) -> Reason | None:
         if claim and name in empty_dirs:
             return Reason(
                 f"the newest revision of {workload.short} changed volume {name} from PVC {claim} to an emptyDir",
-                (citing.of_object(workload.object, "spec.template.spec.volumes"),),
+                (citing.cite_object(workload.object, "spec.template.spec.volumes"),),
                 f"Back up anything written since the rollout, then point volume {name} at PVC {claim} again. Do not "
                 "delete the PVC: it holds the data.",
             )

@@ -11,23 +11,23 @@ from itertools import chain
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms.log_matches import find_last_match
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
-from incident_commander.evidence.logs.times import time_in
-from incident_commander.evidence.migrators import migrators
-from incident_commander.evidence.revisions import in_newest
+from incident_commander.evidence.logs.times import find_time
+from incident_commander.evidence.migrators import list_migrators
+from incident_commander.evidence.revisions import is_in_newest_revision
 from incident_commander.evidence.trim import iter_annotations
 from incident_commander.ports import Object
 
-_DONE = Phrases((*phrases("Migrated"), *phrases("NoWayBack")))
-_BEGUN, _NOT_DONE = phrases("MigrationBegun"), phrases("NotMigrated")
+_DONE = Phrases((*get_phrases("Migrated"), *get_phrases("NoWayBack")))
+_BEGUN, _NOT_DONE = get_phrases("MigrationBegun"), get_phrases("NotMigrated")
 _MIGRATION_MENTION = re.compile(r"(?<!without )\b(?:migrations?|schema changes?)\b", re.IGNORECASE)
 _MAX_LEAD_TIME = timedelta(minutes=30)
 """How long before a release its migration may have run."""
@@ -43,7 +43,7 @@ def flag_migration(case: Case, finding: Finding) -> Finding:
     citation = _find_migration(case, workload) if workload is not None and workload.recent_rollout else None
     if citation is None:
         return finding
-    excerpt = gist(citation.value, _MAX_QUOTE_LENGTH)
+    excerpt = extract_message(citation.value, _MAX_QUOTE_LENGTH)
     facts = {"migrated": excerpt, **finding.facts, "avoid": _AVOID}
     if finding.takes_back:
         facts["remedy"] = _ROLL_FORWARD_REMEDY
@@ -68,9 +68,9 @@ def _search_pod_logs(case: Case, workload: Workload) -> Iterator[Citation]:
     entries = [
         (pod, entry) for pod in workload.pods if (entry := _find_migration_line(case, workload, pod)) is not None
     ]
-    new = [entry for pod, entry in entries if in_newest(pod, workload.object, workload.revisions)]
+    new = [entry for pod, entry in entries if is_in_newest_revision(pod, workload.object, workload.revisions)]
     old = {_extract_phrase(entry[1]) for _, entry in entries if entry not in new}
-    return (citing.of_log(*entry) for entry in new if _extract_phrase(entry[1]) not in old)
+    return (citing.cite_log(*entry) for entry in new if _extract_phrase(entry[1]) not in old)
 
 
 def _search_annotations(workload: Workload) -> Iterator[Citation]:
@@ -78,17 +78,17 @@ def _search_annotations(workload: Workload) -> Iterator[Citation]:
     for path, key, note in iter_annotations(workload.object):
         announced = key.endswith("/change-cause") and _MIGRATION_MENTION.search(note) and not _NOT_DONE.search(note)
         if announced or _DONE.search(note):
-            yield citing.of_entry(workload.object, key, note, path)
+            yield citing.cite_entry(workload.object, key, note, path)
 
 
 def _search_related_logs(case: Case, workload: Workload, since: datetime) -> Iterator[Citation]:
-    dependencies = calls(case)[workload.ref]
+    dependencies = build_call_graph(case)[workload.ref]
     for other in (w for w in case.workloads if w.namespace == workload.namespace and w is not workload):
         for pod in other.pods:
             completed_recently = pods.phase(pod) == "Succeeded" and (fields.created(pod) or since) > since
             entry = _find_migration_line(case, None, pod) if completed_recently or other.ref in dependencies else None
-            if entry is not None and (completed_recently or (time_in(entry[1].encode()) or since) > since):
-                yield citing.of_log(*entry)
+            if entry is not None and (completed_recently or (find_time(entry[1].encode()) or since) > since):
+                yield citing.cite_log(*entry)
 
 
 def _find_migration_line(case: Case, workload: Workload | None, pod: Object) -> tuple[Log, str] | None:
@@ -99,7 +99,9 @@ def _find_migration_line(case: Case, workload: Workload | None, pod: Object) -> 
     """
     if (done := find_last_match(case, pod, None, _DONE)) is not None:
         return done
-    containers = [c.name for c in migrators(pod) if workload is None or _CODE_CHANGES & {*workload.changed(c.name)}]
+    containers = [
+        c.name for c in list_migrators(pod) if workload is None or _CODE_CHANGES & {*workload.changed(c.name)}
+    ]
     last_lines = ((log, log.lines[-1]) for name in containers for log in case.logs(pod, name) if log.lines)
     begun = find_last_match(case, pod, None, _BEGUN) or next(last_lines, None)
     if begun is None:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms.known_errors import ALL, match_known_error
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _EXTERNAL_ERRORS = tuple(error for error in ALL if error.outside)
 _MAX_QUOTE_LENGTH = 160
@@ -22,4 +22,6 @@ def flag_external_cause(finding: Finding) -> Finding:
     match = match_known_error(_EXTERNAL_ERRORS, line)
     if match is None or "changedSinceStart" in finding.facts or finding.facts.get("remedy") != match.advice["remedy"]:
         return finding
-    return replace(finding, facts={"outside": gist(line, _MAX_QUOTE_LENGTH, about=match.said.re), **finding.facts})
+    return replace(
+        finding, facts={"outside": extract_message(line, _MAX_QUOTE_LENGTH, about=match.said.re), **finding.facts}
+    )

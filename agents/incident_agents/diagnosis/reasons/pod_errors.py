@@ -17,7 +17,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, IndexedLog
 from incident_commander.ports import Object
 
@@ -54,11 +54,15 @@ def _iter_known_errors(case: Case, pod: Object) -> Iterator[tuple[str, Citation,
     for log in case.logs(pod):
         parsed = case.listen(log)
         for line, match in _iter_recent_errors(parsed):
-            yield gist(line, _MAX_QUOTE_LENGTH, about=match.said.re), citing.of_log(log, line), match
+            yield extract_message(line, _MAX_QUOTE_LENGTH, about=match.said.re), citing.cite_log(log, line), match
     for event in case.events(pod):
         message = fields.text(event, "message")
         if (event_match := match_known_error(prefilter_known_errors(message.lower()), message)) is not None:
-            yield gist(message, _MAX_QUOTE_LENGTH, about=event_match.said.re), citing.of_event(event), event_match
+            yield (
+                extract_message(message, _MAX_QUOTE_LENGTH, about=event_match.said.re),
+                citing.cite_event(event),
+                event_match,
+            )
 
 
 def _iter_recent_errors(parsed: IndexedLog) -> Iterator[tuple[str, KnownErrorMatch]]:

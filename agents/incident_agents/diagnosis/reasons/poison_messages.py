@@ -11,7 +11,7 @@ from incident_agents.diagnosis.symptoms.callees import is_unchanged
 from incident_agents.diagnosis.symptoms.exit_reason import exit_reason
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, pods
-from incident_commander.evidence.logs.failures import failure_in
+from incident_commander.evidence.logs.failures import match_failure
 
 _ITEM = re.compile(
     r"(?<![\w./-])(?P<what>job|message|task|event|record|order|item|offset|delivery)[ _]?(?:id)?[\"':=# ]{1,4}"
@@ -38,7 +38,7 @@ def explain_poison_message(case: Case, finding: Finding) -> Reason | None:
             continue  # a known error explains the crash
         lines = [(log, line) for log in case.logs(pod, container.name) for line in log.lines]
         if len(lines) > _MAX_LOG_LINES or any(
-            (failure := failure_in(line)) and failure.kind.remote for _, line in lines
+            (failure := match_failure(line)) and failure.kind.remote for _, line in lines
         ):
             continue
         items = [(log, line, match) for log, line in lines if (match := _ITEM.search(line)) is not None]
@@ -50,6 +50,6 @@ def explain_poison_message(case: Case, finding: Finding) -> Reason | None:
                 "Then add input validation to the application."
             )
             return Reason(
-                f"{item} is the first item that the worker processes", (citing.of_log(log, line),), remedy, sure=False
+                f"{item} is the first item that the worker processes", (citing.cite_log(log, line),), remedy, sure=False
             )
     return None

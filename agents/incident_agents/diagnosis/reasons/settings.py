@@ -15,7 +15,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.authors import Edit, last_alteration, tool
+from incident_commander.evidence.authors import Edit, get_tool_name, last_alteration
 from incident_commander.evidence.mounts import read_by
 from incident_commander.ports import Object
 
@@ -68,11 +68,11 @@ def explain_rejected_config(case: Case, finding: Finding) -> Reason | None:
     if mentioned is None and source.edit is None and finding.cause is Cause.CRASH_AFTER_ROLLOUT:
         return None  # the previous revision ran with the same file
     edit = source.edit
-    edit_note = f", last changed by {tool(edit.by)} {format_age(case, edit.at)}," if edit is not None else ""
-    tail = f"; {tool(edit.by)} changed it last." if edit is not None else "."
+    edit_note = f", last changed by {get_tool_name(edit.by)} {format_age(case, edit.at)}," if edit is not None else ""
+    tail = f"; {get_tool_name(edit.by)} changed it last." if edit is not None else "."
     return Reason(
         f"{source}{edit_note} is rejected by the application",
-        (citing.of_object(source.object, edit.path),) if edit is not None else (),
+        (citing.cite_object(source.object, edit.path),) if edit is not None else (),
         ""
         if finding.facts.get("remedy")
         else Remedy(f"In {source}, fix or remove the setting named in the error{tail}", target=source.name),

@@ -46,7 +46,7 @@ def explain_unit_typo(case: Case, finding: Finding) -> Reason | None:
                     location = f"{part}.{resource} of container {fields.text(container, 'name')}"
                     return Reason(
                         f"{location} is {quantity}, which is {correction[0]}",
-                        (citing.of_object(obj, f"{base}.containers[{n}].resources"),),
+                        (citing.cite_object(obj, f"{base}.containers[{n}].resources"),),
                         f"If this is a typo, change {location} from {quantity} to {correction[1]}. Also check the "
                         f"unit of its {'request' if part == 'limits' else 'limit'}.",
                         lasting=True,

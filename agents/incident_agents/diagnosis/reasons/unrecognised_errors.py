@@ -12,7 +12,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _PROBE_HTTP_ERROR = re.compile(r"probe failed with statuscode: [45]\d\d")
 _ACCESS_LOG = re.compile(r"\bHTTP/\d")
@@ -35,10 +35,10 @@ def explain_unrecognised_error(case: Case, finding: Finding) -> Reason | None:
     errors = {line for _, line in rank_log_lines(case, pod, container)}
     logs = [log for log in case.logs(pod, container) if not log.previous]
     latest = [(log, line) for log in logs for line in log.lines if line in errors][-1:]
-    citations = [citing.of_log(*entry) for entry in latest] or cite_last_lines(case, pod, container)[-1:]
+    citations = [citing.cite_log(*entry) for entry in latest] or cite_last_lines(case, pod, container)[-1:]
     if not citations or _ACCESS_LOG.search(citations[0].value) or is_uninformative(citations[0].value):
         return None
     line = citations[0].value
     # Prefer the whole line: a structured record's message may omit the subject.
-    excerpt = line if len(line) <= _MAX_QUOTE_LENGTH else gist(line, _MAX_QUOTE_LENGTH)
+    excerpt = line if len(line) <= _MAX_QUOTE_LENGTH else extract_message(line, _MAX_QUOTE_LENGTH)
     return Reason(f"{fields.name(pod)} reports: {excerpt}", (citations[0],), sure=False)

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Outcome
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.addresses import CONNECTION_FAILURES
@@ -54,14 +54,14 @@ def _find_connectivity_cause(finding: Finding, rivals: Sequence[Finding]) -> Fin
 
 def _refute_surge(case: Case, finding: Finding) -> str:
     """Return the reason why more requests do not explain the latency, or an empty string."""
-    latencies = sorted((m for m in movements(case) if m.measure is Measure.LATENCY), key=lambda m: m.by)
+    latencies = sorted((m for m in list_metric_changes(case) if m.measure is Measure.LATENCY), key=lambda m: m.by)
     delays = {
         m.subject: m.by
         for m in latencies
         if m.alerted or (m.rose >= _MIN_SLOWDOWN_FACTOR and m.by >= _MIN_SLOWDOWN_MILLISECONDS)
     }
     callers = {
-        ref for ref in finding.depends_on if str(finding.object) in calls(case).get(ref, ())
+        ref for ref in finding.depends_on if str(finding.object) in build_call_graph(case).get(ref, ())
     } or finding.depends_on
     if callers and callers <= delays.keys():
         return "the callers are slow at their usual request rate, so the extra requests are probably retries"
@@ -70,12 +70,14 @@ def _refute_surge(case: Case, finding: Finding) -> str:
         ref
         for ref in delays
         if ref in case.by_ref
-        and not any(2 * delays.get(callee, -1) >= delays[ref] for callee in transitive_callees(calls(case), ref))
+        and not any(
+            2 * delays.get(callee, -1) >= delays[ref] for callee in transitive_callees(build_call_graph(case), ref)
+        )
     )
     origin = max(origins, key=lambda ref: delays[ref], default=None)
     if origin is not None and (
         _is_flat(case, origin, Measure.REQUESTS)
-        or finding.about.isdisjoint({origin, *transitive_callees(calls(case), origin)})
+        or finding.about.isdisjoint({origin, *transitive_callees(build_call_graph(case), origin)})
     ):
         return "the largest delay starts in a workload that the extra requests do not reach"
     return ""
@@ -83,5 +85,5 @@ def _refute_surge(case: Case, finding: Finding) -> str:
 
 def _is_flat(case: Case, ref: str, *measures: Measure) -> bool:
     """Return True if the workload has metrics of these kinds and none has risen."""
-    metrics = [m for m in movements(case) if m.subject == ref and m.measure in measures]
+    metrics = [m for m in list_metric_changes(case) if m.subject == ref and m.measure in measures]
     return bool(metrics) and all(m.rose < _MIN_RISE_FACTOR and not m.alerted for m in metrics)

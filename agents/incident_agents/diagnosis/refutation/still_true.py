@@ -64,7 +64,7 @@ def is_event_resolved(case: Case, event: Object) -> bool:
     siblings = case.events({"kind": involved.get("kind"), "metadata": involved})
     if any(e.get("reason") in _SUCCESS_REASONS.get(reason, ()) and _get_time(case, e) > at for e in siblings):
         return True
-    kind = kinds.kind_named(fields.text(involved, "kind"))
+    kind = kinds.find_kind_by_name(fields.text(involved, "kind"))
     obj = case.find(kind, fields.text(involved, "namespace"), fields.text(involved, "name")) if kind else None
     if obj is not None and kind is kinds.HORIZONTAL_POD_AUTOSCALER:
         statuses = [fields.condition(obj, name).get("status") for name in ("AbleToScale", "ScalingActive")]
@@ -73,7 +73,7 @@ def is_event_resolved(case: Case, event: Object) -> bool:
         starts = [fields.moment(c.status, "state", "running", "startedAt") for c in pods.containers(obj)]
         starts += [_get_time(case, e) for e in siblings if e.get("reason") == "Started"]
         if fields.created(obj) or any(starts):  # otherwise the pod's state was only inferred from this event
-            is_stable = pods.ready(obj) and not any(c.restarts for c in pods.containers(obj))
+            is_stable = pods.is_ready(obj) and not any(c.restarts for c in pods.containers(obj))
             return is_stable and any(start is not None and start > at for start in starts)
     is_retried = reason == "Unhealthy" or "the object has been modified" in fields.text(event, "message")
     latest = case.once("latest event", lambda: max(_get_time(case, e) for e in case.evidence.of(kinds.EVENT)))

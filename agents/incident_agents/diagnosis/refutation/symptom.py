@@ -10,7 +10,7 @@ from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, Outcome
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.impact import find_affected_workloads, find_inspected_workloads
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.topology.routes import read_route_entries
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
@@ -39,7 +39,7 @@ def check_symptom(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Ou
         if any(error.of_name for w in workloads for error in case.complaints[w.ref]):
             return True, "the workload logs failed lookups"
         is_node_resolver = any(citation.value in ("Default", "ClusterFirst") for citation in finding.evidence)
-        if is_node_resolver and not any(w.recent_rollout or calls(case).get(w.ref) for w in workloads):
+        if is_node_resolver and not any(w.recent_rollout or build_call_graph(case).get(w.ref) for w in workloads):
             return False, "no lookup is seen to fail, and the workload calls no known Service"
         return None
     if any(find_affected_workloads(case, workload) for workload in workloads):

@@ -10,8 +10,8 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_commander.api.incident import Alert
 from incident_commander.api.statement import Severity
-from incident_commander.intake.severity import highest, severity_of
-from incident_commander.intake.target import candidates
+from incident_commander.intake.severity import get_highest_severity, get_severity
+from incident_commander.intake.target import get_candidates
 
 _SEVERITY_ORDER = (Severity.CRITICAL, Severity.WARNING, Severity.INFO)
 
@@ -41,7 +41,7 @@ def group_alerts(case: Case, concerned: Collection[str]) -> list[Alerts]:
         Alerts(
             name,
             about,
-            highest(severity_of(a.labels) for a in members),
+            get_highest_severity(get_severity(a.labels) for a in members),
             min(a.starts_at for a in members),
             len(members),
         )
@@ -60,6 +60,6 @@ def format_remainder(groups: Sequence[Alerts], shown: int) -> Iterator[str]:
 
 def _get_subject(alert: Alert) -> str:
     """Return the object that the alert's labels identify, or else the most useful label value."""
-    if refs := candidates(alert.labels).refs:
+    if refs := get_candidates(alert.labels).refs:
         return str(refs[0])
     return next((alert.labels[key] for key in ("service", "pod", "node", "namespace") if alert.labels.get(key)), "")

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import Evidence
-from incident_commander.evidence.series import Change, Points, changes, order_by_onset
+from incident_commander.evidence.series import Change, Points, detect_change, order_by_onset
 
 _MAX_SERIES = 3
 """The number of series shown in a report."""
@@ -48,7 +48,7 @@ class Order:
 def find_cited_series(evidence: Evidence, hypothesis: Hypothesis) -> list[CitedSeries]:
     """Return up to three series that the hypothesis cites, those about its object first."""
     case = Case(evidence, None, evidence.captured_at)
-    measured = {m.citation.ref: m for m in movements(case) if len(m.points)}
+    measured = {m.citation.ref: m for m in list_metric_changes(case) if len(m.points)}
     pod_names = _get_pod_names(case, hypothesis)
     by_name: dict[str, CitedSeries] = {}
     for citation in hypothesis.evidence:
@@ -66,7 +66,7 @@ def find_cited_series(evidence: Evidence, hypothesis: Hypothesis) -> list[CitedS
 def order_by_change_point(evidence: Evidence) -> Order:
     """Order the series that changed significantly by their change points."""
     earliest: dict[str, Change] = {}
-    for movement in movements(Case(evidence, None, evidence.captured_at)):
+    for movement in list_metric_changes(Case(evidence, None, evidence.captured_at)):
         if movement.change is not None and (
             movement.rose >= _MIN_CHANGE_FACTOR or movement.rose <= 1 / _MIN_CHANGE_FACTOR
         ):
@@ -101,7 +101,7 @@ def _select_query_series(
         top = max(matching, key=lambda series: max((value for _, value in series.points), default=0.0))
         names = (top.labels.get(key) for key in ("pod", "container", "persistentvolumeclaim"))
         subject = "/".join(name for name in names if name)
-        change, query = changes(top.points), measured.query
+        change, query = detect_change(top.points), measured.query
         description = change.words(query.unit) if change is not None else "no clear change"
         at = change.at if change is not None else None
         yield CitedSeries(query.name, subject, query.unit, top.points, change, at, description)

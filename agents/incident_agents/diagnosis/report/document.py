@@ -15,7 +15,7 @@ from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.hypothesis_check import HypothesisCheck
 from incident_commander.api.meta import Model, Percent, Timestamp
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis, RuleMatch
-from incident_commander.evidence.series import sparkline
+from incident_commander.evidence.series import render_sparkline
 
 API_VERSION: Literal["incidentcommander.io/v1alpha1"] = "incidentcommander.io/v1alpha1"
 KIND: Literal["DiagnosisReport"] = "DiagnosisReport"
@@ -235,7 +235,7 @@ class DiagnosisReport(_Part):
     """Advice from DiagnosisRules, and samples of the noise that they removed."""
 
 
-def document(report: Report) -> DiagnosisReport:
+def build_document(report: Report) -> DiagnosisReport:
     """Convert a report to its JSON model."""
     causes = [_convert_root(r) for r in report.roots]
     lead = report.lead.next_step.words if report.lead is not None else ""
@@ -311,7 +311,7 @@ def _convert_series(series: CitedSeries) -> SeriesSummary:
     if series.change is not None:
         began = datetime.fromtimestamp(series.change.at, UTC)
         change = ChangePoint(time=began, before=series.change.before, after=series.change.after)
-    chart = sparkline(series.points)
+    chart = render_sparkline(series.points)
     return SeriesSummary(
         name=series.name, object=series.subject, unit=series.unit, sparkline=chart, change_point=change
     )

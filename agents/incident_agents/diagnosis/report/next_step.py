@@ -15,7 +15,13 @@ from incident_commander.api.causes.instruction import Instruction
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.planning.template import ROLLBACK_ADVICE, can_recommend_rollback, expand, references, values_of
+from incident_commander.planning.template import (
+    ROLLBACK_ADVICE,
+    build_values,
+    can_recommend_rollback,
+    expand,
+    list_references,
+)
 
 _ROLL_BACK_ONE = Instruction(
     "Roll back one revision", "kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
@@ -38,7 +44,7 @@ def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextSte
 
     Pass the ``finding`` behind the hypothesis, if available, to include the typed advice.
     """
-    values = values_of(Incident(), hypothesis) | _describe_near_match(hypothesis)
+    values = build_values(Incident(), hypothesis) | _describe_near_match(hypothesis)
     for template in map(Instruction.of, _iter_templates(hypothesis)):
         try:
             advice = expand(template.text, values)
@@ -58,7 +64,7 @@ def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextSte
 def _build_remedy(finding: Finding, template: str, text: str) -> Remedy:
     """Return the typed advice for the selected template, whose expansion is ``text``."""
     for fact in ("remedy", "lasting"):
-        if f"facts.{fact}" in references(template):
+        if f"facts.{fact}" in list_references(template):
             return Remedy.of(finding.facts[fact])
     prefixes = finding.cause.record.target_facts if template in finding.cause.record.next_steps else ()
     targets = (prefix + finding.facts[fact] for fact, prefix in prefixes if finding.facts.get(fact))

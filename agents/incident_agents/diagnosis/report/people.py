@@ -12,8 +12,8 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.listing import SYSTEM
-from incident_commander.evidence.owners import teams
-from incident_commander.planning.template import expand, values_of
+from incident_commander.evidence.owners import list_teams
+from incident_commander.planning.template import build_values, expand
 
 _SAME_REVISION = "a rollback: other pods of the same revision are healthy"
 _PLATFORM = "the cluster administrators"
@@ -37,13 +37,15 @@ def get_avoid_advice(hypothesis: Hypothesis) -> str:
     remedy = facts.get("remedy", "").lower()
     is_compatible = record.avoid_unless and not any(word in remedy for word in record.avoid_unless)
     return (
-        _try_expand(record.avoid, values_of(Incident(), hypothesis)) if is_compatible or "remedy" not in facts else ""
+        _try_expand(record.avoid, build_values(Incident(), hypothesis))
+        if is_compatible or "remedy" not in facts
+        else ""
     )
 
 
 def get_responsible_party(hypothesis: Hypothesis, case: Case) -> str:
     """Return the party responsible for the fix: set by the cause, or the team of the object, its pods or namespace."""
-    by_cause = _try_expand(hypothesis.cause.record.advice.who, values_of(Incident(), hypothesis))
+    by_cause = _try_expand(hypothesis.cause.record.advice.who, build_values(Incident(), hypothesis))
     ref = hypothesis.object
     if hypothesis.facts.get("resource") in _SYSCTLS:
         return _PLATFORM
@@ -55,7 +57,9 @@ def get_responsible_party(hypothesis: Hypothesis, case: Case) -> str:
 def _describe_team(ref: TargetRef, case: Case) -> str:
     namespace = case.find(kinds.NAMESPACE, "", ref.namespace) if ref.namespace else None
     pods = case.by_ref[str(ref)].living[:1] if str(ref) in case.by_ref else ()
-    team_names = [team for obj in (case.object_of(ref), *pods, namespace) if obj is not None for team in teams(obj)]
+    team_names = [
+        team for obj in (case.object_of(ref), *pods, namespace) if obj is not None for team in list_teams(obj)
+    ]
     return f"{team_names[0]}, owner of {ref}" if team_names else ""
 
 

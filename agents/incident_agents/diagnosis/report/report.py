@@ -18,7 +18,7 @@ from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation, Hypothesis, RuleMatch
-from incident_commander.evidence.changes import Change, timeline
+from incident_commander.evidence.changes import Change, build_timeline
 from incident_commander.evidence.evidence import Evidence
 
 
@@ -104,7 +104,7 @@ def report_of(subject: str, workup: Workup) -> Report:
         undecided=filter_inconclusive(ruled_out, roots[0].cause.cause if roots else None),
         looked_at=_count_evidence(evidence),
         not_seen=list(evidence.gaps),
-        changes=[_mark_truncation(change) for change in timeline(evidence)],
+        changes=[_mark_truncation(change) for change in build_timeline(evidence)],
         alerts=group_alerts(workup.case, concerned),
         concerned=concerned,
         rule_matches=workup.diagnosis.rule_matches or (),

@@ -10,7 +10,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.engine import Workup
 from incident_agents.diagnosis.finding import Needs
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.symptoms.coverage import describe_missing_logs
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -101,12 +101,12 @@ def _describe_check(analyser: str, case: Case) -> Examined:
 
 def _count_series(case: Case, needs: Needs) -> int:
     measured = [case.evidence.metrics[name].series for name in needs.queries if name in case.evidence.metrics]
-    moved = [m for m in movements(case) if m.measure in needs.measures and not m.alerted]
+    moved = [m for m in list_metric_changes(case) if m.measure in needs.measures and not m.alerted]
     return sum(map(len, measured)) + len(moved)
 
 
 def _find_missing_measures(case: Case, needs: Needs) -> tuple[Measure, ...]:
-    measured = {m.measure for m in movements(case) if not m.alerted}
+    measured = {m.measure for m in list_metric_changes(case) if not m.alerted}
     return tuple(measure for measure in needs.measures if measure not in measured)
 
 

@@ -13,14 +13,14 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.remedy import WORKLOAD_SECRET, Remedy
 from incident_agents.diagnosis.report.next_step import NextStep
 from incident_agents.diagnosis.stored_advice import parse_targets
-from incident_agents.diagnosis.topology.inputs import Input, inputs
+from incident_agents.diagnosis.topology.inputs import Input, list_inputs
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import CitationKind, Hypothesis
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.ports import Object
 
 _TARGET = re.compile(r"(?P<kind>\w+)[ /](?:(?P<place>[^/]+)/)?(?P<name>[^/]+)")
@@ -111,7 +111,11 @@ def _resolve_target(case: Case, cause: Hypothesis, remedies: Iterable[Remedy]) -
         existing = (obj for objects in case.evidence.objects.values() for obj in objects if not remedy.creates_target)
         same_name = [obj for obj in existing if _matches_target(target, fields.text(obj, "kind"), fields.name(obj))]
         same_namespace = [obj for obj in same_name if fields.namespace(obj) == (target["place"] or namespace)]
-        if matches := from_facts or from_inputs or [ToChange(target_of(obj)) for obj in same_namespace or same_name]:
+        if (
+            matches := from_facts
+            or from_inputs
+            or [ToChange(build_target_ref(obj)) for obj in same_namespace or same_name]
+        ):
             yield from matches
             return
 
@@ -124,7 +128,7 @@ def _find_address_sources(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
     """Yield the ConfigMap entries that hold a cited wrong address, directly or through an environment variable."""
     for citation in cause.evidence if cause.cause in _ADDRESS_CAUSES else ():
         ref = _NAMESPACED_REF.fullmatch(citation.ref) if citation.kind is CitationKind.OBJECT else None
-        kind = kinds.kind_named(ref["kind"]) if ref is not None else None
+        kind = kinds.find_kind_by_name(ref["kind"]) if ref is not None else None
         if ref is None or kind is None:
             continue
         name, key = "", ""
@@ -179,7 +183,7 @@ def _list_cited_lines(case: Case, cause: Hypothesis) -> list[tuple[Object, str, 
         pod = next((pod for pod in workload.pods if reference(pod) == pod_ref), None) if workload is not None else None
         container = pods.container(pod, name) if pod is not None else None
         if pod is not None and container is not None:
-            lines.append((pod, citation.value, inputs(case, pod, container.spec)))
+            lines.append((pod, citation.value, list_inputs(case, pod, container.spec)))
     return lines
 
 

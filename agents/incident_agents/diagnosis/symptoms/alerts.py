@@ -6,13 +6,13 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.metrics.subjects import Subjects, subjects_of
+from incident_agents.diagnosis.metrics.subjects import Subjects, get_subject_resolver
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.api.statement import Severity
-from incident_commander.intake.severity import severity_of
-from incident_commander.intake.target import candidates
+from incident_commander.intake.severity import get_severity
+from incident_commander.intake.target import get_candidates
 
 _STATUS_ALERT = re.compile(
     r"replicas|rollout|generation|notready|crashloop|restart|containerwaiting|imagepull|scheduled|jobfailed|podpending",
@@ -38,7 +38,7 @@ _APPLICATION_LABELS = (
 @cached_per_case
 def find_workload_alerts(case: Case) -> Iterator[tuple[Alert, Workload]]:
     """Yield each firing alert with its workload, limited to the target or the diagnosed namespace."""
-    subjects = subjects_of(case)
+    subjects = get_subject_resolver(case)
     for alert in case.alerts:
         workload = _find_workload(case, subjects, alert) if is_firing(case, alert) else None
         if workload is not None and case.asked_about(workload.ref, workload.namespace):
@@ -62,7 +62,7 @@ def is_scrape_alert(alert: Alert) -> bool:
 
 def is_firing(case: Case, alert: Alert, *, any_severity: bool = False) -> bool:
     """Return True if the alert is firing. Info alerts are ignored unless ``any_severity`` is set."""
-    if severity_of(alert.labels) is Severity.INFO and not any_severity:
+    if get_severity(alert.labels) is Severity.INFO and not any_severity:
         return False  # info alerts do not page
     # Prometheus sets endsAt to when the alert expires unless resent. Alertmanager's zero time is the year 1.
     expired = alert.ends_at is not None and alert.starts_at < alert.ends_at <= case.now
@@ -70,7 +70,7 @@ def is_firing(case: Case, alert: Alert, *, any_severity: bool = False) -> bool:
 
 
 def _find_workload(case: Case, subjects: Subjects, alert: Alert) -> Workload | None:
-    objects = candidates(alert.labels)
+    objects = get_candidates(alert.labels)
     for ref in (*objects.refs, *objects.guesses):
         obj = case.object_of(ref)
         if obj is not None and ref.kind == "HorizontalPodAutoscaler":

@@ -7,7 +7,7 @@ from incident_agents.diagnosis.topology.custom_owners import find_replica_contro
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.ports import Object
 
 _MAX_REASONS = 3
@@ -37,7 +37,7 @@ def describe_idle_objects(case: Case) -> list[str]:
 
     https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
     """
-    used = {(fields.namespace(pod), claim) for pod in case.evidence.of(kinds.POD) for claim in claims_of(pod)}
+    used = {(fields.namespace(pod), claim) for pod in case.evidence.of(kinds.POD) for claim in list_claims(pod)}
     claims = [
         f"PVC {fields.name(claim)} is Pending by design until a pod that uses it is scheduled (WaitForFirstConsumer)"
         for claim in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM)

@@ -11,14 +11,14 @@ from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, find_con
 from incident_agents.diagnosis.symptoms.failure_rate import fails_since
 from incident_agents.diagnosis.symptoms.impact import unready_since
 from incident_agents.diagnosis.symptoms.last_change import MAX_ALERT_LAG, SAME_CHANGE_WINDOW
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
-from incident_agents.diagnosis.topology.stores import kind_of
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
+from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import Edit
 from incident_commander.evidence.mounts import read_by
-from incident_commander.evidence.revisions import releases
+from incident_commander.evidence.revisions import merge_restart_revisions
 from incident_commander.evidence.storage import has_claims
 from incident_commander.ports import Object
 
@@ -47,7 +47,7 @@ def changed_callees(case: Case) -> Iterator[ChangedCallee]:
     }
     for caller in case.workloads if changes else ():
         caller_change = changes.get(caller.ref)
-        changed = transitive_callees(calls(case), caller.ref).intersection(changes)
+        changed = transitive_callees(build_call_graph(case), caller.ref).intersection(changes)
         if (
             not changed
             and not case.sick_of(caller)
@@ -66,8 +66,8 @@ def changed_callees(case: Case) -> Iterator[ChangedCallee]:
 
 def find_data_producers(case: Case, reader: Workload) -> set[str]:
     """Return the other clients of the reader's data stores, which may write to them, and their dependencies."""
-    call_graph = calls(case)
-    stores = {ref for ref in call_graph[reader.ref] if kind_of(case.by_ref[ref])}
+    call_graph = build_call_graph(case)
+    stores = {ref for ref in call_graph[reader.ref] if detect_datastore(case.by_ref[ref])}
     writers = {ref for ref, called in call_graph.items() if called & stores and ref != reader.ref}
     return (
         writers.union(*(transitive_callees(call_graph, ref) for ref in writers))
@@ -96,9 +96,9 @@ def _reads_changed_secret(caller: Workload, change: Change) -> bool:
 def unchanged_callees(case: Case, caller: Workload) -> Iterator[Workload]:
     """Yield the stateless, unchanged and healthy dependencies of an unchanged caller that has no ready pods."""
     if not caller.ready and case.sick_of(caller) and is_unchanged(caller):
-        for callee in _filter_healthy(case, calls(case)[caller.ref]):
-            stateless = callee.kind == "Deployment" and not kind_of(callee) and not has_claims(callee.object)
-            downstream = transitive_callees(calls(case), callee.ref) - {caller.ref}
+        for callee in _filter_healthy(case, build_call_graph(case)[caller.ref]):
+            stateless = callee.kind == "Deployment" and not detect_datastore(callee) and not has_claims(callee.object)
+            downstream = transitive_callees(build_call_graph(case), callee.ref) - {caller.ref}
             if stateless and is_unchanged(callee) and len(_filter_healthy(case, downstream)) == len(downstream):
                 yield callee
 
@@ -114,7 +114,7 @@ def _find_last_change(workload: Workload) -> Change | None:
     """Return the workload's last configuration edit or release. A plain restart is not a change."""
     if (edit := find_config_edit(workload)) is not None:
         return Change(edit.at, edit)
-    released, secret = releases(workload.revisions), find_secret_edit(workload)
+    released, secret = merge_restart_revisions(workload.revisions), find_secret_edit(workload)
     since = released[0].since if len(released) > 1 else None
     if secret is not None and (since is None or since < secret[1].at):
         return Change(secret[1].at, secret=secret)

@@ -12,13 +12,13 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.authors import CREATION_WINDOW, Edit, last_alteration, last_edit, tool
+from incident_commander.evidence.authors import CREATION_WINDOW, Edit, get_tool_name, last_alteration, last_edit
 from incident_commander.evidence.config_state import has_same_data
 from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.mounts import read_by
-from incident_commander.evidence.revisions import has_same_template, releases
+from incident_commander.evidence.revisions import has_same_template, merge_restart_revisions
 from incident_commander.evidence.trim import applied_data
-from incident_commander.evidence.versions import versions_of
+from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
 
 _APPLY_MANAGER = "kubectl-client-side-apply"
@@ -40,12 +40,12 @@ class ConfigEdit:
     @property
     def facts(self) -> dict[str, str]:
         """The author and the changed keys, as facts for a finding."""
-        return {"changedBy": tool(self.by), "changedKeys": ", ".join(self.keys)}
+        return {"changedBy": get_tool_name(self.by), "changedKeys": ", ".join(self.keys)}
 
 
 def find_config_edit(workload: Workload) -> ConfigEdit | None:
     """Return the last recent ConfigMap edit, unless a release followed it or no pod can have loaded it."""
-    released = releases(workload.revisions)
+    released = merge_restart_revisions(workload.revisions)
     # A rollout that only changes a checksum annotation delivers the edit; it is not a separate release.
     since = next((new.since for new, old in pairwise(released) if not has_same_template(new, old)), None)
     began = workload.symptom_at or workload.now
@@ -147,7 +147,7 @@ def find_stale_config(workload: Workload) -> str:
 def _get_change_time(workload: Workload, kind: Kind, name: str) -> datetime | None:
     """Return the time of the last change, from the object or, if it is not readable, from the change journal."""
     source = workload.evidence.find(kind, workload.namespace, name)
-    versions = versions_of(workload.evidence.versions, kind, workload.namespace, name)
+    versions = list_versions(workload.evidence.versions, kind, workload.namespace, name)
     edit = last_edit(source)
     if kind == kinds.CONFIG_MAP and len(versions) > 1 and (edit is None or edit.at <= versions[0].at):
         return next((new.at for new, old in pairwise(versions) if not has_same_data(new, old)), versions[-1].at)

@@ -11,7 +11,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.levels import is_exception_line
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.times import find_time
 
 _THREAD_EXCEPTION = re.compile(r"Exception in thread \"?(?P<name>[^\":]{1,80})")
 """Python's threading.excepthook, and Java's ThreadGroup.uncaughtException."""
@@ -37,9 +37,9 @@ def find_dead_thread(case: Case, workload: Workload) -> DeadThread | None:
             if match is None:
                 continue
             trace = log.lines[starts[-1] :]
-            times = (time_in(line.encode("utf-8", "replace")) for line in reversed(log.lines[: starts[-1]]))
+            times = (find_time(line.encode("utf-8", "replace")) for line in reversed(log.lines[: starts[-1]]))
             last = next((at for at in times if at is not None), None)
-            continues = any(time_in(line.encode("utf-8", "replace")) is not None for line in trace)
+            continues = any(find_time(line.encode("utf-8", "replace")) is not None for line in trace)
             if last is None or continues or case.now - last < _MIN_SILENCE_AFTER_CRASH:
                 continue
             reason = next(
@@ -62,7 +62,7 @@ def find_lost_connection(case: Case, workload: Workload) -> CutOff | None:
     """Return the lost connection after which a ready pod has been silent for much longer than usual."""
     for pod in workload.ready:
         for log in case.logs(pod):
-            times = [at for line in log.lines if (at := time_in(line[:200].encode("utf-8", "replace"))) is not None]
+            times = [at for line in log.lines if (at := find_time(line[:200].encode("utf-8", "replace"))) is not None]
             lost = next(
                 (line for line in reversed(log.lines[-_MAX_TAIL_LINES:]) if _CONNECTION_LOST.search(line)), None
             )

@@ -24,9 +24,9 @@ from incident_agents.diagnosis.symptoms.log_highlights import (
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.failures import failure_in
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import Kind, head_of, level_in
+from incident_commander.evidence.logs.failures import match_failure
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import Kind, get_level, parse_head
 from incident_commander.evidence.logs.levels import Level, is_exception_line, parse_level_prefix
 from incident_commander.ports import Object
 
@@ -80,7 +80,7 @@ class ExitReason:
         """Whether the error is known and local to the container, rather than caused by a dependency."""
         if self.error is None or not self.error.everyday:
             return self.error is not None
-        failure = failure_in(self.cited.value)
+        failure = match_failure(self.cited.value)
         return failure is None or not failure.kind.remote
 
 
@@ -108,7 +108,7 @@ def exit_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReas
             text = match.line.text if matched_text in match.line.text else matched_text
             return _build_reason(log, match.line.text, text, match.result, limit)
     errors = rank_log_lines(case, pod, container, at_least=COMPLAINT)
-    for log, line in [(log, line) for log, line in errors if not _is_recoverable(line, level_in(line))][:1]:
+    for log, line in [(log, line) for log, line in errors if not _is_recoverable(line, get_level(line))][:1]:
         text = _get_full_message(log, line)
         return _build_reason(log, line, text, match_known_error(ROUTINE_ERRORS, text), limit)
     return None
@@ -119,7 +119,9 @@ def _is_recoverable(text: str, level: Level) -> bool:
 
 
 def _build_reason(log: Log, line: str, text: str, match: KnownErrorMatch | None, limit: int) -> ExitReason:
-    return ExitReason(citing.of_log(log, line), gist(text, limit, about=match.said.re if match else None), match)
+    return ExitReason(
+        citing.cite_log(log, line), extract_message(text, limit, about=match.said.re if match else None), match
+    )
 
 
 def _get_full_message(log: Log, line: str) -> str:
@@ -129,7 +131,7 @@ def _get_full_message(log: Log, line: str) -> str:
     if (
         not following
         or is_uninformative(following)
-        or head_of(following.encode("utf-8", "replace")).level in _INFO_LEVELS
+        or parse_head(following.encode("utf-8", "replace")).level in _INFO_LEVELS
     ):
         return line
     if line.endswith(":"):
@@ -189,7 +191,7 @@ def _parse_lines(tail: Sequence[str]) -> Iterator[_Line]:
     for text in tail:
         if is_shell_trace(text):
             continue
-        head = head_of(text.encode("utf-8", "replace"))
+        head = parse_head(text.encode("utf-8", "replace"))
         if head.kind in (Kind.START, Kind.THROWN, Kind.CATEGORY):
             level, record = max(head.level, parse_level_prefix(head.message)), record + 1
         is_fatal = head.kind is Kind.THROWN or level is Level.FATAL or is_exception_line(head.message)

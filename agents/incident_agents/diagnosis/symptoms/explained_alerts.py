@@ -20,7 +20,7 @@ from incident_agents.diagnosis.symptoms.alerts import (
     is_status_alert,
     is_status_or_scrape_alert,
 )
-from incident_agents.diagnosis.symptoms.old_jobs import has_job_failed, is_obsolete_job, successor
+from incident_agents.diagnosis.symptoms.old_jobs import find_later_success, has_job_failed, is_obsolete_job
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
@@ -31,8 +31,8 @@ from incident_commander.evidence import fields, pods
 from incident_commander.evidence.health import finished_at
 from incident_commander.evidence.trim import event_time
 from incident_commander.intake.foreign import is_signal
-from incident_commander.intake.severity import severity_of
-from incident_commander.intake.target import candidates
+from incident_commander.intake.severity import get_severity
+from incident_commander.intake.target import get_candidates
 from incident_commander.ports import Object
 
 _MAX_SENTENCES = 5
@@ -55,11 +55,11 @@ class Explanation:
     """The alert's object as ``Kind name``. If set, ``words`` is a relative clause about that object."""
 
 
-def explanations(case: Case) -> list[str]:
+def list_explanations(case: Case) -> list[str]:
     """Return one sentence per benign reason, listing its alerts and their objects."""
     by_reason: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
     for alert in case.told:
-        if is_firing(case, alert, any_severity=True) and (why := explanation(case, alert)) is not None:
+        if is_firing(case, alert, any_severity=True) and (why := find_explanation(case, alert)) is not None:
             names, objects = by_reason.setdefault(why.words, ({}, {}))
             names[alert.name] = None
             if why.subject:
@@ -75,7 +75,7 @@ def explanations(case: Case) -> list[str]:
 
 def all_explained(case: Case) -> bool:
     """Return True if alerts are firing and each has a permanent benign explanation."""
-    firing = [explanation(case, alert) for alert in case.told if is_firing(case, alert, any_severity=True)]
+    firing = [find_explanation(case, alert) for alert in case.told if is_firing(case, alert, any_severity=True)]
     return bool(firing) and all(reason is not None and reason.lasts for reason in firing)
 
 
@@ -91,7 +91,7 @@ def find_unexplained_alerts(case: Case) -> Iterator[Alert]:
             and is_firing(case, alert)
             and not is_status_or_scrape_alert(alert)
         ):
-            yield from [alert] if explanation(case, alert) is None else []
+            yield from [alert] if find_explanation(case, alert) is None else []
 
 
 def is_namespace_gone(case: Case, namespace: str | None) -> bool:
@@ -106,7 +106,7 @@ def is_namespace_gone(case: Case, namespace: str | None) -> bool:
     return obj is None or bool(fields.text(obj, "metadata", "deletionTimestamp"))
 
 
-def explanation(case: Case, alert: Alert) -> Explanation | None:
+def find_explanation(case: Case, alert: Alert) -> Explanation | None:
     """Return why the alert is benign, or None if there is no such explanation."""
     return case.once(("explanation", id(alert)), lambda: next(_iter_explanations(case, alert), None))
 
@@ -115,7 +115,7 @@ def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
     if is_signal(alert):
         yield Explanation("by design: it tests the alerting pipeline or inhibits other alerts")
         return
-    objects = candidates(alert.labels)
+    objects = get_candidates(alert.labels)
     if is_namespace_gone(case, objects.namespace):
         exists = case.find(kinds.NAMESPACE, "", objects.namespace or "") is not None
         state = "is being deleted" if exists else "does not exist in this cluster"
@@ -124,7 +124,7 @@ def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
     for ref in refs:
         if ref.kind != "Node" or _is_node_subject(case, ref, {other.kind for other in refs} - {"Node"}):
             yield from _explain_object(case, alert, ref)
-    if severity_of(alert.labels) is Severity.INFO:
+    if get_severity(alert.labels) is Severity.INFO:
         yield Explanation("for information only")
     if is_scrape_alert(alert):
         yield from _explain_scrape_failure(case, alert, objects.refs)
@@ -158,7 +158,7 @@ def _is_node_subject(case: Case, node: TargetRef, others: set[str]) -> bool:
 
 
 def _explain_object(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explanation]:
-    kind = kinds.kind_of(ref.api_version, ref.kind)
+    kind = kinds.find_kind(ref.api_version, ref.kind)
     obj = case.object_of(ref)
     if kind is None:
         return
@@ -209,11 +209,11 @@ def _explain_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]
             yield Explanation(
                 f"for pods that {outcome}{_format_ago(case, ended_at(pod))} and were replaced; delete them: {command}"
             )
-    elif pods.terminating(pod) and not pods.is_stuck_terminating(pod, case.now):
+    elif pods.is_terminating(pod) and not pods.is_stuck_terminating(pod, case.now):
         yield Explanation(subject=f"Pod {name}", words="which is being deleted")
     elif _may_count_page_cache(alert):
         yield from _explain_page_cache(case, pod, alert.labels.get("container", ""))
-    elif is_status_alert(alert) and pods.ready(pod) and not case.unwell(pod):
+    elif is_status_alert(alert) and pods.is_ready(pod) and not case.unwell(pod):
         restart_note = f"; {restart}" if (restart := last_restart(case, [pod])) else ""
         yield Explanation(
             subject=f"Pod {name}",
@@ -254,7 +254,7 @@ def _explain_page_cache(case: Case, pod: Object, name: str) -> Iterator[Explanat
     https://docs.kernel.org/admin-guide/cgroup-v2.html#memory-interface-files
     """
     container, workload = pods.container(pod, name), case.workload_of(pod)
-    if container is None or workload is None or container.restarts or not pods.ready(pod):
+    if container is None or workload is None or container.restarts or not pods.is_ready(pod):
         return
     limit = fields.quantity(container.spec, "resources", "limits", "memory")
     points, cite = working_set(case, workload, pod, name)
@@ -276,7 +276,7 @@ def _explain_job(case: Case, job: Object) -> Iterator[Explanation]:
     elif fields.condition(job, "Complete").get("status") == "True":
         yield Explanation(subject=f"Job {name}", words="which has completed")
     elif has_job_failed(job):
-        when, later = _format_ago(case, finished_at(job)), successor(case, job)
+        when, later = _format_ago(case, finished_at(job)), find_later_success(case, job)
         delete = f"delete it: kubectl delete job {name} -n {fields.namespace(job)}"
         if later is not None:
             yield Explanation(
@@ -297,7 +297,7 @@ def _explain_scrape_failure(case: Case, alert: Alert, refs: tuple[TargetRef, ...
             yield Explanation(
                 f"{prefix}; it is working: its last {reason} event was {_format_duration(case.now - at)} ago"
             )
-    if not refs and not candidates(alert.labels).namespace:
+    if not refs and not get_candidates(alert.labels).namespace:
         yield Explanation(f"{prefix}; there is no evidence that it is down", lasts=False)
     for ref in refs:
         obj = case.object_of(ref)

@@ -12,13 +12,13 @@ from typing import NamedTuple
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.symptoms.alerts import is_firing, is_status_or_scrape_alert
 from incident_agents.diagnosis.symptoms.probe_echoes import find_probe_noise
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.transcript import IndexedLog, LineGroup
 
 _REQUEST = re.compile(
@@ -74,7 +74,7 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
         for group in parsed.remarks:
             if probe_noise is not None and probe_noise.times.issuperset(map(parsed.told_at, group.places)):
                 continue
-            level = level_in(group.line)
+            level = get_level(group.line)
             request = _REQUEST.search(group.line) if any(verb in group.line for verb in _REQUEST_MARKERS) else None
             if level is Level.UNKNOWN and request is None and " LOG:  " not in group.line:  # PostgreSQL's INFO
                 if _TIMESTAMP.match(group.line) is None:
@@ -99,8 +99,8 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
     if latest < _MIN_RECENCY and not _is_at_log_end(top_group, top_log):
         return None
     # An access log line shows that a request failed; an error line shows why.
-    ordered = [errors[0], *sorted(errors[1:], key=lambda entry: level_in(entry[0].line) < Level.ERROR)]
-    citations = tuple(citing.of_log(parsed.log, group.line) for group, parsed in ordered[:2])
+    ordered = [errors[0], *sorted(errors[1:], key=lambda entry: get_level(entry[0].line) < Level.ERROR)]
+    citations = tuple(citing.cite_log(parsed.log, group.line) for group, parsed in ordered[:2])
     return Failing(failed / total, hourly, citations, _find_onset(top_group, top_log), top_log.begins)
 
 
@@ -139,7 +139,7 @@ def find_failure_path(case: Case) -> frozenset[str]:
 
     If the target's pods are healthy but an alert shows an impact, return all of its transitive dependencies.
     """
-    call_graph = calls(case)
+    call_graph = build_call_graph(case)
     pending = [w for w in case.workloads if w.ref in case.target_refs]
     is_alerting = case.called and any(
         is_firing(case, alert) and not is_status_or_scrape_alert(alert) for alert in case.alerts
@@ -164,7 +164,9 @@ def find_failure_origin(case: Case) -> tuple[Workload, Failing] | None:
     If several qualify, return the one with the highest failure ratio.
     """
     by_ref = {w.ref: (w, failures) for w in case.workloads if (failures := measure_failures(case, w)) is not None}
-    failing_callees = {ref: callees & by_ref.keys() for ref, callees in calls(case).items()} if by_ref else {}
+    failing_callees = (
+        {ref: callees & by_ref.keys() for ref, callees in build_call_graph(case).items()} if by_ref else {}
+    )
     propagating = frozenset[str]().union(*(failing_callees.get(ref, frozenset()) for ref in by_ref))
     origins = [entry for ref, entry in by_ref.items() if ref in propagating and not failing_callees.get(ref)]
     return max(origins, key=lambda entry: entry[1].share, default=None)
@@ -179,20 +181,22 @@ class Failure(NamedTuple):
     def after(self, subject: Workload, length: int) -> str:
         """Format the error as a suffix for a sentence about ``subject``, naming the workload if it is another."""
         source = "" if subject.ref == self.workload.ref else f", and {self.workload.short} reports"
-        return f"{source}: {gist(self.cited.value, length)}"
+        return f"{source}: {extract_message(self.cited.value, length)}"
 
 
 def deepest_failure(case: Case, workloads: Iterable[Workload]) -> Failure | None:
     """Return the error of the failing workload that is deepest in the call graph. Its callers only propagate it."""
-    call_graph = calls(case)
+    call_graph = build_call_graph(case)
     for workload in sorted(
         workloads, key=lambda workload: (len(transitive_callees(call_graph, workload.ref)), workload.ref)
     ):
         if (failures := measure_failures(case, workload)) is not None:
-            return Failure(workload, max(failures.said, key=lambda citation: level_in(citation.value)))
+            return Failure(workload, max(failures.said, key=lambda citation: get_level(citation.value)))
     return None
 
 
-def failure_behind(case: Case, caller: Workload) -> Failure | None:
+def find_downstream_failure(case: Case, caller: Workload) -> Failure | None:
     """Return the deepest failure among the caller and its transitive dependencies."""
-    return deepest_failure(case, [caller, *(case.by_ref[ref] for ref in transitive_callees(calls(case), caller.ref))])
+    return deepest_failure(
+        case, [caller, *(case.by_ref[ref] for ref in transitive_callees(build_call_graph(case), caller.ref))]
+    )

@@ -13,9 +13,9 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.evidence import reference, target_of
-from incident_commander.evidence.health import WorkloadHealth, workload_health
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.evidence import build_target_ref, reference
+from incident_commander.evidence.health import WorkloadHealth, assess_workload_health
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object
 
 _STABLE_PERIOD = timedelta(minutes=10)
@@ -33,7 +33,7 @@ def assess_health(case: Case) -> WorkloadHealth | None:
     if target is None:
         return _assess_all(case)
     if case.target is not None and (top := _find_replacing_controller(case, case.target)) is not None:
-        state = _assess(case, target_of(top), case.workload_of(top))
+        state = _assess(case, build_target_ref(top), case.workload_of(top))
         message = f"the pod terminated and {reference(top)} replaced it: {state.message}"
         return replace(state, message=message)
     state = _assess(case, target, case.workload_of(case.target) if case.target is not None else None)
@@ -89,7 +89,7 @@ def is_starting(case: Case) -> bool:
 def _assess(case: Case, target: TargetRef, workload: Workload | None) -> WorkloadHealth:
     since = case.now - _STABLE_PERIOD
     objects = workload.own if workload is not None and workload.ref == str(target) else case.evidence.objects
-    state = workload_health(target, objects, since=since)
+    state = assess_workload_health(target, objects, since=since)
     if (
         state.healthy
         and workload is not None
@@ -99,11 +99,11 @@ def _assess(case: Case, target: TargetRef, workload: Workload | None) -> Workloa
         return replace(state, healthy=False, reason="PodEnded", message=lost)
     if state.healthy is not False or state.failed or workload is None or target.kind not in _POD_CONTROLLERS:
         return state
-    unready = [p for p in workload.living if not pods.ready(p)]
+    unready = [p for p in workload.living if not pods.is_ready(p)]
     complete = len(workload.living) >= (state.desired or 0)
     if not unready or not complete or not all(_is_pod_starting(case, p) for p in unready):
         return state
-    if any(pods.restarted_since(p, since) for p in workload.living):
+    if any(pods.count_restarts_since(p, since) for p in workload.living):
         return state
     # New replicas of a revision with ready pods are assumed healthy. For a new revision it is too early to know.
     ready_owners = {_get_owner_name(p) for p in workload.ready}
@@ -128,7 +128,7 @@ def _is_pod_starting(case: Case, pod: Object) -> bool:
     """Return True if the pod is within its startup grace period and has had no failure."""
     if any(problem.reason != "NotReady" or problem.restarts for problem in pods.find_container_problems(pod)):
         return False
-    if pods.finished(pod) or fields.condition(pod, "PodScheduled").get("status") == "False":
+    if pods.is_finished(pod) or fields.condition(pod, "PodScheduled").get("status") == "False":
         return False
     created_at = fields.created(pod)
     delays = [
@@ -141,7 +141,7 @@ def _is_pod_starting(case: Case, pod: Object) -> bool:
 
 
 def _get_owner_name(pod: Object) -> str:
-    owner = controller(pod)
+    owner = find_controller(pod)
     return owner.name if owner is not None else ""
 
 
@@ -159,4 +159,4 @@ def _is_leftover(case: Case, obj: Object) -> bool:
     if fields.text(obj, "kind") != "Pod" or pods.phase(obj) != "Failed" or not (owner := _get_owner_name(obj)):
         return False
     others = (p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == fields.namespace(obj))
-    return any(_get_owner_name(p) == owner and pods.ready(p) for p in others)
+    return any(_get_owner_name(p) == owner and pods.is_ready(p) for p in others)

@@ -7,7 +7,7 @@ from datetime import datetime
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
-from incident_agents.diagnosis.topology.calls import calls, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 
@@ -21,7 +21,7 @@ def is_affected(case: Case, workload: Workload) -> bool:
 @cached_per_case
 def find_affected_workloads(case: Case, workload: Workload) -> tuple[Workload, ...]:
     """Return the workload and its transitive callers, limited to those that are unhealthy, alerting or failing."""
-    refs = {workload.ref, *transitive_callers(calls(case), workload.ref)}
+    refs = {workload.ref, *transitive_callers(build_call_graph(case), workload.ref)}
     return tuple(
         w for w in case.workloads if w.ref in refs and (is_affected(case, w) or measure_failures(case, w) is not None)
     )

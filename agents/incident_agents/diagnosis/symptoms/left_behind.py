@@ -9,7 +9,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.evidence.storage import is_scratch
 from incident_commander.intake.target import suggested_owners
 from incident_commander.ports import Object
@@ -107,7 +107,7 @@ def _find_mount(pod: Object, container: pods.Container, path: str) -> tuple[str,
 def _may_be_shared(case: Case, pod: Object, claim: str) -> bool:
     """Return True if another active pod mounts the PVC, or if the pod list is incomplete."""
     return not _has_all_pods(case, fields.namespace(pod)) or any(
-        claim in claims_of(other)
+        claim in list_claims(other)
         for other in case.evidence.objects.get(kinds.POD.resource, ())
         if fields.namespace(other) == fields.namespace(pod)
         and fields.name(other) != fields.name(pod)

@@ -12,10 +12,10 @@ from incident_agents.diagnosis.case import Case
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs import Level, LogSummary, Template, failure_in, summarise
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.levels import is_exception_line, level_of
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs import Level, LogSummary, Template, match_failure, summarise
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.levels import get_level, is_exception_line
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 _ERROR_WORDING = re.compile(
@@ -34,7 +34,7 @@ _STACK = re.compile(
 )
 """Distinguishes stack traces from banners and tables, which are also indented."""
 
-_SHUTDOWN, _WRAPPER = phrases("Farewell"), phrases("StartFailed")
+_SHUTDOWN, _WRAPPER = get_phrases("Farewell"), get_phrases("StartFailed")
 
 _WEIGHTS = {Level.FATAL: 8, Level.ERROR: 5, Level.WARN: 2}
 _FAILURE_WEIGHT, _ERROR_WORDING_WEIGHT = 4, 3
@@ -56,14 +56,14 @@ class _ScoredLine:
 def is_fatal_line(line: str) -> bool:
     """Return True if the line reports an exception or a panic, or has a fatal log level."""
     raw = line.encode("utf-8", "replace")
-    return is_exception_line(raw) or level_of(raw) >= Level.FATAL
+    return is_exception_line(raw) or get_level(raw) >= Level.FATAL
 
 
 def quote(
     case: Case, pod: Object, container: str | None = None, *, most: int = 2, at_least: int = WARNING
 ) -> list[Citation]:
     """Cite the highest-scoring lines of a pod's logs."""
-    return [citing.of_log(log, line) for log, line in rank_log_lines(case, pod, container, at_least=at_least)[:most]]
+    return [citing.cite_log(log, line) for log, line in rank_log_lines(case, pod, container, at_least=at_least)[:most]]
 
 
 def rank_log_lines(
@@ -101,7 +101,7 @@ def cite_last_lines(case: Case, pod: Object, container: str | None = None) -> li
             line for line in reversed(log.lines) if line.strip() and "\ufffd" not in line and not is_shell_trace(line)
         )
         if latest := list(islice(text, _MAX_TAIL_LINES)):
-            citations.append(citing.of_log(log, next(filter(_SHELL.match, latest), latest[0])))
+            citations.append(citing.cite_log(log, next(filter(_SHELL.match, latest), latest[0])))
     return citations
 
 
@@ -115,7 +115,7 @@ _SHELL = re.compile(r"(?:/\S{1,60}/)?(?:ba|da|a|k|z)?sh: \S")
 def cite_top_errors(case: Case) -> list[Citation]:
     """Cite the three highest-scoring error lines of all logs, without using pod information."""
     scored = [entry for log in case.evidence.logs for entry in _score_lines(log, None) if entry.weight >= COMPLAINT]
-    return [citing.of_log(entry.log, entry.line) for entry in sorted(scored, key=lambda entry: -entry.weight)[:3]]
+    return [citing.cite_log(entry.log, entry.line) for entry in sorted(scored, key=lambda entry: -entry.weight)[:3]]
 
 
 def _score_lines(log: Log, baseline: LogSummary | None) -> Iterator[_ScoredLine]:
@@ -166,12 +166,12 @@ def _score_line(template: Template, line: str) -> int:
         return 0
     if is_wrapper_error(line):
         return min(weight, _ERROR_WORDING_WEIGHT)
-    return max(weight, _WEIGHTS[Level.FATAL]) if gist(line).lower().startswith("fatal error") else weight
+    return max(weight, _WEIGHTS[Level.FATAL]) if extract_message(line).lower().startswith("fatal error") else weight
 
 
 def is_uninformative(line: str) -> bool:
     """Return True if the line has no words or is a generic shutdown message."""
-    message = gist(line)
+    message = extract_message(line)
     return _WORD.search(message) is None or _SHUTDOWN.search(message) is not None
 
 
@@ -182,8 +182,8 @@ def is_shell_trace(line: str) -> bool:
 
 def is_harmless_warning(line: str) -> bool:
     """Return True for a warning that reports no failure, such as a deprecation notice."""
-    warns = level_of(line.encode("utf-8", "replace")) is Level.WARN
-    return warns and failure_in(line) is None and _ERROR_WORDING.search(line) is None
+    warns = get_level(line.encode("utf-8", "replace")) is Level.WARN
+    return warns and match_failure(line) is None and _ERROR_WORDING.search(line) is None
 
 
 def is_wrapper_error(line: str) -> bool:
@@ -195,7 +195,7 @@ def _score_severity(template: Template, line: str) -> int:
     weight = _WEIGHTS.get(template.level, 0)
     if template.cause or (template.trace and (weight or any(map(_STACK.search, template.trace)))):
         return max(weight, _WEIGHTS[Level.ERROR]) + _EXCEPTION_BONUS
-    if failure_in(line) is not None:
+    if match_failure(line) is not None:
         weight = max(weight, _FAILURE_WEIGHT)
     if template.level is Level.UNKNOWN and _ERROR_WORDING.search(line):
         weight = max(weight, _ERROR_WORDING_WEIGHT)

@@ -6,7 +6,7 @@ import re
 from datetime import timedelta
 from typing import NamedTuple
 
-from incident_agents.diagnosis.case import Case, claim_of
+from incident_agents.diagnosis.case import Case, find_claim
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
 from incident_commander.ports import Object
@@ -67,6 +67,6 @@ def _is_initially_empty(case: Case, pod: Object, volume: str) -> bool:
     """Return True if the volume is an emptyDir or a recently created PVC."""
     if any(entry.get("name") == volume and "emptyDir" in entry for entry in fields.items(pod, "spec", "volumes")):
         return True
-    claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim_of(pod, volume))
+    claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), find_claim(pod, volume))
     created_at = fields.created(claim) if claim is not None else None
     return created_at is not None and case.now - created_at < _MAX_EMPTY_CLAIM_AGE

@@ -8,7 +8,7 @@ from incident_agents.diagnosis.case import Case
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.health import finished_at
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object
 
 _MAX_RELEVANT_AGE = timedelta(days=1)
@@ -21,16 +21,18 @@ def has_job_failed(job: Object) -> bool:
 
 def has_successful_successor(case: Case, job: Object) -> bool:
     """Return True if a later Job of the same CronJob succeeded. The CronJob need not be in the evidence."""
-    return successor(case, job) is not None
+    return find_later_success(case, job) is not None
 
 
-def successor(case: Case, job: Object) -> Object | None:
+def find_later_success(case: Case, job: Object) -> Object | None:
     """Return the first Job of the same CronJob that succeeded after this one failed."""
-    owner, failed_at = controller(job), finished_at(job) or fields.created(job)
+    owner, failed_at = find_controller(job), finished_at(job) or fields.created(job)
     later = [
         (finished, other)
         for other in (case.evidence.of(kinds.JOB) if owner is not None and failed_at is not None else ())
-        if controller(other) == owner and fields.namespace(other) == fields.namespace(job) and not has_job_failed(other)
+        if find_controller(other) == owner
+        and fields.namespace(other) == fields.namespace(job)
+        and not has_job_failed(other)
         if (finished := finished_at(other)) is not None and (failed_at is None or finished > failed_at)
     ]
     return min(later, key=lambda pair: pair[0])[1] if later else None

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from functools import cache
 from typing import TypeVar
 
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
 
 
@@ -41,7 +41,7 @@ def match_failure_mode(said: str, failures: Iterable[_F]) -> tuple[_F, dict[str,
 
 @cache
 def _get_patterns(reason: str) -> Phrases:
-    return phrases(reason)
+    return get_phrases(reason)
 
 
 CONTAINER_ENDED = re.compile(

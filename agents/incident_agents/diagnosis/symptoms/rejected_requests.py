@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.ingresses import upstreams
+from incident_agents.diagnosis.topology.ingresses import get_upstreams
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.evidence import Log, target_of
+from incident_commander.evidence.evidence import Log, build_target_ref
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
@@ -57,7 +57,7 @@ def _iter_rejections(case: Case) -> Iterator[RejectedRequests]:
         for route, status, indices in _iter_rejected_routes(case, log):
             line = log.lines[indices[-1]]
             ingress = _find_ingress(case, line)
-            source = target_of(ingress or pod)
+            source = build_target_ref(ingress or pod)
             if case.asked_about(str(source), source.namespace):
                 detail = (
                     f" ({_SIZE_LIMIT_STATUSES[status]}{_describe_body_limit(ingress, status, line)})"
@@ -65,7 +65,7 @@ def _iter_rejections(case: Case) -> Iterator[RejectedRequests]:
                     else ""
                 )
                 summary = f"most {route} requests return {status}{detail}"
-                yield RejectedRequests(source, len(indices), summary, (citing.of_log(log, line),))
+                yield RejectedRequests(source, len(indices), summary, (citing.cite_log(log, line),))
 
 
 def _iter_rejected_routes(case: Case, log: Log) -> Iterator[tuple[str, str, list[int]]]:
@@ -93,7 +93,7 @@ def _iter_rejected_routes(case: Case, log: Log) -> Iterator[tuple[str, str, list
 
 def _find_ingress(case: Case, line: str) -> Object | None:
     """Return the Ingress whose upstream an ingress-nginx log line names."""
-    by_upstream = upstreams(case).items() if "] [" in line else ()
+    by_upstream = get_upstreams(case).items() if "] [" in line else ()
     return next((ingress for name, ingress in by_upstream if f" [{name}] " in line), None)
 
 

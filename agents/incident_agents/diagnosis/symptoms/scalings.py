@@ -28,7 +28,7 @@ class Scaling(NamedTuple):
     event: Object
 
 
-def scalings(case: Case, deployment: Object) -> list[Scaling]:
+def list_scalings(case: Case, deployment: Object) -> list[Scaling]:
     """Return the Deployment's recent scaling events, newest first."""
     matches = ((_SCALED.search(fields.text(e, "message")), e) for e in case.events(deployment, "ScalingReplicaSet"))
     return [
@@ -38,5 +38,5 @@ def scalings(case: Case, deployment: Object) -> list[Scaling]:
 
 def list_scale_ups(case: Case, workload: Workload) -> list[Scaling]:
     """Return the latest consecutive scale-ups from a non-zero size, newest first. Empty after a recent rollout."""
-    scale_ups = takewhile(lambda scaling: scaling.up and scaling.before > 0, scalings(case, workload.object))
+    scale_ups = takewhile(lambda scaling: scaling.up and scaling.before > 0, list_scalings(case, workload.object))
     return [] if workload.recent_rollout else list(scale_ups)

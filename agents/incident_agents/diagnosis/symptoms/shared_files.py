@@ -6,14 +6,14 @@ from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.symptoms.known_errors import KnownErrorMatch
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import pods
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 
 
 def describe_shared_claim(workload: Workload, told: KnownErrorMatch | None) -> tuple[str, dict[str, str]]:
     """Return a summary suffix and scale-down advice if replicas share a PVC that needs exclusive access."""
     if told is None or not told.error.single:
         return "", {}
-    claims_by_pod = [set(claims_of(pod)) for pod in workload.living if pods.phase(pod) in ("Pending", "Running")]
+    claims_by_pod = [set(list_claims(pod)) for pod in workload.living if pods.phase(pod) in ("Pending", "Running")]
     shared = set.intersection(*claims_by_pod) if len(claims_by_pod) > 1 else set[str]()
     if not shared:
         return "", {}

@@ -26,7 +26,7 @@ CAUSES = {
 }
 """The cause for each lexicon key."""
 
-NOT_THERE = lexicon.phrases("NotThere")
+NOT_THERE = lexicon.get_phrases("NotThere")
 """A client requested something that does not exist. The server logs an error but is not at fault."""
 
 
@@ -43,7 +43,7 @@ class StoreError:
 
 def _load_errors() -> Iterator[StoreError]:
     for meaning, cause in CAUSES.items():
-        by_kind = lexicon.entries()[meaning]
+        by_kind = lexicon.get_entries()[meaning]
         for kind, entries in ((kind, by_kind[kind]) for kind in _KINDS if kind in by_kind):
             yield StoreError(cause, kind, Phrases(phrase for phrase, until in entries if not until))
             for phrase, until in entries:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 
-UNKNOWN = phrases("UnknownPath")
+UNKNOWN = get_phrases("UnknownPath")
 
 
 def extract_unknown_path(line: str) -> str:

@@ -7,7 +7,7 @@ import re
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.known_errors import KnownErrorMatch
 from incident_commander.evidence import fields
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object
 
 _PATH = re.compile(r"(?<![\w.:/])/[\w@%+~./-]{1,200}")
@@ -42,5 +42,5 @@ def likely_advice(case: Case, pod: Object, told: KnownErrorMatch | None) -> dict
 
 
 def _is_stateful(pod: Object) -> bool:
-    owner = controller(pod)
+    owner = find_controller(pod)
     return owner.kind == "StatefulSet" if owner is not None else _ORDINAL_NAME.fullmatch(fields.name(pod)) is not None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.configuration import variables
+from incident_agents.diagnosis.topology.configuration import get_variables
 from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -16,13 +16,13 @@ from incident_commander.ports import Object
 _ACCOUNT_KIND = re.compile(r"(?:User|Account|Role|Grants?|Permissions?|ACLs?)$")
 
 
-def account_of(case: Case, workload: Workload) -> Object | None:
+def find_account(case: Case, workload: Workload) -> Object | None:
     """Return the account resource that a workload references by environment variable or generated Secret."""
     accounts = [obj for obj in iter_custom_resources(case) if _ACCOUNT_KIND.search(fields.text(obj, "kind"))]
     if not accounts:
         return None
     spec = fields.mapping(workload.object, "spec", "template", "spec") or fields.mapping(workload.object, "spec")
-    used = {*variables(case, workload).values(), *(name for kind, name in read_by(spec) if kind == kinds.SECRET)}
+    used = {*get_variables(case, workload).values(), *(name for kind, name in read_by(spec) if kind == kinds.SECRET)}
     return next((obj for obj in accounts if _names(obj) & used), None)
 
 
@@ -32,7 +32,7 @@ def _names(obj: Object) -> set[str]:
     return {fields.name(obj), *generated, fields.text(obj, "spec", "user")} - {""}
 
 
-def grant(account: Object, named: str) -> str:
+def advise_grant(account: Object, named: str) -> str:
     """Return advice for granting the account access to ``named``."""
     kind, group = fields.text(account, "kind"), fields.text(account, "apiVersion").partition("/")[0]
     where = f"{fields.name(account)} -n {fields.namespace(account)}"

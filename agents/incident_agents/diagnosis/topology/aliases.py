@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.topology.configuration import settings
+from incident_agents.diagnosis.topology.configuration import list_address_settings
 from incident_agents.diagnosis.topology.names import name_keywords
 from incident_agents.diagnosis.workload import Workload
 
@@ -27,7 +27,7 @@ def hosts_by_word(case: Case, place: str) -> dict[str, set[str]]:
     return index
 
 
-def alias(case: Case, said: frozenset[str], unless: Workload) -> str:
+def get_alias(case: Case, said: frozenset[str], unless: Workload) -> str:
     """Return the short hostname that other workloads configure under any keyword in ``said``, if it is unique."""
     matches = [
         (keywords & said - GENERIC_ADDRESS_WORDS, host.split(".")[0])
@@ -41,6 +41,6 @@ def alias(case: Case, said: frozenset[str], unless: Workload) -> str:
 @cached_per_case
 def _list_named_hosts(case: Case) -> Iterator[tuple[Workload, frozenset[str], str]]:
     for workload in case.workloads:
-        for setting in settings(case, workload):
+        for setting in list_address_settings(case, workload):
             if setting.sure:
                 yield workload, name_keywords(setting.name), setting.address.host

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.configuration import find_script_addresses, settings
+from incident_agents.diagnosis.topology.configuration import find_script_addresses, list_address_settings
 from incident_agents.diagnosis.topology.file_servers import file_servers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
@@ -16,7 +16,7 @@ from incident_commander.ports import Object
 def find_client_errors(case: Case, service: Object) -> list[tuple[Workload, Citation]]:
     """Return the clients that log connection errors for a Service, with citations. Its own pods are excluded."""
     errors = case.complaints_about.get(reference(service), ())
-    return [(workload, citing.of_log(error.log, error.line)) for workload, error in errors]
+    return [(workload, citing.cite_log(error.log, error.line)) for workload, error in errors]
 
 
 def requested_port(said: LoggedConnectionError) -> int | None:
@@ -34,7 +34,10 @@ def known_services(case: Case, workload: Workload) -> dict[str, Object]:
 
 def find_configured_services(case: Case, workload: Workload) -> dict[str, Object]:
     """Return the Services in a workload's configuration or that serve its volumes, keyed by reference."""
-    addresses = (*(setting.address for setting in settings(case, workload)), *find_script_addresses(case, workload))
+    addresses = (
+        *(setting.address for setting in list_address_settings(case, workload)),
+        *find_script_addresses(case, workload),
+    )
     services = (case.service_at(address, workload.namespace) for address in addresses)
     return {
         reference(service): service for service in (*services, *file_servers(case, workload)) if service is not None

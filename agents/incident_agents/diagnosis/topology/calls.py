@@ -19,7 +19,7 @@ _CALLERS = re.compile(r"called by[^:]*: *(?P<names>[a-z0-9][-a-z0-9., ]{0,1000})
 
 
 @cached_per_case
-def calls(case: Case) -> dict[str, frozenset[str]]:
+def build_call_graph(case: Case) -> dict[str, frozenset[str]]:
     """Map each workload's reference to the workloads that it calls."""
     callees: dict[str, set[str]] = {w.ref: set() for w in case.workloads}
     for workload in case.workloads:
@@ -34,7 +34,7 @@ def calls(case: Case) -> dict[str, frozenset[str]]:
 def _list_graph_calls(case: Case) -> Iterator[tuple[str, str]]:
     """Yield (caller, callee) for each call edge in the evidence graph."""
     by_ref = {reference(s): s for s in case.evidence.of(kinds.SERVICE)}
-    for edge in graph.calls(case.evidence, case.topology):
+    for edge in graph.iter_calls(case.evidence, case.topology):
         if (backend := find_service_backend(case, by_ref.get(edge.target))) is not None:
             yield edge.source, backend.ref
 

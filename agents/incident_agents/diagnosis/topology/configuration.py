@@ -17,7 +17,7 @@ from incident_commander.evidence.addresses import Address, parse_config_addresse
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.graph import ALLOWED_CLIENT_SETTINGS
 from incident_commander.evidence.mounts import iter_env_references, iter_volume_references
-from incident_commander.evidence.placeholders import variable as variable_of
+from incident_commander.evidence.placeholders import to_env_name as variable_of
 from incident_commander.ports import Object
 
 _HOST_NAMES = re.compile(
@@ -65,7 +65,7 @@ _DEFAULT_PORTS = {"http": 80, "https": 443}
 
 
 @cached_per_case
-def settings(case: Case, workload: Workload) -> list[Setting]:
+def list_address_settings(case: Case, workload: Workload) -> list[Setting]:
     """Return the addresses configured in the workload's newest pod, or in its template if it has no pods.
 
     Init containers are included only while the pod is initialising.
@@ -88,7 +88,7 @@ def settings(case: Case, workload: Workload) -> list[Setting]:
 @cached_per_case
 def settings_by_host(case: Case, place: str) -> Mapping[str, Sequence[tuple[Workload, Setting]]]:
     """Group a namespace's (workload, setting) pairs by the first label of the configured host."""
-    pairs = ((w, setting) for w in case.workloads if w.namespace == place for setting in settings(case, w))
+    pairs = ((w, setting) for w in case.workloads if w.namespace == place for setting in list_address_settings(case, w))
     return group_by(pairs, lambda pair: pair[1].address.host.split(".")[0])
 
 
@@ -101,7 +101,7 @@ def configured_ports(case: Case, service: Object) -> Sequence[tuple[Workload, in
 def _index_client_ports(case: Case) -> dict[str, list[tuple[Workload, int]]]:
     index: dict[str, list[tuple[Workload, int]]] = {}
     for workload in case.workloads:
-        for setting in settings(case, workload):
+        for setting in list_address_settings(case, workload):
             service = case.service_at(setting.address, workload.namespace)
             if service is not None and setting.port is not None:
                 index.setdefault(reference(service), []).append((workload, setting.port))
@@ -118,7 +118,7 @@ def _locate_pod_spec(workload: Workload) -> tuple[Object | None, tuple[str, ...]
 
 
 @cached_per_case
-def variables(case: Case, workload: Workload) -> dict[str, str]:
+def get_variables(case: Case, workload: Workload) -> dict[str, str]:
     """Return the readable environment variables of all the workload's containers."""
     subject, base = _locate_pod_spec(workload)
     specs = fields.items(subject, *base, "containers") if subject is not None else []
@@ -140,7 +140,7 @@ def find_script_addresses(case: Case, workload: Workload) -> Iterator[Address]:
             )
 
 
-def files(case: Case, workload: Workload) -> Iterator[Object]:
+def iter_config_maps(case: Case, workload: Workload) -> Iterator[Object]:
     """Yield the ConfigMaps that the workload mounts or reads as environment variables."""
     names = _mounted_config_maps(workload)
     for container in fields.items(_spec(workload), "containers"):
@@ -172,7 +172,7 @@ def _read_file_settings(case: Case, workload: Workload) -> Iterator[Setting]:
 
     A workload may not use every address in a shared file, so only those in its connection errors are included.
     """
-    overrides = {variable_of(name) for name in variables(case, workload)}
+    overrides = {variable_of(name) for name in get_variables(case, workload)}
     failing = {part for c in case.complaints[workload.ref] for part in (c.address.host.split(".")[0], c.address.port)}
     for name in dict.fromkeys(_mounted_config_maps(workload)):
         config_map = case.find(kinds.CONFIG_MAP, workload.namespace, name)
@@ -187,7 +187,7 @@ def _read_file_settings(case: Case, workload: Workload) -> Iterator[Setting]:
                 if set_ is None or overrides & {variable_of(set_["key"]), *unless}:
                     continue
                 ports[set_["key"]] = set_["value"]
-                cite = partial(citing.of_entry, config_map, key, line)
+                cite = partial(citing.cite_entry, config_map, key, line)
                 addresses += _parse_setting(set_["key"], set_["value"], cite)
             joined = _attach_ports(addresses, ports)
             yield from (s for s in joined if not shared or {s.address.host.split(".")[0], s.address.port} & failing)
@@ -212,19 +212,19 @@ def _read_container_settings(
     for n, variable in enumerate(fields.items(spec, "env")):
         field = "value" if fields.text(variable, "value") else "valueFrom"
         name = fields.text(variable, "name")
-        cite = partial(citing.of_object, subject, f"{path}.env[{n}].{field}")
+        cite = partial(citing.cite_object, subject, f"{path}.env[{n}].{field}")
         yield from _parse_setting(name, _resolve_value(case, namespace, variable), cite)
     for n, source in enumerate(fields.items(spec, "envFrom")):
         config_map = case.find(kinds.CONFIG_MAP, namespace, fields.text(source, "configMapRef", "name"))
         for name, text in fields.strings(config_map, "data").items():
-            cite = partial(citing.of_object, subject, f"{path}.envFrom[{n}].configMapRef.name")
+            cite = partial(citing.cite_object, subject, f"{path}.envFrom[{n}].configMapRef.name")
             yield from _parse_setting(name, text, cite)
     for key in ("command", "args"):
         for n, text in enumerate(fields.get_strings(spec, key)[:60]):
             if ":" in text:
                 flag, _, value = text.rpartition("=") if _FLAG.match(text) else ("", "", text)
                 yield from _parse_setting(
-                    flag.lstrip("-"), value, partial(citing.of_object, subject, f"{path}.{key}[{n}]")
+                    flag.lstrip("-"), value, partial(citing.cite_object, subject, f"{path}.{key}[{n}]")
                 )
 
 

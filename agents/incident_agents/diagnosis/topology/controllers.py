@@ -37,11 +37,12 @@ _MIN_SUBSTRING_LENGTH = 4
 def find_controllers(case: Case, key: str) -> Iterator[Workload]:
     """Yield the workloads that best match a controller role or name, DaemonSets last."""
     if key in _ROLE_PATTERNS:
-        matches = [w for w in case.workloads if _ROLE_PATTERNS[key].search(title(case, w))]
+        matches = [w for w in case.workloads if _ROLE_PATTERNS[key].search(build_search_text(case, w))]
     else:
         keywords = {word for word in re.split(r"[./:_]", key.lower()) if word and not _GENERIC_WORD.fullmatch(word)}
         scored = [
-            (sum(_weight(word) for word in keywords if _has_keyword(title(case, w), word)), w) for w in case.workloads
+            (sum(_weight(word) for word in keywords if _has_keyword(build_search_text(case, w), word)), w)
+            for w in case.workloads
         ]
         best = max((weight for weight, _ in scored), default=0)
         matches = [w for weight, w in scored if weight == best] if best >= _weight("") else []
@@ -51,19 +52,19 @@ def find_controllers(case: Case, key: str) -> Iterator[Workload]:
 def find_resource_controllers(case: Case, obj: Object) -> list[Workload]:
     """Return a custom resource's controllers by API group, excluding the similarly named workloads they manage."""
     group = fields.text(obj, "apiVersion").partition("/")[0]
-    return [w for w in find_controllers(case, group) if _CONTROLS.search(title(case, w)) is not None]
+    return [w for w in find_controllers(case, group) if _CONTROLS.search(build_search_text(case, w)) is not None]
 
 
 def is_controller(case: Case, workload: Workload) -> bool:
     """Return True for an operator, controller or manager, whose errors usually concern the objects it manages."""
-    return _CONTROLS.search(title(case, workload)) is not None
+    return _CONTROLS.search(build_search_text(case, workload)) is not None
 
 
 _CONTROLS = re.compile(r"operator|controller|manager")
 
 
 @cached_per_case
-def title(case: Case, workload: Workload) -> str:
+def build_search_text(case: Case, workload: Workload) -> str:
     """Return the workload's name and untagged image names as one lowercase string, for keyword matching."""
     spec = fields.mapping(workload.object, "spec", "template", "spec") or fields.mapping(workload.object, "spec")
     images = (fields.text(c, "image").partition("@")[0] for c in fields.items(spec, "containers"))

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.controllers import title
+from incident_agents.diagnosis.topology.controllers import build_search_text
 from incident_agents.diagnosis.workload import Workload
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 
 _NAMES = re.compile(r"zookeeper|keeper|(?<![a-z])etcd|consul")
 
@@ -15,5 +15,5 @@ _NAMES = re.compile(r"zookeeper|keeper|(?<![a-z])etcd|consul")
 def find_ephemeral_coordinator(case: Case, member: Workload) -> Workload | None:
     """Return a coordination service in the member's namespace that has no persistent storage, or None."""
     others = (w for w in case.workloads if w.namespace == member.namespace and w is not member and w.living)
-    coordinators = (w for w in others if _NAMES.search(title(case, w)) is not None)
-    return next((w for w in coordinators if not any(map(claims_of, w.living))), None)
+    coordinators = (w for w in others if _NAMES.search(build_search_text(case, w)) is not None)
+    return next((w for w in coordinators if not any(map(list_claims, w.living))), None)

@@ -11,7 +11,7 @@ from incident_commander.evidence.health import ready_endpoints
 from incident_commander.ports import Object
 
 
-def ready(case: Case, service: Object) -> int | None:
+def count_ready_endpoints(case: Case, service: Object) -> int | None:
     """Count a Service's ready endpoints. Return None if neither EndpointSlices nor Endpoints were read."""
     if _slices(case, service) or is_fully_listed(case.evidence, kinds.ENDPOINT_SLICE, fields.namespace(service)):
         return ready_endpoints(service, {kinds.ENDPOINT_SLICE.resource: _slices(case, service)})
@@ -24,9 +24,9 @@ def ready(case: Case, service: Object) -> int | None:
 def cite_endpoints(case: Case, service: Object) -> list[Citation]:
     """Cite a Service's endpoint addresses and ports."""
     if parts := _slices(case, service):
-        return [citing.of_object(parts[0], field) for field in ("endpoints", "ports")]
+        return [citing.cite_object(parts[0], field) for field in ("endpoints", "ports")]
     endpoints = case.find(kinds.ENDPOINTS, fields.namespace(service), fields.name(service))
-    return [citing.of_object(endpoints, "subsets")] if endpoints is not None else []
+    return [citing.cite_object(endpoints, "subsets")] if endpoints is not None else []
 
 
 def is_port_resolved(case: Case, service: Object, port: str) -> bool:

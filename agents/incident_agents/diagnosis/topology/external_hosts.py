@@ -7,12 +7,12 @@ import ipaddress
 import re
 
 from incident_agents.diagnosis.case import Case, cached_per_case
-from incident_agents.diagnosis.topology.configuration import settings
+from incident_agents.diagnosis.topology.configuration import list_address_settings
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
-from incident_commander.evidence.addresses import hosts, is_ip
+from incident_commander.evidence.addresses import is_ip, parse_hosts
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
 _PUBLIC_TLDS = frozenset({"com", "net", "org", "io", "dev", "ai", "app", "co", "cloud", "eu", "example", "gov", "edu"})
@@ -33,7 +33,7 @@ _CLIENT = re.compile(
 )
 """A client address in a lowercased line, which is not a call destination."""
 _ACCESS_LOG = re.compile(r"\"(?:GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS) \S{0,2000} HTTP/[\d.]+\" \d{3}\b")
-TELEMETRY = phrases("Telemetry")
+TELEMETRY = get_phrases("Telemetry")
 """Telemetry export errors, which do not affect serving."""
 
 
@@ -69,9 +69,9 @@ _CATEGORIES = {
     ),
 }
 """Lexicon categories in order of precedence: a gateway timeout is a timeout rather than a server error."""
-PHRASES = {failing: phrases(*meanings) for failing, meanings in _CATEGORIES.items()}
-FAILED = phrases(*(meaning for meanings in _CATEGORIES.values() for meaning in meanings))
-_PROXIED = phrases("ProxyFailed")
+PHRASES = {failing: get_phrases(*meanings) for failing, meanings in _CATEGORIES.items()}
+FAILED = get_phrases(*(meaning for meanings in _CATEGORIES.values() for meaning in meanings))
+_PROXIED = get_phrases("ProxyFailed")
 
 
 def classify_call_failure(line: str) -> CallFailure | None:
@@ -93,7 +93,7 @@ def extract_called_hosts(line: str) -> list[str]:
     low = line.lower()
     if "http" in low:
         low = _DOCUMENTATION_LINK.sub(" ", low)
-    candidates = (address.host for address in hosts(_CLIENT.sub(" ", low)))
+    candidates = (address.host for address in parse_hosts(_CLIENT.sub(" ", low)))
     return [host for host in candidates if host in line]  # mixed-case matches are class names
 
 
@@ -148,7 +148,9 @@ def _internal_names(case: Case) -> frozenset[str]:
     for route in case.evidence.of(kinds.HTTP_ROUTE):
         names |= {host.lower() for host in fields.get_strings(route, "spec", "hostnames")}
     for workload in case.workloads:
-        names |= {s.address.host for s in settings(case, workload) if _PUBLIC_HOST_VARIABLE.fullmatch(s.name)}
+        names |= {
+            s.address.host for s in list_address_settings(case, workload) if _PUBLIC_HOST_VARIABLE.fullmatch(s.name)
+        }
     for node in case.evidence.of(kinds.NODE):
         names |= {fields.text(a, "address").lower() for a in fields.items(node, "status", "addresses")}
     return frozenset(names - {""})

@@ -30,12 +30,12 @@ def cite_failed_requests(case: Case, pod: Object, port: int) -> list[Citation]:
         return []  # a hostNetwork address does not identify one pod
     failures = _index_by_peer(case).get(f"{address}:{port}", ())
     return [
-        citing.of_log(source, line) if isinstance(source, Log) else citing.of_note(source, line)
+        citing.cite_log(source, line) if isinstance(source, Log) else citing.cite_note(source, line)
         for source, line in failures
     ]
 
 
-def statuses(case: Case, pod: Object, port: int) -> list[tuple[bool, Citation]]:
+def list_request_results(case: Case, pod: Object, port: int) -> list[tuple[bool, Citation]]:
     """Return (succeeded, citation) for the latest logged requests to a pod's port."""
     address = fields.text(pod, "status", "podIP")
     if not address or fields.flag(pod, "spec", "hostNetwork"):
@@ -44,7 +44,7 @@ def statuses(case: Case, pod: Object, port: int) -> list[tuple[bool, Citation]]:
     lines = ((log, line) for log in case.evidence.logs for line in log.lines if peer in line)
     matches = ((log, line, _STATUS.search(line)) for log, line in lines if peer in _PEER.findall(line))
     responses = [
-        (status["code"] < "4", citing.of_log(log, line)) for log, line, status in matches if status is not None
+        (status["code"] < "4", citing.cite_log(log, line)) for log, line, status in matches if status is not None
     ]
     return responses[-_RECENT_REQUESTS:] or [(False, cited) for cited in cite_failed_requests(case, pod, port)]
 

@@ -10,11 +10,11 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.addresses import Address
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.ports import Object
 
 
-def server_of(case: Case, pod: Object, volume: Object) -> str:
+def find_server(case: Case, pod: Object, volume: Object) -> str:
     """Return the file server address of a pod's inline or PVC volume, or an empty string."""
     claim = fields.text(volume, "persistentVolumeClaim", "claimName")
     pvc = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim) if claim else None
@@ -33,7 +33,7 @@ def file_servers(case: Case, workload: Workload) -> Iterator[Object]:
     """Yield the Services that the workload's volumes are mounted from."""
     for pod in workload.living[:1]:
         for volume in fields.items(pod, "spec", "volumes"):
-            if server := server_of(case, pod, volume):
+            if server := find_server(case, pod, volume):
                 service = case.service_at(Address(server, None), workload.namespace)
                 if service is not None:
                     yield service
@@ -47,7 +47,7 @@ _SHARES = re.compile(
 
 def network_share(case: Case, pod: Object) -> str:
     """Return the driver of a network file system that the pod mounts, if any. File locks are unreliable there."""
-    for claim in claims_of(pod):
+    for claim in list_claims(pod):
         pvc = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim)
         bound = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(pvc, "spec", "volumeName"))
         storage_class = case.find(kinds.STORAGE_CLASS, "", fields.text(pvc, "spec", "storageClassName"))

@@ -19,7 +19,7 @@ _ANNOTATIONS = {
 """By container name: the annotation prefix, then a suffix for each of ``_SETTINGS``."""
 
 
-def annotation(container: str, setting: str) -> str:
+def get_annotation(container: str, setting: str) -> str:
     """Return the annotation that sets a sidecar's resource, such as ``limits.memory``; empty if unknown."""
     prefix, *endings = _ANNOTATIONS.get(container, ("",))
     return prefix + endings[_SETTINGS.index(setting)] if prefix and setting in _SETTINGS else ""

@@ -37,7 +37,7 @@ class Input:
         return inside or word == self.read_as or ("." in word and word == posixpath.basename(self.read_as))
 
 
-def inputs(case: Case, pod: Object, container: Object) -> list[Input]:
+def list_inputs(case: Case, pod: Object, container: Object) -> list[Input]:
     """Return a container's inputs. For duplicate variables the last wins, and ``env`` overrides ``envFrom``."""
     namespace = fields.namespace(pod)
     variables: dict[str, Input] = {}

@@ -30,7 +30,7 @@ def _singular(word: str) -> str:
 
 
 @cached_per_case
-def services(case: Case, place: str) -> dict[str, tuple[Object, frozenset[str]]]:
+def get_services(case: Case, place: str) -> dict[str, tuple[Object, frozenset[str]]]:
     """Return a namespace's Services and their keywords by name, omitting keywords that most of them share."""
     by_name = {fields.name(s): s for s in case.services(place)}
     counted = Counter(word for name in by_name for word in name_keywords(name))
@@ -40,7 +40,7 @@ def services(case: Case, place: str) -> dict[str, tuple[Object, frozenset[str]]]
 
 def match_services(case: Case, place: str, said: frozenset[str]) -> list[str]:
     """Return the namespace's Services whose keywords are all in ``said``, most specific first."""
-    return match_keywords(services(case, place), said)
+    return match_keywords(get_services(case, place), said)
 
 
 def match_keywords(known: Mapping[str, tuple[Object, frozenset[str]]], said: frozenset[str]) -> list[str]:
@@ -57,7 +57,7 @@ def format_address(host: str, port: int | None) -> str:
 _MIN_SIMILARITY = 0.72
 
 
-def nearest(name: str, known: Sequence[str]) -> str:
+def find_closest_name(name: str, known: Sequence[str]) -> str:
     """Return the most similar known name, or an empty string if none is close."""
     # On a tie, prefer the shorter name: db over db-headless.
     scored = [(_similarity(name, other), -len(other), other) for other in known]

@@ -19,7 +19,7 @@ def list_nodes(case: Case) -> list[Object]:
     return [{"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}} for name in sorted(names)]
 
 
-def on_node(case: Case, node: Object) -> list[Object]:
+def list_node_pods(case: Case, node: Object) -> list[Object]:
     """Return the pods scheduled on a node."""
     return list(case.topology.pods_of({**node, "kind": kinds.NODE.kind}))
 
@@ -66,8 +66,10 @@ def _has_volume(case: Case, node: Object, volume: str, target_node: str) -> bool
 
 def find_affected_refs(case: Case, node: Object) -> frozenset[str]:
     """Return the references affected by a node failure: the node, its failing pods and their workloads."""
-    affected = [p for p in on_node(case, node) if not pods.ready(p) and pods.phase(p) not in ("Succeeded", "")]
-    affected += [p for p in on_node(case, node) if fields.text(p, "status", "reason") == "Evicted"]
+    affected = [
+        p for p in list_node_pods(case, node) if not pods.is_ready(p) and pods.phase(p) not in ("Succeeded", "")
+    ]
+    affected += [p for p in list_node_pods(case, node) if fields.text(p, "status", "reason") == "Evicted"]
     affected += [p for p, _ in find_pods_blocked_on_volumes(case, node)]
     workloads = {w.ref for p in affected if (w := case.workload_of(p)) is not None}
     return frozenset({reference(node), *(reference(p) for p in affected), *workloads})

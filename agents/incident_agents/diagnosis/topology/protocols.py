@@ -10,7 +10,7 @@ from enum import StrEnum
 from incident_agents.diagnosis.case import Case
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 
@@ -41,7 +41,7 @@ _LISTENS = re.compile(
     r"(?:listen|serving|running|started|bound)[^\n]{0,60}?\bhttps://(?:0\.0\.0\.0|\[::\]|\*|\+|localhost)?:(?P<port>\d+)",
     re.IGNORECASE,
 )
-_PLAIN = phrases("PlainHttp")
+_PLAIN = get_phrases("PlainHttp")
 _NAMES = {"https": Protocol.HTTPS, "grpc": Protocol.GRPC}
 """``http`` is omitted because ports often have that name regardless of protocol."""
 
@@ -57,7 +57,7 @@ def detect_protocol(case: Case, service: Object, asked: int | str | None, pod: O
             return None
         name = (fields.text(port, "appProtocol") or fields.text(port, "name")).lower()
         declared = _NAMES.get(name.partition("-")[0]) if "web" not in name else None
-        cited = citing.of_object(service, f"spec.ports[{n}]")
+        cited = citing.cite_object(service, f"spec.ports[{n}]")
         return next(
             _observe_protocols(case, pod, number),
             PortProtocol(declared, number, cited, shown=False) if declared else None,
@@ -77,7 +77,7 @@ def _observe_protocols(case: Case, pod: Object, port: int) -> Iterator[PortProto
     for log in (log for log in case.logs(pod) if not log.previous):
         lines = (group.line for group in case.listen(log).holding(("https://",)))
         listening = (line for line in lines if str(port) in _LISTENS.findall(line[:500]))
-        observed += [PortProtocol(Protocol.HTTPS, port, citing.of_log(log, line)) for line in listening]
+        observed += [PortProtocol(Protocol.HTTPS, port, citing.cite_log(log, line)) for line in listening]
     for result in observed:
         tls_errors = (case.listen(log).heard(_PLAIN) for log in case.logs(pod) if result.protocol is Protocol.HTTPS)
         yield PortProtocol(
@@ -92,4 +92,4 @@ def _infer_from_probes(pod: Object, port: int) -> Iterator[PortProtocol]:
                 if handler in ("httpGet", "grpc") and _resolve_port(container, fields.value(config, "port")) == port:
                     secure = fields.text(config, "scheme") == "HTTPS"
                     protocol = Protocol.GRPC if handler == "grpc" else Protocol.HTTPS if secure else Protocol.HTTP
-                    yield PortProtocol(protocol, port, citing.of_object(pod, f"{container.spec_path}.{probe}"))
+                    yield PortProtocol(protocol, port, citing.cite_object(pod, f"{container.spec_path}.{probe}"))

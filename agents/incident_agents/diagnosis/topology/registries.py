@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.ingresses import backends
+from incident_agents.diagnosis.topology.ingresses import iter_backends
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
@@ -37,7 +37,7 @@ def find_registry_workloads(case: Case, image: str) -> frozenset[str]:
 
 def _find_backends(case: Case, host: str) -> Iterator[str]:
     for ingress in case.evidence.of(kinds.INGRESS):
-        for ref in (backend for rule_host, backend in backends(ingress) if rule_host == host):
+        for ref in (backend for rule_host, backend in iter_backends(ingress) if rule_host == host):
             service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(ref, "name"))
             if service is not None and (workload := find_service_backend(case, service)) is not None:
                 yield workload.ref

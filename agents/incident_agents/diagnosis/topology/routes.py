@@ -9,14 +9,14 @@ from typing import Any
 
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.topology import names
-from incident_agents.diagnosis.topology.configuration import files, settings, variables
+from incident_agents.diagnosis.topology.configuration import get_variables, iter_config_maps, list_address_settings
 from incident_agents.diagnosis.topology.names import format_address
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import parse_config_addresses
 from incident_commander.evidence.documents import put
-from incident_commander.evidence.placeholders import expand_placeholders, variable
+from incident_commander.evidence.placeholders import expand_placeholders, to_env_name
 from incident_commander.evidence.routes.structure import extract_routes
 from incident_commander.ports import Object
 
@@ -67,7 +67,7 @@ def list_routes(case: Case, workload: Workload) -> Iterator[Route]:
         address = next(iter(parse_config_addresses(entry.to)), None)
         service = case.service_at(address, namespace) if address is not None else None
         yield Route(entry.said, entry.to, service, entry.cite)
-    for setting in settings(case, workload):
+    for setting in list_address_settings(case, workload):
         to = format_address(setting.address.host, setting.address.port)
         yield Route(setting.name, to, case.service_at(setting.address, namespace), setting.cite)
 
@@ -84,11 +84,11 @@ def is_gateway(case: Case, workload: Workload) -> bool:
 @cached_per_case
 def read_route_entries(case: Case, workload: Workload) -> Iterator[list[Entry]]:
     """Yield a list of route entries for each configuration file, and one for the environment."""
-    environment = {variable(name): value for name, value in variables(case, workload).items()}
-    for config_map in files(case, workload):
+    environment = {to_env_name(name): value for name, value in get_variables(case, workload).items()}
+    for config_map in iter_config_maps(case, workload):
         for key, text in fields.strings(config_map, "data").items():
             if "\nto " in text:
-                yield _parse_entries(text.split("\n")[1:], environment, partial(citing.of_entry, config_map, key))
+                yield _parse_entries(text.split("\n")[1:], environment, partial(citing.cite_entry, config_map, key))
     if entries := _parse_env_routes(case, workload):
         yield entries
 
@@ -96,12 +96,12 @@ def read_route_entries(case: Case, workload: Workload) -> Iterator[list[Entry]]:
 def _parse_env_routes(case: Case, workload: Workload) -> list[Entry]:
     """Parse routes from indexed variables such as ``SPRING_CLOUD_GATEWAY_ROUTES_0_URI``."""
     document: dict[Any, Any] = {}
-    for name, value in variables(case, workload).items():
+    for name, value in get_variables(case, workload).items():
         if "route" in name.lower():
             put(document, [int(s) if s.isdigit() else s for s in name.lower().split("_") if s][:20], value)
     if not document:
         return []
-    cited = {s.address: s.cite for s in settings(case, workload)}
+    cited = {s.address: s.cite for s in list_address_settings(case, workload)}
 
     def cite(to: str) -> Citation:
         return next(cited[address] for address in parse_config_addresses(to) if address in cited)()

@@ -6,7 +6,7 @@ import re
 
 from incident_agents.diagnosis.symptoms.known_errors import match_product_error
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _CHECK_CNI_POD = "Check the CNI pod on that node: kubectl get pods -A -o wide --field-selector spec.nodeName={node}"
 _FAILURES = (
@@ -56,12 +56,12 @@ _FAILURES = (
 )
 
 
-def sandbox_failure(said: str, node: str) -> Failure | None:
+def classify_sandbox_failure(said: str, node: str) -> Failure | None:
     """Classify a sandbox error message and return its description and advice for the node, or None if unknown."""
     match, signature = match_failure_mode(said, _FAILURES), match_product_error(said)
     if match is None:
         return (
-            Failure("", f"node {node or '?'} reports: {gist(said)}", signature.advice["remedy"])
+            Failure("", f"node {node or '?'} reports: {extract_message(said)}", signature.advice["remedy"])
             if signature is not None
             else None
         )

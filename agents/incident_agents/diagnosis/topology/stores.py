@@ -35,7 +35,7 @@ _KINDS: tuple[tuple[str, re.Pattern[str], frozenset[int]], ...] = (
 )
 
 
-def kind_of(workload: Workload) -> str:
+def detect_datastore(workload: Workload) -> str:
     """Return a workload's datastore type, such as ``redis``, from its images or ports; empty if it is not one."""
     template = fields.mapping(workload.object, "spec", "template") or workload.object
     specs = fields.items(template, "spec", "containers")
@@ -47,22 +47,22 @@ def kind_of(workload: Workload) -> str:
     return next((kind for kind, _, ports in _KINDS if declared & ports), "")
 
 
-def kind_of_service(case: Case, service: Object) -> str:
+def detect_service_datastore(case: Case, service: Object) -> str:
     """Return a Service's datastore type from its backend, or else from its name and ports."""
     backend = find_service_backend(case, service)
-    if backend is not None and (kind := kind_of(backend)):
+    if backend is not None and (kind := detect_datastore(backend)):
         return kind
-    name, offered = fields.name(service), {*ports_of(service)}
+    name, offered = fields.name(service), {*list_ports(service)}
     return next((kind for kind, pattern, ports in _KINDS if offered & ports or pattern.search(name)), "")
 
 
-def ports_of(service: Object) -> list[int]:
+def list_ports(service: Object) -> list[int]:
     """Return a Service's port numbers."""
     ports = (fields.integer(port, "port") for port in fields.items(service, "spec", "ports"))
     return [port for port in ports if port is not None]
 
 
-def kind_at(port: int | None) -> str:
+def get_datastore_for_port(port: int | None) -> str:
     """Return the datastore type that conventionally uses the port, or an empty string."""
     return next((kind for kind, _, ports in _KINDS if port in ports), "")
 
@@ -124,7 +124,7 @@ def find_used_datastores(case: Case, workload: Workload, kind: str) -> list[tupl
     named = known_services(case, workload).values()
     if chosen := _filter_by_kind(case, named, kind) or _filter_by_kind(case, case.services(workload.namespace), kind):
         return [(s, find_service_backend(case, s)) for s in chosen]
-    return [(None, w) for w in case.workloads if kind_of(w) == kind and w.namespace == workload.namespace]
+    return [(None, w) for w in case.workloads if detect_datastore(w) == kind and w.namespace == workload.namespace]
 
 
 def references_datastore(case: Case, workload: Workload, kind: str) -> bool:
@@ -133,7 +133,7 @@ def references_datastore(case: Case, workload: Workload, kind: str) -> bool:
 
 
 def _filter_by_kind(case: Case, services: Iterable[Object], kind: str) -> list[Object]:
-    return [service for service in services if kind_of_service(case, service) == kind]
+    return [service for service in services if detect_service_datastore(case, service) == kind]
 
 
 def bypasses_service(case: Case, service: Object, address: Address) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.topology.configuration import settings
+from incident_agents.diagnosis.topology.configuration import list_address_settings
 from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
@@ -15,7 +15,9 @@ from incident_commander.ports import Object
 def find_probing_resource(case: Case, workload: Workload) -> Object | None:
     """Return the newest custom resource whose spec contains a ``host:port`` that the workload also calls."""
     called = {
-        f"{setting.address.host}:{setting.port}" for setting in settings(case, workload) if setting.port is not None
+        f"{setting.address.host}:{setting.port}"
+        for setting in list_address_settings(case, workload)
+        if setting.port is not None
     }
     matches = [
         obj

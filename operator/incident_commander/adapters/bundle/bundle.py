@@ -10,7 +10,12 @@ from io import BytesIO
 from pathlib import Path
 from typing import BinaryIO, TypeVar
 
-from incident_commander.adapters.bundle.capture_time import end_of, latest, newest_fact, plausible
+from incident_commander.adapters.bundle.capture_time import (
+    find_latest_time,
+    find_log_end_time,
+    find_newest_timestamp,
+    validate_capture_time,
+)
 from incident_commander.adapters.bundle.folder import Bounds, BundleFileError, Folder
 from incident_commander.adapters.bundle.layout import (
     ALERTS,
@@ -30,13 +35,13 @@ from incident_commander.adapters.bundle.mixed import SUFFIXES
 from incident_commander.adapters.bundle.objects import Objects
 from incident_commander.adapters.bundle.parsing import (
     MARK_BYTES,
-    alerts_of,
+    decode_text,
     is_utf8,
-    json_of,
-    series_of,
-    text_of,
+    parse_alerts,
+    parse_json,
+    parse_series,
 )
-from incident_commander.adapters.bundle.usage import MEMORY, USAGE, memory_of
+from incident_commander.adapters.bundle.usage import MEMORY, USAGE, parse_memory_usage
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
@@ -94,14 +99,14 @@ class Bundle:
         if not self._folder.exists(MANIFEST):
             self._findings.append(f"{MANIFEST}: missing; using the newest timestamp in the bundle as the capture time")
             return {}
-        manifest = self._read_or_report(lambda: json_of(MANIFEST, self._folder.read(MANIFEST)))
+        manifest = self._read_or_report(lambda: parse_json(MANIFEST, self._folder.read(MANIFEST)))
         if not isinstance(manifest, dict):
             if manifest is not None:
                 self._findings.append(f"{MANIFEST}: not an object")
             return {}
         if manifest.get("version") != VERSION:
             self._findings.append(f"{MANIFEST}: version {manifest.get('version')!r}, expected version {VERSION}")
-        if plausible(fields.moment(manifest, "capturedAt")) is None:
+        if validate_capture_time(fields.moment(manifest, "capturedAt")) is None:
             self._findings.append(
                 f"{MANIFEST}: capturedAt is {manifest.get('capturedAt')!r}; expected a timestamp with a time zone"
             )
@@ -110,13 +115,13 @@ class Bundle:
     @cached_property
     def captured_at(self) -> datetime:
         """The capture time from ``bundle.json``, else the newest timestamp, else the newest file mtime, else now."""
-        return plausible(fields.moment(self._manifest, "capturedAt")) or self._estimate_capture_time()
+        return validate_capture_time(fields.moment(self._manifest, "capturedAt")) or self._estimate_capture_time()
 
     @property
     def target(self) -> TargetRef | None:
         """The target named in the manifest, if any."""
         target = fields.mapping(self._manifest, "target")
-        kind = kinds.kind_of(fields.text(target, "apiVersion"), fields.text(target, "kind"))
+        kind = kinds.find_kind(fields.text(target, "apiVersion"), fields.text(target, "kind"))
         name = fields.text(target, "name")
         if kind is None or not 0 < len(name) <= 253:
             return None
@@ -155,16 +160,16 @@ class Bundle:
             *self._folder.files(OBJECTS),
             *self._folder.files(LOGS, depth=3),
         ]
-        modified = latest(map(self._folder.modified, files))
+        modified = find_latest_time(map(self._folder.modified, files))
         ends = [at for source in self._log_places if (at := self._find_last_log_time(source)) is not None]
-        newest = newest_fact(self._objects.all(), self.alerts(), self.series(), ends, modified) or modified
+        newest = find_newest_timestamp(self._objects.all(), self.alerts(), self.series(), ends, modified) or modified
         if newest is None:
             self._findings.append("the capture time is unknown; ages are counted from now")
         return newest or datetime.now(UTC)
 
     def _find_last_log_time(self, source: LogRef) -> datetime | None:
         try:
-            return end_of(self.log_end(source, _LOG_TAIL_BYTES))
+            return find_log_end_time(self.log_end(source, _LOG_TAIL_BYTES))
         except BundleFileError:  # reported when the full log is read
             return None
 
@@ -210,7 +215,7 @@ class Bundle:
                     content = self._folder.read(path)
                 except BundleFileError as error:
                     raise LogsUnavailable(f"{error}; logs of this size must be UTF-8") from error
-                yield BytesIO(text_of(content).encode("utf-8", "replace"))
+                yield BytesIO(decode_text(content).encode("utf-8", "replace"))
                 return
             file.seek(0)
             yield file
@@ -218,7 +223,7 @@ class Bundle:
     def log_end(self, place: LogRef, limit_bytes: int) -> str:
         """Return the tail of a log, starting at a line boundary. Raises ``BundleFileError``."""
         content, size = self._folder.tail(log_path(place), limit_bytes)
-        text = text_of(content)
+        text = decode_text(content)
         return text if len(content) == size else text.split("\n", 1)[-1]
 
     @cached_property
@@ -245,7 +250,7 @@ class Bundle:
         by_name: dict[str, tuple[Series, ...]] = {}
         remaining = _MAX_SERIES
         for path in self._files(METRICS, ".json"):
-            series = self._read_or_report(lambda path=path: series_of(path, self._folder.read(path)))  # type: ignore[misc]
+            series = self._read_or_report(lambda path=path: parse_series(path, self._folder.read(path)))  # type: ignore[misc]
             if series is None:
                 continue
             if len(series) > remaining:
@@ -254,7 +259,7 @@ class Bundle:
             remaining -= len(series[:remaining])
         path = f"{OBJECTS}/{USAGE}"
         if MEMORY not in by_name and path in self._folder.files(OBJECTS):
-            used = self._read_or_report(lambda: memory_of(path, self._folder.read(path)))
+            used = self._read_or_report(lambda: parse_memory_usage(path, self._folder.read(path)))
             by_name |= {MEMORY: tuple(used[:remaining])} if used else {}
         return by_name
 
@@ -272,7 +277,7 @@ class Bundle:
             content, size = tail
             if len(content) < size:
                 self._findings.append(f"{path}: the last {len(content):,} of {size:,} bytes were read")
-            notes[path.removeprefix(f"{EXTRA}/").removesuffix(".txt")] = text_of(content)
+            notes[path.removeprefix(f"{EXTRA}/").removesuffix(".txt")] = decode_text(content)
         return notes
 
     @cached_property
@@ -280,7 +285,7 @@ class Bundle:
         """The active alerts in the bundle's alerts file. Invalid entries are counted in ``findings``."""
         if not self._folder.exists(ALERTS):
             return ()
-        parsed = self._read_or_report(lambda: alerts_of(ALERTS, self._folder.read(ALERTS)))
+        parsed = self._read_or_report(lambda: parse_alerts(ALERTS, self._folder.read(ALERTS)))
         if parsed is None:
             return ()
         alerts, invalid = parsed
@@ -297,7 +302,7 @@ class Bundle:
         """The object versions in the bundle's change history, newest first, without invalid entries."""
         if not self._folder.exists(CHANGES):
             return ()
-        entries = self._read_or_report(lambda: json_of(CHANGES, self._folder.read(CHANGES)))
+        entries = self._read_or_report(lambda: parse_json(CHANGES, self._folder.read(CHANGES)))
         versions, invalid = [], 0
         for entry in entries if isinstance(entries, list) else ():
             try:

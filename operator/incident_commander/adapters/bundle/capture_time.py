@@ -8,7 +8,7 @@ from typing import Any
 
 from incident_commander.api.incident import Alert
 from incident_commander.evidence import fields
-from incident_commander.evidence.logs.times import has_time_zone, time_in
+from incident_commander.evidence.logs.times import find_time, has_time_zone
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object, Series
 
@@ -37,12 +37,12 @@ _PAST_TIME_FIELDS = frozenset(
 """Status fields that hold past times, unlike a certificate's expiry for example."""
 
 
-def plausible(at: datetime | None) -> datetime | None:
+def validate_capture_time(at: datetime | None) -> datetime | None:
     """Return the time if it is a plausible capture time, otherwise None."""
     return at if at is not None and _EARLIEST < at < _LATEST else None
 
 
-def newest_fact(
+def find_newest_timestamp(
     objects: Iterable[Object],
     alerts: Sequence[Alert],
     series: Mapping[str, Sequence[Series]],
@@ -56,24 +56,24 @@ def newest_fact(
     """
     latest_possible = written + _CLOCK_TOLERANCE if written is not None else _LATEST
     stamps = {stamp for obj in objects for stamp in _iter_timestamps(obj)}
-    sampled = latest(item.points[-1][0] for group in series.values() for item in group)
+    sampled = find_latest_time(item.points[-1][0] for group in series.values() for item in group)
     candidates = [*map(fields.parse_moment, stamps), *(a.starts_at for a in alerts), sampled]
-    facts = [at for item in candidates if (at := plausible(item)) and at <= latest_possible]
-    ends = sorted(at for item in logs if (at := plausible(item)) and at <= latest_possible)
+    facts = [at for item in candidates if (at := validate_capture_time(item)) and at <= latest_possible]
+    ends = sorted(at for item in logs if (at := validate_capture_time(item)) and at <= latest_possible)
     if len(ends) >= _MIN_LOGS_FOR_OUTLIER:
         while ends and not any(abs(ends[-1] - other) <= _CLOCK_TOLERANCE for other in (*ends[:-1], *facts)):
             ends.pop()  # an outlier that no other source supports
     return max([*facts, *ends], default=None)
 
 
-def end_of(log: str, *, any_zone: bool = False) -> datetime | None:
+def find_log_end_time(log: str, *, any_zone: bool = False) -> datetime | None:
     """Return a log's last timestamp. Those without a time zone may be hours off and need ``any_zone``."""
     heads = (line[:_TIMESTAMP_PREFIX_LENGTH].encode("ascii", "replace") for line in reversed(log.splitlines()))
     candidates = (head for head in heads if any_zone or has_time_zone(head))
-    return next((at for head in candidates if (at := time_in(head)) is not None), None)
+    return next((at for head in candidates if (at := find_time(head)) is not None), None)
 
 
-def latest(seconds: Iterable[float | None]) -> datetime | None:
+def find_latest_time(seconds: Iterable[float | None]) -> datetime | None:
     """Return the latest plausible Unix time. Reproducible archives set mtimes to the epoch."""
     valid = [at for at in seconds if at is not None and _EARLIEST.timestamp() < at < _LATEST.timestamp()]
     return datetime.fromtimestamp(max(valid), UTC) if valid else None

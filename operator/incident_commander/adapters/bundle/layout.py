@@ -14,7 +14,7 @@ FOLDERS = frozenset((OBJECTS, LOGS, METRICS, EXTRA))
 PREVIOUS = ".previous.log"
 
 
-def stem(path: str) -> str:
+def get_stem(path: str) -> str:
     """Return a file name without its extension."""
     return path.rsplit("/", 1)[-1].rsplit(".", 1)[0]
 

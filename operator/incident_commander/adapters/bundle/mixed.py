@@ -9,7 +9,7 @@ from typing import Any
 import yaml
 
 from incident_commander.adapters.bundle.folder import BundleFileError
-from incident_commander.adapters.bundle.parsing import MAX_DEPTH, MAX_VALUES, json_of, text_of, too_deep
+from incident_commander.adapters.bundle.parsing import MAX_DEPTH, MAX_VALUES, decode_text, is_too_deep, parse_json
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence import fields
@@ -52,7 +52,7 @@ def objects_by_kind(path: str, content: bytes) -> Saved:
         raise BundleFileError(f"{path}: no Kubernetes objects; `kubectl get` prints them with -o yaml or -o json")
     for item in _flatten_lists(documents):
         type_meta = str(item.get("apiVersion", "")), str(item.get("kind", ""))
-        kind = kinds.kind_of(*type_meta) or kinds.custom_kind(*type_meta, namespaced=bool(fields.namespace(item)))
+        kind = kinds.find_kind(*type_meta) or kinds.custom_kind(*type_meta, namespaced=bool(fields.namespace(item)))
         if kind is None:
             unsupported[str(item.get("kind") or "something without a kind")[:100]] = None
         else:
@@ -82,8 +82,8 @@ def _flatten_lists(documents: list[Any]) -> Iterator[Object]:
 def parse_documents(path: str, content: bytes, *, is_json: bool) -> list[Any]:
     """Parse JSON or multi-document YAML within the size limits. Raises ``BundleFileError``."""
     if is_json:
-        return [json_of(path, content)]
-    text = text_of(content)
+        return [parse_json(path, content)]
+    text = decode_text(content)
     if text.count("\n") + text.count(",") > MAX_VALUES:
         raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
     try:
@@ -95,7 +95,7 @@ def parse_documents(path: str, content: bytes, *, is_json: bool) -> list[Any]:
         mark = getattr(error, "problem_mark", None)
         where = f"line {mark.line + 1}: " if mark is not None else ""
         raise BundleFileError(f"{path}: not YAML: {where}{getattr(error, 'problem', None) or error}") from error
-    if too_deep(documents):
+    if is_too_deep(documents):
         raise BundleFileError(f"{path}: nested deeper than {MAX_DEPTH} levels")
     return documents
 

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from functools import cached_property
 
 from incident_commander.adapters.bundle.folder import BundleFileError, Folder
-from incident_commander.adapters.bundle.layout import OBJECTS, objects_path, stem
+from incident_commander.adapters.bundle.layout import OBJECTS, get_stem, objects_path
 from incident_commander.adapters.bundle.mixed import SUFFIXES, objects_by_kind
-from incident_commander.adapters.bundle.parsing import objects_of
+from incident_commander.adapters.bundle.parsing import parse_objects
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object
@@ -27,7 +27,7 @@ class Objects:
     @cached_property
     def resources(self) -> tuple[str, ...]:
         """The names of all captured kinds, from per-kind and mixed files."""
-        named = [stem(p) for p in self._folder.files(OBJECTS) if p.endswith(".json") and stem(p) in KNOWN]
+        named = [get_stem(p) for p in self._folder.files(OBJECTS) if p.endswith(".json") and get_stem(p) in KNOWN]
         return tuple(dict.fromkeys([*named, *(kind.resource for kind in self.mixed)]))
 
     @property
@@ -42,7 +42,7 @@ class Objects:
             path = objects_path(kind)
             # Files named after custom kinds are loaded as mixed files.
             has_file = kind.resource in KNOWN and self._folder.exists(path)
-            dedicated = objects_of(path, kind, self._folder.read(path)) if has_file else []
+            dedicated = parse_objects(path, kind, self._folder.read(path)) if has_file else []
             extra = (obj for other, objects in self.mixed.items() if other.resource == kind.resource for obj in objects)
             self._cache[kind.resource] = [*dedicated, *extra]
         return self._cache[kind.resource]
@@ -69,7 +69,7 @@ class Objects:
         for path in self._folder.files(OBJECTS):
             if not path.endswith(SUFFIXES):
                 self._findings.append(f"{path}: not read, it ends in none of {', '.join(SUFFIXES)}")
-            elif not path.endswith(".json") or stem(path) not in KNOWN:
+            elif not path.endswith(".json") or get_stem(path) not in KNOWN:
                 for kind, objects in self._load_mixed_file(path).items():
                     by_kind.setdefault(kind, []).extend(objects)
         return by_kind
@@ -83,10 +83,10 @@ class Objects:
             return {}
         of_kinds, unsupported = saved.of_kinds, saved.strange
         if not of_kinds and not unsupported:  # an empty list: the kind was captured and has no objects
-            if stem(path) in KNOWN:
-                of_kinds = {KNOWN[stem(path)]: []}
-            elif "." not in stem(path):  # a dotted name is a custom resource of unknown kind
-                unsupported = [stem(path)]
+            if get_stem(path) in KNOWN:
+                of_kinds = {KNOWN[get_stem(path)]: []}
+            elif "." not in get_stem(path):  # a dotted name is a custom resource of unknown kind
+                unsupported = [get_stem(path)]
         if unsupported:
             self._findings.append(f"{path}: unsupported kinds: {', '.join(unsupported[:12])}")
         if saved.cut_off:

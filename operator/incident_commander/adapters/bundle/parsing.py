@@ -32,9 +32,9 @@ _UNMARKED = ((re.compile(rb"[^\0]\0[^\0]\0"), "utf-16-le"), (re.compile(rb"\0[^\
 """Patterns for UTF-16 without a byte order mark, assuming that the text starts with ASCII."""
 
 
-def text_of(content: bytes) -> str:
+def decode_text(content: bytes) -> str:
     """Decode bytes in their detected encoding, replacing invalid sequences with U+FFFD."""
-    return content.decode(encoding_of(content[:MARK_BYTES]), "replace")
+    return content.decode(detect_encoding(content[:MARK_BYTES]), "replace")
 
 
 MARK_BYTES = max(len(mark) for mark, _ in _BYTE_ORDER_MARKS)
@@ -42,18 +42,18 @@ MARK_BYTES = max(len(mark) for mark, _ in _BYTE_ORDER_MARKS)
 
 def is_utf8(start: bytes) -> bool:
     """Return True if a file with these first bytes is decoded as UTF-8."""
-    return encoding_of(start).startswith("utf-8")
+    return detect_encoding(start).startswith("utf-8")
 
 
-def encoding_of(start: bytes) -> str:
+def detect_encoding(start: bytes) -> str:
     """Detect a file's encoding from its first bytes."""
     marked = next((name for mark, name in _BYTE_ORDER_MARKS if start.startswith(mark)), None)
     return marked or next((name for pattern, name in _UNMARKED if pattern.match(start)), "utf-8")
 
 
-def json_of(path: str, content: bytes) -> Any:
+def parse_json(path: str, content: bytes) -> Any:
     """Parse a JSON file. Raises ``BundleFileError`` if it is invalid, too large or too deep."""
-    text = text_of(content)
+    text = decode_text(content)
     if text.count(",") + text.count("[") + text.count("{") > MAX_VALUES:
         raise BundleFileError(f"{path}: more than {MAX_VALUES} values")
     try:
@@ -64,7 +64,7 @@ def json_of(path: str, content: bytes) -> Any:
         raise BundleFileError(f"{path}: not JSON: line {error.lineno}, column {error.colno}: {error.msg}") from error
     except ValueError as error:
         raise BundleFileError(f"{path}: not JSON: {error}") from error
-    if too_deep(document):
+    if is_too_deep(document):
         raise BundleFileError(f"{path}: nested deeper than {MAX_DEPTH} levels")
     return _replace_surrogates(document) if _SURROGATE.search(text) else document
 
@@ -79,7 +79,7 @@ def _replace_surrogates(value: Any) -> Any:
     return json.loads(text.encode("utf-16", "surrogatepass").decode("utf-16", "replace"))
 
 
-def too_deep(value: Any) -> bool:
+def is_too_deep(value: Any) -> bool:
     """Return True if a value is nested deeper than ``MAX_DEPTH``."""
     level = [value] if isinstance(value, dict | list) else []
     for _ in range(MAX_DEPTH):
@@ -94,12 +94,12 @@ def too_deep(value: Any) -> bool:
     return True
 
 
-def objects_of(path: str, kind: Kind, content: bytes) -> list[Object]:
+def parse_objects(path: str, kind: Kind, content: bytes) -> list[Object]:
     """Parse a List or single object from ``kubectl get -o json``.
 
     Items of other kinds are dropped. Malformed items are kept so that the caller can report them.
     """
-    document = json_of(path, content)
+    document = parse_json(path, content)
     if isinstance(document, dict) and isinstance(document.get("items"), list):
         items = document["items"]
     elif isinstance(document, dict) and document.get("kind") == kind.kind:
@@ -119,9 +119,9 @@ def objects_of(path: str, kind: Kind, content: bytes) -> list[Object]:
     ]
 
 
-def series_of(path: str, content: bytes) -> list[Series]:
+def parse_series(path: str, content: bytes) -> list[Series]:
     """Parse a Prometheus ``query`` or ``query_range`` response, or just its ``data``."""
-    response = json_of(path, content)
+    response = parse_json(path, content)
     if isinstance(response, dict) and response.get("status") == "error":
         raise BundleFileError(
             f"{path}: Prometheus returned an error: {response.get('errorType')}: {response.get('error')}"
@@ -134,12 +134,12 @@ def series_of(path: str, content: bytes) -> list[Series]:
         raise BundleFileError(f"{path}: not a Prometheus response ({type(error).__name__}: {error})") from error
 
 
-def alerts_of(path: str, content: bytes) -> tuple[list[Alert], int]:
+def parse_alerts(path: str, content: bytes) -> tuple[list[Alert], int]:
     """Return the active alerts and the number of invalid entries.
 
     Accepts Alertmanager's ``GET /api/v2/alerts``, its webhook payload, and Prometheus' ``/api/v1/alerts``.
     """
-    payload = json_of(path, content)
+    payload = parse_json(path, content)
     for key in ("data", "alerts"):
         payload = payload.get(key, payload) if isinstance(payload, dict) else payload
     if not isinstance(payload, list):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_commander.adapters.bundle.parsing import json_of
+from incident_commander.adapters.bundle.parsing import parse_json
 from incident_commander.evidence import fields
 from incident_commander.ports import Series
 
@@ -17,9 +17,9 @@ MEMORY = "container_memory_working_set_bytes"
 """The equivalent cAdvisor metric."""
 
 
-def memory_of(path: str, content: bytes) -> list[Series]:
+def parse_memory_usage(path: str, content: bytes) -> list[Series]:
     """Return a memory usage series with one point for each container. Raises ``BundleFileError``."""
-    return list(_iter_memory_series(json_of(path, content)))
+    return list(_iter_memory_series(parse_json(path, content)))
 
 
 def _iter_memory_series(pod_metrics: object) -> Iterator[Series]:

@@ -14,7 +14,7 @@ import aiohttp
 import structlog
 
 from incident_commander.adapters.destinations.http import TIMEOUT_SECONDS
-from incident_commander.adapters.options import address, require_installed, secret
+from incident_commander.adapters.options import parse_address, read_secret, require_installed
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import NotListening
 from incident_commander.evidence import fields
@@ -51,10 +51,10 @@ class SlackButtons:
         from slack_sdk.socket_mode.aiohttp import SocketModeClient
         from slack_sdk.web.async_client import AsyncWebClient
 
-        url = address(self._options.get("url", "https://slack.com/api/"))
-        web = AsyncWebClient(secret(self._options, "tokenFile"), str(url), TIMEOUT_SECONDS, retry_handlers=[])
+        url = parse_address(self._options.get("url", "https://slack.com/api/"))
+        web = AsyncWebClient(read_secret(self._options, "tokenFile"), str(url), TIMEOUT_SECONDS, retry_handlers=[])
         web.proxy = environment_proxy(url)
-        client = SocketModeClient(secret(self._options, "appTokenFile"), web_client=web, proxy=web.proxy)
+        client = SocketModeClient(read_secret(self._options, "appTokenFile"), web_client=web, proxy=web.proxy)
         client.proxy = web.proxy  # otherwise the SDK uses the environment's proxy and ignores NO_PROXY
         client.socket_mode_request_listeners.append(
             lambda _, request: self._handle_envelope(client, web, request, answer)
@@ -84,11 +84,11 @@ class SlackButtons:
         if request.type != "interactive":
             return
         async with self._slots:
-            for press in presses(request.payload):
+            for press in iter_presses(request.payload):
                 await _send_reply(web, request.payload, await answer(press))
 
 
-def presses(payload: Mapping[str, Any]) -> Iterator[Press]:
+def iter_presses(payload: Mapping[str, Any]) -> Iterator[Press]:
     """Yield the decisions in a payload, ignoring links and unrelated buttons.
 
     User IDs are qualified by workspace, because shared channels include users of other workspaces.

@@ -17,7 +17,7 @@ from yarl import URL
 
 from incident_commander.adapters.destinations.http import Poster, Request
 from incident_commander.adapters.destinations.webhook import json_body
-from incident_commander.adapters.options import address, secret
+from incident_commander.adapters.options import parse_address, read_secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.api.meta import format_time
 from incident_commander.errors import ConfigurationError
@@ -31,9 +31,9 @@ _SETTINGS = {
 
 
 def _load_config(options: Options) -> tuple[URL, bytes]:
-    url = address(secret(options, "urlFile") if "urlFile" in options else options.get("url", ""))
+    url = parse_address(read_secret(options, "urlFile") if "urlFile" in options else options.get("url", ""))
     try:
-        key = base64.b64decode(secret(options, "secretFile").removeprefix("whsec_"), validate=True)
+        key = base64.b64decode(read_secret(options, "secretFile").removeprefix("whsec_"), validate=True)
     except binascii.Error:
         key = b""
     if not 24 <= len(key) <= 64:

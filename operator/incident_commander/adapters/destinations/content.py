@@ -109,7 +109,7 @@ class Content:
             optional_lines.pop()
 
 
-def content(notice: Notice, *, buttons: bool = False) -> Content:
+def build_content(notice: Notice, *, buttons: bool = False) -> Content:
     """Build the content of a notification. With ``buttons``, omit the commands for decisions."""
     title, stage = classify_notice(notice)
     cause = notice.cause if notice.cause != Cause.UNKNOWN else ""
@@ -117,13 +117,13 @@ def content(notice: Notice, *, buttons: bool = False) -> Content:
     location = f" in {notice.namespace}" if notice.namespace else ""
     location += f" ({notice.cluster})" if notice.cluster else ""
     # The plan has its own line, so remove it from the message.
-    message = line(
+    message = sanitise_line(
         notice.message.replace(notice.plan, "").strip(" :") if notice.plan else notice.message, _MAX_MESSAGE_LENGTH
     )
     if message.partition(" ")[0].isalpha():  # Capitalise a word, but not an object name.
         message = message[:1].upper() + message[1:]
-    next_step = line(notice.wanted) or _describe_deadline(notice)
-    command_lines = tuple(commands(notice)[: 1 if buttons else None])
+    next_step = sanitise_line(notice.wanted) or _describe_deadline(notice)
+    command_lines = tuple(list_commands(notice)[: 1 if buttons else None])
     facts = {
         "Plan": [notice.plan],
         "Blast radius": [notice.blast_radius],
@@ -132,25 +132,25 @@ def content(notice: Notice, *, buttons: bool = False) -> Content:
         "Change": list(notice.changes),
         "Votes": [notice.votes],
     }
-    links = [(line(name, 40), address) for name, address in notice.links if _is_web_url(address)][:_MAX_LINKS]
+    links = [(sanitise_line(name, 40), address) for name, address in notice.links if _is_web_url(address)][:_MAX_LINKS]
     incident = f"{notice.namespace}/{notice.name}"
     footer = [notice.severity, notice.impact, incident, notice.alert] if notice.name else []
     return Content(
         stage=stage,
         tone=_select_tone(stage, notice.severity),
-        verdict=line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
+        verdict=sanitise_line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
         message=message,
         wanted=next_step,
         facts=_trim_facts(
             facts, MAX_LINES - 1 - sum(map(bool, (message, next_step, links, footer))) - len(command_lines)
         ),
-        about=line(" · ".join(filter(None, footer))),
+        about=sanitise_line(" · ".join(filter(None, footer))),
         commands=command_lines,
         links=tuple(links),
     )
 
 
-def commands(notice: Notice) -> list[str]:
+def list_commands(notice: Notice) -> list[str]:
     """Return the kubectl commands that apply to the Incident. A digest has none."""
     if not notice.name:
         return []
@@ -164,7 +164,7 @@ def commands(notice: Notice) -> list[str]:
     return [f"kubectl incident {decision.lower()} {arguments}" for decision in ("Show", *decisions, *report)]
 
 
-def line(text: str, most: int = MAX_LINE_LENGTH) -> str:
+def sanitise_line(text: str, most: int = MAX_LINE_LENGTH) -> str:
     """Reduce text to one printable line, which prevents header injection and bidirectional overrides."""
     plain = "".join(character for character in " ".join(text.split()) if character.isprintable())
     return plain if len(plain) <= most else f"{plain[: most - 1].rstrip()}…"
@@ -188,7 +188,9 @@ def _describe_deadline(notice: Notice) -> str:
 def _trim_facts(facts: Mapping[str, list[str]], max_lines: int) -> tuple[tuple[str, str], ...]:
     """Trim the facts to ``max_lines``, dropping from the label with the most lines and, on a tie, the last label."""
     by_label = {
-        name: non_empty for name, lines in facts.items() if (non_empty := [text for text in map(line, lines) if text])
+        name: non_empty
+        for name, lines in facts.items()
+        if (non_empty := [text for text in map(sanitise_line, lines) if text])
     }
     counts = {name: len(lines) for name, lines in by_label.items()}
     while sum(map(len, by_label.values())) > max_lines:

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 
 from yarl import URL
 
-from incident_commander.adapters.destinations.content import Tone, content, line
+from incident_commander.adapters.destinations.content import Tone, build_content, sanitise_line
 from incident_commander.adapters.destinations.http import Poster, Request, api_call
-from incident_commander.adapters.options import address, secret
+from incident_commander.adapters.options import parse_address, read_secret
 from incident_commander.ports import Driver, Notice, Options
 
 _MAX_TITLE_LENGTH = 100
@@ -26,22 +26,22 @@ _TYPES = {Tone.URGENT: "error", Tone.PRESSING: "warning", Tone.CALM: "info", Ton
 
 
 def _load_config(options: Options) -> tuple[URL, str]:
-    return address(options.get("url", "https://api.datadoghq.com")), secret(options, "apiKeyFile")
+    return parse_address(options.get("url", "https://api.datadoghq.com")), read_secret(options, "apiKeyFile")
 
 
 def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
     """Yield the request that posts a notification to the Datadog Events API."""
     url, api_key = _load_config(options)
-    notification = content(notice)
+    notification = build_content(notice)
     tags = {"kube_namespace": notice.namespace, "incident": notice.name, "alert": notice.alert, "cause": notice.cause}
     event = {
-        "title": line(_escape_markup(notification.verdict), _MAX_TITLE_LENGTH),
+        "title": sanitise_line(_escape_markup(notification.verdict), _MAX_TITLE_LENGTH),
         "text": notification.text(_MAX_TEXT_LENGTH, _escape_markup),
         "date_happened": int(notice.at.timestamp()),
         "aggregation_key": notice.uid or key,
         "alert_type": _TYPES[notification.tone],
         "source_type_name": "kubernetes",
-        "tags": [line(f"{name}:{value}", _MAX_TAG_LENGTH) for name, value in tags.items() if value],
+        "tags": [sanitise_line(f"{name}:{value}", _MAX_TAG_LENGTH) for name, value in tags.items() if value],
     }
     yield api_call(url / "api/v1/events", event, DD_API_KEY=api_key)
 

@@ -12,7 +12,7 @@ from typing import Any
 import aiohttp
 from yarl import URL
 
-from incident_commander.adapters.http_body import body_of
+from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Notice, Options
@@ -81,8 +81,10 @@ async def _post(request: Request) -> bytes:
             ) as response,
         ):
             if 200 <= response.status < 300:
-                return await body_of(response, MAX_RECEIPT_BYTES) if request.confirm and response.status == 202 else b""
-            detail = (await body_of(response, _MAX_ERROR_BODY_BYTES)).decode(errors="replace")
+                return (
+                    await read_body(response, MAX_RECEIPT_BYTES) if request.confirm and response.status == 202 else b""
+                )
+            detail = (await read_body(response, _MAX_ERROR_BODY_BYTES)).decode(errors="replace")
             raise NotDelivered(
                 f"{host} returned HTTP {response.status}: {detail}",
                 final=response.status not in _RETRYABLE_STATUSES and response.status < 500,

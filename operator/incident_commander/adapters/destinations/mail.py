@@ -20,8 +20,8 @@ from typing import cast
 import structlog
 
 from incident_commander.adapters.destinations import http
-from incident_commander.adapters.destinations.content import Content, Tone, content, line
-from incident_commander.adapters.options import parse_choice, require_option, secret
+from incident_commander.adapters.destinations.content import Content, Tone, build_content, sanitise_line
+from incident_commander.adapters.options import parse_choice, read_secret, require_option
 from incident_commander.adapters.tls import ClientTls
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Driver, File, Notice, Options
@@ -63,7 +63,7 @@ class Mail:
             server, sender, recipients = _load_config(self._options)
         except ConfigurationError as error:
             raise NotDelivered(str(error)) from error
-        await asyncio.to_thread(_deliver, server, message(notice, key, sender, recipients))
+        await asyncio.to_thread(_deliver, server, build_message(notice, key, sender, recipients))
         return notice.uid
 
     async def attach(self, file: File, notice: Notice, key: str, thread: str) -> None:
@@ -72,16 +72,16 @@ class Mail:
             server, sender, recipients = _load_config(self._options)
         except ConfigurationError as error:
             raise NotDelivered(str(error)) from error
-        await asyncio.to_thread(_deliver, server, message(notice, key, sender, recipients, file))
+        await asyncio.to_thread(_deliver, server, build_message(notice, key, sender, recipients, file))
 
 
-def message(
+def build_message(
     notice: Notice, key: str, sender: Address, recipients: Sequence[Address], file: File | None = None
 ) -> EmailMessage:
     """Build the e-mail. A retry has the same Message-ID, which many servers use to drop duplicates."""
-    notification = content(notice)
+    notification = build_content(notice)
     mail = EmailMessage(_build_policy())
-    mail["Subject"] = line(notification.verdict, _MAX_SUBJECT_LENGTH)
+    mail["Subject"] = sanitise_line(notification.verdict, _MAX_SUBJECT_LENGTH)
     mail["From"], mail["To"] = sender, tuple(recipients)
     mail["Date"] = notice.at
     mail["Message-ID"] = f"<{key.replace('/', '.')}@{sender.domain}>"
@@ -169,7 +169,7 @@ def _connect(server: _Server) -> smtplib.SMTP:
 
 def _format_reply(code: int, text: bytes | str) -> str:
     plain = text.decode(errors="replace") if isinstance(text, bytes) else text
-    return f"{code} {line(plain, 200)}"
+    return f"{code} {sanitise_line(plain, 200)}"
 
 
 def _load_config(options: Options) -> tuple[_Server, Address, list[Address]]:
@@ -181,7 +181,7 @@ def _load_config(options: Options) -> tuple[_Server, Address, list[Address]]:
         tls = None if encryption == "none" else ClientTls(Path(options["caFile"]) if "caFile" in options else None)
     except OSError as error:
         raise ConfigurationError(f"caFile: {options['caFile']} cannot be used: {error}") from error
-    login = (options["user"], secret(options, "passwordFile")) if "user" in options else None
+    login = (options["user"], read_secret(options, "passwordFile")) if "user" in options else None
     if login is not None and tls is None:
         raise ConfigurationError("a password requires encryption: set encryption to starttls or tls, or remove user")
     return _Server(

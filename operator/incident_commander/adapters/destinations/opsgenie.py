@@ -18,10 +18,10 @@ import aiohttp
 import structlog
 from yarl import URL
 
-from incident_commander.adapters.destinations.content import Stage, content, line
+from incident_commander.adapters.destinations.content import Stage, build_content, sanitise_line
 from incident_commander.adapters.destinations.http import MAX_RECEIPT_BYTES, TIMEOUT_SECONDS, Poster, Request, api_call
-from incident_commander.adapters.http_body import body_of
-from incident_commander.adapters.options import address, secret
+from incident_commander.adapters.http_body import read_body
+from incident_commander.adapters.options import parse_address, read_secret
 from incident_commander.errors import NotDelivered
 from incident_commander.ports import Driver, Notice, Options
 
@@ -43,7 +43,7 @@ def build_alert_driver(name: str, key_of: str, url: str, url_for: str) -> Driver
     settings = {"apiKeyFile": f"a file containing {key_of}", "url": f"the API URL; {url_for}"}
 
     def access(options: Options) -> tuple[URL, str]:
-        return address(options.get("url", url)), secret(options, "apiKeyFile")
+        return parse_address(options.get("url", url)), read_secret(options, "apiKeyFile")
 
     return Driver(name, settings, lambda options: Poster(options, _make_request_builder(access)), access)
 
@@ -53,7 +53,7 @@ def _make_request_builder(
 ) -> Callable[[Options, Notice, str, bool], Iterator[Request]]:
     def requests(options: Options, notice: Notice, key: str, follows: bool) -> Iterator[Request]:
         url, api_key = access(options)
-        notification = content(notice)
+        notification = build_content(notice)
         text = notification.text(_MAX_DESCRIPTION_LENGTH, _escape_tags)
         alias = (notice.uid or key).replace("/", "-")
         alert = url / "v2/alerts" / alias
@@ -64,12 +64,14 @@ def _make_request_builder(
         if notification.stage is Stage.CALL:
             create = call(
                 url / "v2/alerts",
-                message=line(_escape_tags(notification.verdict), _MAX_MESSAGE_LENGTH),
+                message=sanitise_line(_escape_tags(notification.verdict), _MAX_MESSAGE_LENGTH),
                 alias=alias,
                 description=text,
-                entity=line(notice.target, _MAX_ENTITY_LENGTH),
+                entity=sanitise_line(notice.target, _MAX_ENTITY_LENGTH),
                 priority=_PRIORITIES.get(notice.severity, "P5"),
-                tags=[line(tag, _MAX_TAG_LENGTH) for tag in (notice.namespace, notice.cause, notice.alert) if tag],
+                tags=[
+                    sanitise_line(tag, _MAX_TAG_LENGTH) for tag in (notice.namespace, notice.cause, notice.alert) if tag
+                ],
             )
             seconds = TIMEOUT_SECONDS if notice.test or notice.event == "Test" else _CONFIRM_SECONDS
             yield replace(create, confirm=partial(_confirm_creation, seconds))
@@ -92,12 +94,14 @@ async def _confirm_creation(seconds: float, request: Request, receipt: bytes) ->
             while True:
                 async with session.get(url, proxy=request.proxy, allow_redirects=False) as response:
                     if response.status != 404:  # 404 until the request has been processed
-                        result = json.loads(await body_of(response, MAX_RECEIPT_BYTES))["data"]
+                        result = json.loads(await read_body(response, MAX_RECEIPT_BYTES))["data"]
                         break
                 await asyncio.sleep(_POLL_SECONDS)
         if result["isSuccess" if "isSuccess" in result else "success"]:
             return
-        raise NotDelivered(f"{url.host} did not create the alert: {line(str(result.get('status')))}", final=True)
+        raise NotDelivered(
+            f"{url.host} did not create the alert: {sanitise_line(str(result.get('status')))}", final=True
+        )
     _log.warning("An alert was accepted, but its creation could not be confirmed", host=request.address.host)
 
 

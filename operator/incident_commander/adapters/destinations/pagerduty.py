@@ -10,9 +10,9 @@ from typing import Any
 
 from yarl import URL
 
-from incident_commander.adapters.destinations.content import Content, Stage, content, line
+from incident_commander.adapters.destinations.content import Content, Stage, build_content, sanitise_line
 from incident_commander.adapters.destinations.http import Poster, Request, api_call
-from incident_commander.adapters.options import address, secret
+from incident_commander.adapters.options import parse_address, read_secret
 from incident_commander.api.meta import format_time
 from incident_commander.ports import Driver, Notice, Options
 
@@ -25,16 +25,16 @@ _ACTIONS = {Stage.CALL: "trigger", Stage.TAKEN: "acknowledge", Stage.OVER: "reso
 
 
 def _load_config(options: Options) -> tuple[URL, str]:
-    return address(options.get("url", "https://events.pagerduty.com")), secret(options, "routingKeyFile")
+    return parse_address(options.get("url", "https://events.pagerduty.com")), read_secret(options, "routingKeyFile")
 
 
 def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
     """Yield the PagerDuty Events API v2 request for a notification: a change event or an alert event."""
     url, routing_key = _load_config(options)
-    notification = content(notice)
+    notification = build_content(notice)
     payload = {
-        "summary": line(notification.verdict, _MAX_SUMMARY_LENGTH),
-        "source": line("/".join(filter(None, [notice.namespace, notice.target or notice.name]))),
+        "summary": sanitise_line(notification.verdict, _MAX_SUMMARY_LENGTH),
+        "source": sanitise_line("/".join(filter(None, [notice.namespace, notice.target or notice.name]))),
         "timestamp": format_time(notice.at),
         "custom_details": _build_details(notification),
     }
@@ -49,9 +49,9 @@ def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[R
         "payload": {
             **payload,
             "severity": notice.severity.lower() or "info",
-            "component": line(notice.target),
+            "component": sanitise_line(notice.target),
             "group": notice.namespace,
-            "class": line(notice.cause or notice.alert),
+            "class": sanitise_line(notice.cause or notice.alert),
         },
         "links": links,
         "client": "Incident Commander",

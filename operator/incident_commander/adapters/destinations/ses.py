@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.destinations import amazon
-from incident_commander.adapters.destinations.mail import message, parse_sender_and_recipients
+from incident_commander.adapters.destinations.mail import build_message, parse_sender_and_recipients
 from incident_commander.adapters.options import require_option
 from incident_commander.ports import Driver, File, Notice, Options
 
@@ -36,7 +36,7 @@ class SesMail:
 
     async def _send(self, notice: Notice, key: str, file: File | None) -> None:
         sender, to = parse_sender_and_recipients(self._options)
-        raw = message(notice, key, sender, to, file).as_bytes()
+        raw = build_message(notice, key, sender, to, file).as_bytes()
         recipients = {"ToAddresses": [address.addr_spec for address in to]}
         region = self._options["region"]
         await amazon.call(

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from incident_commander.adapters.destinations.content import classify_notice, commands
+from incident_commander.adapters.destinations.content import classify_notice, list_commands
 from incident_commander.adapters.destinations.http import Poster
-from incident_commander.adapters.destinations.webhook import SETTINGS, check, webhook
+from incident_commander.adapters.destinations.webhook import SETTINGS, build_webhook, check
 from incident_commander.api.meta import format_time
 from incident_commander.ports import Driver, Notice
 
@@ -24,11 +24,13 @@ def slack_body(notice: Notice) -> dict[str, str]:
         f"Approve or reject by {format_time(notice.act_by)}, or the plan expires." if notice.act_by else "",
     ]
     text = "\n".join(_escape_markup(line) for line in lines if line)
-    command_lines = "\n".join(_escape_markup(command) for command in commands(notice))
+    command_lines = "\n".join(_escape_markup(command) for command in list_commands(notice))
     return {"text": f"{text[:3000]}\n```{command_lines}```" if command_lines else text[:3000]}
 
 
-DRIVER: Driver[Poster] = Driver("slack", SETTINGS, lambda options: webhook(options, slack_body, by_proxy=True), check)
+DRIVER: Driver[Poster] = Driver(
+    "slack", SETTINGS, lambda options: build_webhook(options, slack_body, by_proxy=True), check
+)
 
 
 def _escape_markup(text: str) -> str:

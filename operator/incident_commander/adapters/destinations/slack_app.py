@@ -14,8 +14,15 @@ from typing import TYPE_CHECKING, Any
 import aiohttp
 
 from incident_commander.adapters.destinations import http
-from incident_commander.adapters.destinations.content import Content, Stage, Tone, classify_notice, content, line
-from incident_commander.adapters.options import address, require_installed, require_option, secret
+from incident_commander.adapters.destinations.content import (
+    Content,
+    Stage,
+    Tone,
+    build_content,
+    classify_notice,
+    sanitise_line,
+)
+from incident_commander.adapters.options import parse_address, read_secret, require_installed, require_option
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Driver, File, Notice, Options
@@ -171,11 +178,13 @@ def _convert_api_error(method: str, error: SlackApiError) -> _Refused:
 def _build_message(notice: Notice, with_buttons: bool) -> dict[str, Any]:
     """Build the Incident's main message."""
     decisions = notice.decisions if with_buttons else ()
-    notification = content(notice, buttons=bool(decisions))
+    notification = build_content(notice, buttons=bool(decisions))
     blocks: list[dict[str, Any]] = [
         {
             "type": "header",
-            "text": _build_plain_text(line(f"{_MARKS[notification.tone]} {notification.verdict}", _MAX_HEADER_LENGTH)),
+            "text": _build_plain_text(
+                sanitise_line(f"{_MARKS[notification.tone]} {notification.verdict}", _MAX_HEADER_LENGTH)
+            ),
         },
         {"type": "rich_text", "elements": _build_elements(notification)},
     ]
@@ -192,7 +201,7 @@ def _build_message(notice: Notice, with_buttons: bool) -> dict[str, Any]:
 
 def _build_reply(notice: Notice) -> dict[str, Any]:
     """Build the thread reply for one update."""
-    notification = content(notice)
+    notification = build_content(notice)
     rest = "".join(f"\n{text}" for text in (notification.message, notification.wanted) if text)
     section = {
         "type": "rich_text_section",
@@ -243,8 +252,8 @@ def _load_config(options: Options) -> tuple[AsyncWebClient, str, bool]:
     require_installed("slack_sdk", "slack")
     from slack_sdk.web.async_client import AsyncWebClient
 
-    url = address(options.get("url", "https://slack.com/api/"))
-    client = AsyncWebClient(secret(options, "tokenFile"), str(url), http.TIMEOUT_SECONDS, retry_handlers=[])
+    url = parse_address(options.get("url", "https://slack.com/api/"))
+    client = AsyncWebClient(read_secret(options, "tokenFile"), str(url), http.TIMEOUT_SECONDS, retry_handlers=[])
     client.proxy = environment_proxy(url)
     return client, require_option(options, "channel"), "appTokenFile" in options
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from incident_commander.adapters.destinations.content import content
+from incident_commander.adapters.destinations.content import build_content
 from incident_commander.adapters.destinations.http import Poster
-from incident_commander.adapters.destinations.webhook import SETTINGS, check, webhook
+from incident_commander.adapters.destinations.webhook import SETTINGS, build_webhook, check
 from incident_commander.ports import Driver, Notice
 
 _MAX_TEXT_LENGTH = 3500
@@ -17,9 +17,9 @@ _FULL_WIDTH_OFFSET = 0xFEE0
 """Offset from an ASCII character to its full-width lookalike, which is not markup."""
 
 
-def body(notice: Notice) -> dict[str, str]:
+def build_body(notice: Notice) -> dict[str, str]:
     """Build a payload with only ``text``, which every Slack-compatible receiver displays."""
-    notification = content(notice)
+    notification = build_content(notice)
     command_lines = "\n".join(notification.commands)
     verdict, _, rest = (
         notification.text(_MAX_TEXT_LENGTH, _escape_markup).removesuffix(command_lines).strip().partition("\n")
@@ -33,4 +33,6 @@ def _escape_markup(text: str) -> str:
     return wide.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;").replace("](", "] (")
 
 
-DRIVER: Driver[Poster] = Driver("slack", SETTINGS, lambda options: webhook(options, body, by_proxy=True), check)
+DRIVER: Driver[Poster] = Driver(
+    "slack", SETTINGS, lambda options: build_webhook(options, build_body, by_proxy=True), check
+)

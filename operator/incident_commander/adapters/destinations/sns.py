@@ -9,7 +9,7 @@ import re
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.destinations import amazon
-from incident_commander.adapters.destinations.content import content, line
+from incident_commander.adapters.destinations.content import build_content, sanitise_line
 from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
@@ -28,7 +28,7 @@ class Topic:
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
         """Publish the notice. A FIFO topic deduplicates by key and preserves the order within an Incident."""
         topic, region = _parse_topic(self._options)
-        notification = content(notice)
+        notification = build_content(notice)
         attributes = {"event": notice.event, "namespace": notice.namespace, "severity": notice.severity}
         fifo_fields = {"MessageGroupId": notice.uid or key, "MessageDeduplicationId": key} if ".fifo" in topic else {}
         await amazon.call(
@@ -37,7 +37,7 @@ class Topic:
             region,
             "publish",
             TopicArn=topic,
-            Subject=line(notification.verdict, _MAX_SUBJECT_LENGTH),
+            Subject=sanitise_line(notification.verdict, _MAX_SUBJECT_LENGTH),
             Message=notification.text(),
             MessageAttributes={
                 name: {"DataType": "String", "StringValue": value} for name, value in attributes.items() if value

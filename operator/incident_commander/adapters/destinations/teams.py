@@ -12,9 +12,9 @@ from typing import Any
 
 from yarl import URL
 
-from incident_commander.adapters.destinations.content import Content, Tone, content
+from incident_commander.adapters.destinations.content import Content, Tone, build_content
 from incident_commander.adapters.destinations.http import Poster, Request, api_call
-from incident_commander.adapters.options import address, secret
+from incident_commander.adapters.options import parse_address, read_secret
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
 
@@ -23,7 +23,7 @@ _STYLES = {Tone.URGENT: "attention", Tone.PRESSING: "warning", Tone.CALM: "accen
 
 
 def _load_url(options: Options) -> URL:
-    url = address(secret(options, "urlFile"), "urlFile")
+    url = parse_address(read_secret(options, "urlFile"), "urlFile")
     if (url.host or "").endswith("webhook.office.com"):
         raise ConfigurationError("urlFile names an Office connector, which Microsoft has retired: create a workflow")
     return url
@@ -43,7 +43,7 @@ def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iter
 
 
 def _build_card(notice: Notice) -> dict[str, Any]:
-    notification = content(notice)
+    notification = build_content(notice)
     verdict = _build_block([_build_run(notification.verdict, weight="Bolder", size="Medium")])
     body = [
         {"type": "Container", "style": _STYLES[notification.tone], "bleed": True, "items": [verdict]},

@@ -11,9 +11,9 @@ from typing import Any
 from pydantic.alias_generators import to_camel
 from yarl import URL
 
-from incident_commander.adapters.destinations.content import commands
+from incident_commander.adapters.destinations.content import list_commands
 from incident_commander.adapters.destinations.http import Poster, Request
-from incident_commander.adapters.options import address
+from incident_commander.adapters.options import parse_address
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.api.meta import format_time
 from incident_commander.errors import ConfigurationError
@@ -29,7 +29,7 @@ SETTINGS = {
 }
 
 
-def webhook(options: Options, body: Callable[[Notice], dict[str, Any]], *, by_proxy: bool = False) -> Poster:
+def build_webhook(options: Options, body: Callable[[Notice], dict[str, Any]], *, by_proxy: bool = False) -> Poster:
     """Return a destination that posts ``body(notice)``, through the environment's proxy if ``by_proxy`` is set.
 
     The URL and token are re-read for each message, so they can be rotated. The URL is never logged.
@@ -61,10 +61,10 @@ def json_body(notice: Notice) -> dict[str, Any]:
     if notice.links:
         body["links"] = dict(notice.links)
     body["actBy"] = format_time(notice.act_by) if notice.act_by is not None else None
-    return {"version": "1", **body, "commands": commands(notice)}
+    return {"version": "1", **body, "commands": list_commands(notice)}
 
 
-DRIVER: Driver[Poster] = Driver("webhook", SETTINGS, lambda options: webhook(options, json_body), check)
+DRIVER: Driver[Poster] = Driver("webhook", SETTINGS, lambda options: build_webhook(options, json_body), check)
 
 
 def _build_headers(options: Options, key: str) -> dict[str, str]:
@@ -79,4 +79,4 @@ def _load_url(options: Options) -> URL:
     """Load the webhook URL. A ``ConfigurationError`` never includes the URL, which may be secret."""
     text = Path(options["urlFile"]).read_text() if "urlFile" in options else options.get("url", "")
     names = "the webhook's address (url or urlFile; INCIDENT_COMMANDER_NOTIFY_URL or …_URL_FILE)"
-    return address(text.strip(), names)
+    return parse_address(text.strip(), names)

@@ -42,7 +42,7 @@ async def call(
         raise NotDelivered(str(error), final=error.code in _PERMANENT_ERROR_CODES) from error
 
 
-def arn(options: Options, name: str, service: str, kind: str) -> tuple[str, str]:
+def parse_arn(options: Options, name: str, service: str, kind: str) -> tuple[str, str]:
     """Return the ARN in an option and its region. Raises ``ConfigurationError``."""
     value = options.get(name, "")
     match = re.fullmatch(rf"arn:[a-z-]+:{service}:([a-z0-9-]+):\d{{12}}:{kind}/[\w.-]{{1,255}}", value, re.ASCII)

@@ -78,7 +78,7 @@ def _decode_event(attribute: Mapping[str, Any]) -> str:
 
 
 def _parse_table_arn(options: Options) -> tuple[str, str]:
-    return amazon.arn(options, "table", "dynamodb", "table")
+    return amazon.parse_arn(options, "table", "dynamodb", "table")
 
 
 def _check(options: Options) -> None:

@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import BinaryIO, TextIO
 
-from incident_commander.adapters.bundle.parsing import MARK_BYTES, encoding_of
+from incident_commander.adapters.bundle.parsing import MARK_BYTES, detect_encoding
 from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
@@ -54,7 +54,7 @@ class File:
         """Open the file in its detected encoding. Copies may have a byte order mark or be UTF-16 (PowerShell)."""
         with self._path.open("rb") as file:
             start = file.read(MARK_BYTES)
-        return self._path.open(encoding=encoding_of(start), errors="replace", newline="\n")
+        return self._path.open(encoding=detect_encoding(start), errors="replace", newline="\n")
 
     def _append(self, event: AuditEvent) -> str:
         """Append and sync an event under a file lock unless its key exists, and return the stored digest."""

@@ -48,7 +48,7 @@ class Stream:
 
 
 def _parse_stream_arn(options: Options) -> tuple[str, str]:
-    return amazon.arn(options, "stream", "kinesis", "stream")
+    return amazon.parse_arn(options, "stream", "kinesis", "stream")
 
 
 def _check(options: Options) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from incident_commander.adapters.event_sinks.libpq import connect_arguments
-from incident_commander.adapters.options import require_installed, secret
+from incident_commander.adapters.options import read_secret, require_installed
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import AuditEvent, Driver, Options, StoredEvent
 
@@ -57,7 +57,7 @@ class Rows:
         import asyncpg
 
         try:
-            password = secret(self._options, "passwordFile") if "passwordFile" in self._options else None
+            password = read_secret(self._options, "passwordFile") if "passwordFile" in self._options else None
             server = await asyncpg.connect(
                 **connect_arguments(_read_url(self._options), self._options.get("caFile"), _TIMEOUT_SECONDS),
                 password=password,
@@ -81,7 +81,7 @@ def _format_error(error: Exception) -> str:
 
 def _read_url(options: Options) -> str:
     """Return the connection URI. Raises ``ConfigurationError`` without the URI, which may contain a password."""
-    url = secret(options, "urlFile") if "urlFile" in options else options.get("url", "")
+    url = read_secret(options, "urlFile") if "urlFile" in options else options.get("url", "")
     try:
         parts = urlsplit(url)
         valid = parts.scheme in ("postgresql", "postgres") and bool(parts.path.strip("/")) and parts.port != 0

@@ -15,7 +15,7 @@ _UNAPPLIED_PATCH = "the server rejected our request due to an error in our reque
 """The kube-apiserver message for any failed JSON Patch, whether a ``test`` failed or a path is missing."""
 
 
-def error_from_answer(
+def error_from_response(
     request: str, status: int, headers: Mapping[str, str], body: bytes, *, guarded: bool = False
 ) -> errors.ClusterError:
     """Return the error for an HTTP status of 400 or higher.
@@ -23,7 +23,7 @@ def error_from_answer(
     ``request`` prefixes the message ("PATCH /apis/..."). ``guarded`` marks a JSON Patch with ``test`` operations, whose
     failure means that the object changed since it was read.
     """
-    api_status = status_object(body)
+    api_status = parse_status_object(body)
     reason = str(api_status.get("reason") or "Unknown")
     message = f"{request}: {status} {reason}: {_extract_message(api_status, body)}"
     if status == 429 and _has_cause(api_status, "DisruptionBudget"):
@@ -60,7 +60,7 @@ def _has_cause(api_status: Mapping[str, Any], reason: str) -> bool:
     return any(isinstance(cause, dict) and cause.get("reason") == reason for cause in causes or ())
 
 
-def status_object(body: bytes) -> dict[str, Any]:
+def parse_status_object(body: bytes) -> dict[str, Any]:
     """Parse a ``Status`` object. Return an empty dict for other bodies, such as proxied responses."""
     try:
         document = json.loads(body)

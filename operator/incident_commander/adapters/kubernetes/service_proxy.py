@@ -10,7 +10,7 @@ import aiohttp
 from yarl import URL
 
 from incident_commander import errors
-from incident_commander.adapters.http_body import body_of
+from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
 from incident_commander.adapters.kubernetes.transport import Identity, Transport
 from incident_commander.adapters.prometheus.access import PrometheusAccess
@@ -73,7 +73,7 @@ class ServiceClient:
                 response.release()
                 response = await get(location)
             async with response:
-                return ServiceResponse(response.status, await body_of(response, _MAX_RESPONSE_BYTES), "directly")
+                return ServiceResponse(response.status, await read_body(response, _MAX_RESPONSE_BYTES), "directly")
 
 
 def proxy_path(url: str) -> str | None:

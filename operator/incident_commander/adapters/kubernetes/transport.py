@@ -23,7 +23,7 @@ from pydantic_core import from_json
 
 from incident_commander import errors
 from incident_commander.adapters.kubernetes.encoding import encode
-from incident_commander.adapters.kubernetes.errors import error_from_answer, status_object
+from incident_commander.adapters.kubernetes.errors import error_from_response, parse_status_object
 from incident_commander.adapters.kubernetes.kubeconfig import Kubeconfig, find_kubeconfig
 from incident_commander.adapters.kubernetes.lanes import SoftConcurrencyLimit
 from incident_commander.adapters.proxy import environment_proxy
@@ -222,7 +222,7 @@ class Transport:
         status, headers, content = response
         if status >= 400:
             guarded = isinstance(body, list) and any(isinstance(op, dict) and op.get("op") == "test" for op in body)
-            raise error_from_answer(f"{method} {path}", status, headers, content, guarded=guarded)
+            raise error_from_response(f"{method} {path}", status, headers, content, guarded=guarded)
         return content
 
     async def ask(self, identity: Identity, path: str, headers: Mapping[str, str]) -> tuple[int, bytes]:
@@ -231,8 +231,8 @@ class Transport:
         Raises ``ClusterError`` if the API server rejects the request or cannot reach the backend.
         """
         status, response_headers, content = await self._exchange(identity, "GET", path, None, None, "", headers)
-        if status >= 400 and status_object(content):
-            raise error_from_answer(f"GET {path}", status, response_headers, content)
+        if status >= 400 and parse_status_object(content):
+            raise error_from_response(f"GET {path}", status, response_headers, content)
         return status, content
 
     async def stream(self, identity: Identity, path: str, query: Mapping[str, str | int]) -> AsyncIterator[bytes]:
@@ -246,7 +246,7 @@ class Transport:
                     if response.status == 401:
                         await self._reload_credentials()
                     body = bytes(await response.read())
-                    raise error_from_answer(f"GET {path}", response.status, response.headers, body)
+                    raise error_from_response(f"GET {path}", response.status, response.headers, body)
                 yield b""
                 rest = b""
                 async for chunk in response.content.iter_any():

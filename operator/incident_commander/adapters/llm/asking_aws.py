@@ -18,7 +18,7 @@ _BILLED_TIMEOUT_CODES = ("ModelTimeoutException", "ReadTimeoutError")
 """Timeouts after which the request may still be billed."""
 
 
-def region(options: Options) -> str:
+def get_region(options: Options) -> str:
     """Return the region option. Raises ``ConfigurationError`` if it is malformed, since requests would time out."""
     name = require_option(options, "region")
     if "url" not in options and _REGION.fullmatch(name) is None:

@@ -6,9 +6,9 @@ import json
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import invoke_aws, region
-from incident_commander.adapters.llm.bedrock_catalogue import default_reasoning_tokens, price_of
-from incident_commander.adapters.llm.price import SETTINGS, price
+from incident_commander.adapters.llm.asking_aws import get_region, invoke_aws
+from incident_commander.adapters.llm.bedrock_catalogue import default_reasoning_tokens, find_price
+from incident_commander.adapters.llm.price import SETTINGS, get_price
 from incident_commander.adapters.llm.priced import (
     CUT_OFF,
     REASONING,
@@ -45,7 +45,7 @@ class BedrockModel(PricedModel):
 
     def __init__(self, options: Options) -> None:
         model = options["model"]
-        super().__init__(options, model, price(options, price_of(model)), default_reasoning_tokens(model))
+        super().__init__(options, model, get_price(options, find_price(model)), default_reasoning_tokens(model))
 
     async def _ask(self, question: Question) -> ProviderResponse:
         """Send a prompt to the Bedrock Converse API and return the response text and token usage."""
@@ -103,8 +103,8 @@ def _check(options: Options) -> None:
     parse_choice(options, "effort", *_EFFORTS)
     parse_reasoning_tokens(options)
     require_option(options, "model")
-    region(options)
-    price(options, price_of(options["model"]))
+    get_region(options)
+    get_price(options, find_price(options["model"]))
     _get_output_mode(options)
     aws.check(options)
 

@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import build_single_prompt, invoke_aws, region
-from incident_commander.adapters.llm.price import PRICES, price
+from incident_commander.adapters.llm.asking_aws import build_single_prompt, get_region, invoke_aws
+from incident_commander.adapters.llm.price import PRICES, get_price
 from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
 from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError
@@ -38,7 +38,7 @@ class BedrockAgent(PricedModel):
     """``ports.LanguageModel``."""
 
     def __init__(self, options: Options) -> None:
-        super().__init__(options, f"bedrock-agent/{options['agent']}/{options['alias']}", price(options))
+        super().__init__(options, f"bedrock-agent/{options['agent']}/{options['alias']}", get_price(options))
         self.knowledge = "memory" if "memory" in options else ""
 
     async def _ask(self, question: Question) -> ProviderResponse:
@@ -86,13 +86,13 @@ def _usages(trace: dict[str, Any]) -> Iterator[dict[str, int]]:
 
 def _check(options: Options) -> None:
     """Validate the Bedrock agent's options. Raises ``ConfigurationError``."""
-    region(options)
+    get_region(options)
     for name in ("agent", "alias"):
         if _ID.fullmatch(require_option(options, name)) is None:
             raise ConfigurationError(f"{name} is {options[name]!r}; it must be an ID of up to 10 letters and digits")
     if _MEMORY.fullmatch(options.get("memory", "incidents")) is None:
         raise ConfigurationError(f"memory is {options['memory']!r}; it must have 2 to 100 letters, digits and ._:-")
-    price(options)
+    get_price(options)
     aws.check(options)
 
 

@@ -61,17 +61,17 @@ _BY_TASK = {
 """Claude precedes Nova Pro where available, because it costs a sixth as much."""
 
 
-def foundation(model: str) -> str:
+def strip_profile_prefix(model: str) -> str:
     """Return the model ID without its inference profile prefix."""
     return _GEOGRAPHY.sub("", model, count=1) if _GEOGRAPHY.match(model) else model
 
 
-def price_of(model: str) -> Price | None:
+def find_price(model: str) -> Price | None:
     """Return the model's price, or None if it is unknown."""
-    prices = _PRICES.get(foundation(model))
+    prices = _PRICES.get(strip_profile_prefix(model))
     if prices is None:
         return None
-    geographic = foundation(model) != model and not model.startswith("global.") and "nova-" not in model
+    geographic = strip_profile_prefix(model) != model and not model.startswith("global.") and "nova-" not in model
     multiplier = _GEOGRAPHIC_PREMIUM if geographic else Decimal(1)
     return Price(Decimal(prices[0]) * multiplier, Decimal(prices[1]) * multiplier, PRICED)
 
@@ -81,9 +81,9 @@ def default_reasoning_tokens(model: str) -> int:
     return _CLAUDE_REASONING_TOKENS if re.search(r"anthropic\.claude-[a-z]+-5", model) else 0
 
 
-def family(options: Options) -> Mapping[str, Options]:
+def get_default_models(options: Options) -> Mapping[str, Options]:
     """Return the default models of a region by name. Raises ``ConfigurationError`` if it has none."""
-    region = asking_aws.region(options)
+    region = asking_aws.get_region(options)
     prefix = next((prefix for prefix, regions in _REGIONS.items() if region in regions.split()), None)
     if prefix is None:
         raise ConfigurationError(
@@ -99,6 +99,6 @@ def family(options: Options) -> Mapping[str, Options]:
     return models
 
 
-def order(task: str) -> tuple[str, ...]:
+def list_preferred_models(task: str) -> tuple[str, ...]:
     """Return the default model names for a task in order of preference."""
     return _BY_TASK[task]

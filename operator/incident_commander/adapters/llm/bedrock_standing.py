@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.bedrock_catalogue import foundation
+from incident_commander.adapters.llm.bedrock_catalogue import strip_profile_prefix
 from incident_commander.ports import Options
 
 _TIMEOUT_SECONDS = 10.0
@@ -38,7 +38,7 @@ async def fetch_model_availability(options: Options) -> ModelAvailability:
         )
 
     model = options["model"]
-    if "inference-profile/" in model or foundation(model) != model:
+    if "inference-profile/" in model or strip_profile_prefix(model) != model:
         profile = await ask("get_inference_profile", inferenceProfileIdentifier=model)
         model = profile["models"][0]["modelArn"].rpartition("/")[2]
     details = (await ask("get_foundation_model", modelIdentifier=model))["modelDetails"]

@@ -20,8 +20,8 @@ from typing import Annotated, Any
 from pydantic import BaseModel, Field, ValidationError
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import invoke_aws, region
-from incident_commander.adapters.llm.bedrock_catalogue import price_of
+from incident_commander.adapters.llm.asking_aws import get_region, invoke_aws
+from incident_commander.adapters.llm.bedrock_catalogue import find_price
 from incident_commander.adapters.llm.openai_compatible import SERVER, Refused, check_server, post_model_request
 from incident_commander.adapters.llm.price import INPUT_PRICE_SETTINGS, read_input_price
 from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
@@ -135,7 +135,7 @@ class Titan(ComparingModel):
     """Amazon Titan Text Embeddings."""
 
     def __init__(self, options: Options) -> None:
-        super().__init__(options, options["model"], read_input_price(options, price_of(options["model"])))
+        super().__init__(options, options["model"], read_input_price(options, find_price(options["model"])))
 
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
         """Return the texts' Amazon Titan embeddings in input order, requesting them concurrently."""
@@ -163,8 +163,8 @@ def _check_endpoint(options: Options) -> None:
 
 def _check_titan(options: Options) -> None:
     require_option(options, "model")
-    region(options)
-    read_input_price(options, price_of(options["model"]))
+    get_region(options)
+    read_input_price(options, find_price(options["model"]))
     aws.check(options)
 
 

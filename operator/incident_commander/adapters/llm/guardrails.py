@@ -7,7 +7,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import invoke_aws, region
+from incident_commander.adapters.llm.asking_aws import get_region, invoke_aws
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Driver, Guardrail, Options
 
@@ -96,7 +96,7 @@ def _reasons(assessment: Mapping[str, Any]) -> Iterator[str]:
 
 def _check(options: Options) -> None:
     """Validate the Bedrock guardrail's options. Raises ``ConfigurationError``."""
-    region(options)
+    get_region(options)
     try:
         valid = 0 < Decimal(options.get("score", _DEFAULT_SCORE)) <= 1
     except InvalidOperation:

@@ -11,7 +11,7 @@ from typing import Annotated
 import aiohttp
 from pydantic import BaseModel, Field, ValidationError
 
-from incident_commander.adapters.llm.price import SETTINGS, price
+from incident_commander.adapters.llm.price import SETTINGS, get_price
 from incident_commander.adapters.llm.priced import (
     CUT_OFF,
     REASONING,
@@ -21,7 +21,7 @@ from incident_commander.adapters.llm.priced import (
     ProviderResponse,
     parse_reasoning_tokens,
 )
-from incident_commander.adapters.options import address, parse_choice, require_option, secret
+from incident_commander.adapters.options import parse_address, parse_choice, read_secret, require_option
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Driver, Options, Question
@@ -79,7 +79,7 @@ class Endpoint(PricedModel):
     """``ports.LanguageModel``."""
 
     def __init__(self, options: Options) -> None:
-        super().__init__(options, options["model"], price(options))
+        super().__init__(options, options["model"], get_price(options))
 
     async def _ask(self, question: Question) -> ProviderResponse:
         """Request a chat completion that follows the question's JSON Schema, and return its text and token usage."""
@@ -110,7 +110,7 @@ async def post_model_request(
     options: Options, path: str, body: Mapping[str, object], seconds: float, largest: int = _MAX_RESPONSE_BYTES
 ) -> bytes:
     """POST JSON and return the response body. Raises ``NotAnswered`` on failure or timeout."""
-    base = address(options["url"])
+    base = parse_address(options["url"])
     url = base.with_path(f"{base.raw_path.rstrip('/')}/{path}", encoded=True, keep_query=True)
     try:
         # A redirect could send evidence to a host that was not configured.
@@ -138,7 +138,7 @@ def _headers(options: Options) -> dict[str, str]:
     if "apiKeyFile" not in options:
         return {}
     try:
-        return {"Authorization": f"Bearer {secret(options, 'apiKeyFile')}"}
+        return {"Authorization": f"Bearer {read_secret(options, 'apiKeyFile')}"}
     except ConfigurationError as error:  # may be transient while the Secret is rotated
         raise NotAnswered(str(error)) from error
 
@@ -146,9 +146,9 @@ def _headers(options: Options) -> dict[str, str]:
 def check_server(options: Options) -> None:
     """Validate the model, URL and API key options. Raises ``ConfigurationError``."""
     require_option(options, "model")
-    address(require_option(options, "url"))
+    parse_address(require_option(options, "url"))
     if "apiKeyFile" in options:
-        secret(options, "apiKeyFile")
+        read_secret(options, "apiKeyFile")
 
 
 def _check(options: Options) -> None:
@@ -157,7 +157,7 @@ def _check(options: Options) -> None:
     parse_reasoning_tokens(options)
     check_server(options)
     parse_choice(options, "limit", *_LIMITS)
-    price(options)
+    get_price(options)
 
 
 DRIVER: Driver[Endpoint] = Driver("openai-compatible", _SETTINGS, Endpoint, _check, ("url", *SETTINGS))

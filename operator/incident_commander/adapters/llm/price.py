@@ -18,26 +18,28 @@ INPUT_PRICE_SETTINGS = {name: text for name, text in PRICES.items() if name != "
 SETTINGS = {"model": "model name or ID", **PRICES}
 
 
-def price(options: Options, known: Price | None = None) -> Price:
+def get_price(options: Options, known: Price | None = None) -> Price:
     """Return the configured price, or else ``known``.
 
     Raises ``ConfigurationError`` if there is neither, because spending caps need a price.
     """
     if known is not None and not options.keys() & {"inputPrice", "outputPrice", "priceDate"}:
         return known
-    return Price(dollars(options, "inputPrice"), dollars(options, "outputPrice"), _parse_price_date(options))
+    return Price(
+        parse_dollars(options, "inputPrice"), parse_dollars(options, "outputPrice"), _parse_price_date(options)
+    )
 
 
 def read_input_price(options: Options, known: Price | None = None) -> Price:
     """Return the price of a model that is billed only for input tokens."""
     if known is not None and not options.keys() & INPUT_PRICE_SETTINGS.keys():
         return known
-    return Price(dollars(options, "inputPrice"), Decimal(0), _parse_price_date(options))
+    return Price(parse_dollars(options, "inputPrice"), Decimal(0), _parse_price_date(options))
 
 
-def price_of_a_question(options: Options) -> Price:
+def get_request_price(options: Options) -> Price:
     """Return the price of a model that is billed per request. Raises ``ConfigurationError``."""
-    return Price(Decimal(0), Decimal(0), _parse_price_date(options), dollars(options, "questionPrice"))
+    return Price(Decimal(0), Decimal(0), _parse_price_date(options), parse_dollars(options, "questionPrice"))
 
 
 def _parse_price_date(options: Options) -> date:
@@ -48,7 +50,7 @@ def _parse_price_date(options: Options) -> date:
         raise ConfigurationError(f"priceDate is {value!r}; it must be a date, for example 2026-12-22") from error
 
 
-def dollars(options: Options, name: str) -> Decimal:
+def parse_dollars(options: Options, name: str) -> Decimal:
     """Parse a non-negative dollar amount. Raises ``ConfigurationError``."""
     value = require_option(options, name)
     try:

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 
 from incident_commander.adapters import aws
-from incident_commander.adapters.llm.asking_aws import build_single_prompt, invoke_aws, region
-from incident_commander.adapters.llm.price import price_of_a_question
+from incident_commander.adapters.llm.asking_aws import build_single_prompt, get_region, invoke_aws
+from incident_commander.adapters.llm.price import get_request_price
 from incident_commander.adapters.llm.priced import TIMEOUT_SETTINGS, PricedModel, ProviderResponse
 from incident_commander.adapters.options import require_option
 from incident_commander.errors import ConfigurationError
@@ -34,7 +34,7 @@ class QBusiness(PricedModel):
     knowledge = "documents"
 
     def __init__(self, options: Options) -> None:
-        super().__init__(options, f"q-business/{options['application']}", price_of_a_question(options))
+        super().__init__(options, f"q-business/{options['application']}", get_request_price(options))
 
     async def _ask(self, question: Question) -> ProviderResponse:
         """Send a prompt to Amazon Q Business and return the response text and its cited sources."""
@@ -51,10 +51,10 @@ class QBusiness(PricedModel):
 
 def _check(options: Options) -> None:
     """Validate the Amazon Q Business application's options. Raises ``ConfigurationError``."""
-    region(options)
+    get_region(options)
     if _ID.fullmatch(require_option(options, "application")) is None:
         raise ConfigurationError(f"application is {options['application']!r}; it must be an ID of 36 characters")
-    price_of_a_question(options)
+    get_request_price(options)
     aws.check(options)
 
 

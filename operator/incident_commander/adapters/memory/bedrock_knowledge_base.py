@@ -12,7 +12,7 @@ from urllib.parse import quote, unquote
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.memory.imports import post_mortem
-from incident_commander.adapters.memory.imports.entry import Unusable, link, time_in
+from incident_commander.adapters.memory.imports.entry import Unusable, find_time, link
 from incident_commander.adapters.memory.relevance import SETTINGS, parse_min_score
 from incident_commander.adapters.options import require_option
 from incident_commander.api.pattern import MAX_LINKS, UNDATED, Pattern
@@ -99,7 +99,7 @@ def _parse_hit(hit: Mapping[str, Any]) -> Pattern | None:
     name = unquote(PurePosixPath(address).name) or "page"
     header = _build_header(name, text, hit.get("metadata") or {})
     try:
-        page = post_mortem.pattern(name, header + text)
+        page = post_mortem.parse_post_mortem(name, header + text)
     except Unusable:
         return None
     source = address or hit.get("documentId") or text
@@ -120,7 +120,7 @@ def _build_header(name: str, chunk: str, metadata: Mapping[str, Any]) -> str:
     titles = [str(value) for key, value in metadata.items() if key.lower().endswith("title") and value]
     title = heading[1].strip(" \r\"'") if heading else next(iter(titles), PurePosixPath(name).stem)
     dates = [value for key, value in metadata.items() if _DATE_KEY.fullmatch(key)]
-    began = time_in([label["value"] if label else "", name, title, *dates]) or UNDATED
+    began = find_time([label["value"] if label else "", name, title, *dates]) or UNDATED
     title = " ".join(title.split())
     front = json.dumps({"title": title, "date": began.isoformat()}, ensure_ascii=False)
     return f"---\n{front}\n---\n" + ("" if heading else f"# {title}\n\n")

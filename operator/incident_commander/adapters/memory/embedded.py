@@ -13,7 +13,7 @@ from incident_commander.adapters.memory.file import PatternFile
 from incident_commander.adapters.memory.texts import NearTexts, write_index
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import StoreError
-from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, terms
+from incident_commander.evidence.terms import MIN_TEXT_SIMILARITY, extract_terms
 from incident_commander.evidence.texts import find_similar_texts
 from incident_commander.ports import Similar
 
@@ -56,7 +56,7 @@ class EmbeddedStore:
         search = index.search(text)
 
         def rescore(numbers: Sequence[int]) -> list[Similar]:
-            return [*search.among((item, Counter(terms(item.text))) for item in self._file.patterns(numbers))]
+            return [*search.among((item, Counter(extract_terms(item.text))) for item in self._file.patterns(numbers))]
 
         nearest = index.nearest(search, most + _EXTRA_HITS)
         matches = rescore([number for number, _ in nearest[:most]])

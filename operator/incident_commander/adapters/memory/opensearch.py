@@ -11,15 +11,15 @@ from typing import Any
 
 import aiohttp
 
-from incident_commander.adapters.http_body import body_of
+from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.memory.relevance import BM25_SETTINGS, normalise_bm25, parse_min_bm25_score
-from incident_commander.adapters.options import address, require_option, secret
+from incident_commander.adapters.options import parse_address, read_secret, require_option
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.adapters.tls import ClientTls
 from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import ConfigurationError, StoreError
 from incident_commander.evidence import fields
-from incident_commander.evidence.terms import build_search_query, terms
+from incident_commander.evidence.terms import build_search_query, extract_terms
 from incident_commander.ports import Driver, Options, Similar
 
 _SETTINGS = {
@@ -74,7 +74,7 @@ class OpenSearch:
             for line in (
                 {"index": {"_id": pattern.uid}},
                 {
-                    "text": " ".join(terms(pattern.text)),
+                    "text": " ".join(extract_terms(pattern.text)),
                     "pattern": pattern.stored(),
                 },
             )
@@ -99,12 +99,12 @@ class OpenSearch:
 
         ``type_`` is the content type. ``missing``, if given, is returned when the index does not exist.
         """
-        options, url = self._options, address(self._options["url"])
+        options, url = self._options, parse_address(self._options["url"])
         endpoint = f"{str(url).rstrip('/')}/{options.get('index', 'incidents')}/{path}"
         try:
             headers = {"Content-Type": type_}
             if "user" in options:
-                login = aiohttp.encode_basic_auth(options["user"], secret(options, "passwordFile"), "utf-8")
+                login = aiohttp.encode_basic_auth(options["user"], read_secret(options, "passwordFile"), "utf-8")
                 headers["Authorization"] = login
             async with (
                 aiohttp.ClientSession(timeout=_TIMEOUT) as session,
@@ -117,7 +117,7 @@ class OpenSearch:
                     allow_redirects=False,
                 ) as response,
             ):
-                content = await body_of(response, _MAX_RESPONSE_BYTES)
+                content = await read_body(response, _MAX_RESPONSE_BYTES)
                 if response.status == 404 and missing is not None and b"index_not_found_exception" in content:
                     return missing  # nothing was written yet
                 if response.status != 200:
@@ -138,10 +138,10 @@ def _load_ca(options: Options) -> ClientTls | None:
 def _check(options: Options) -> None:
     """Validate the OpenSearch store's options. Raises ``ConfigurationError``."""
     _load_ca(options)
-    address(require_option(options, "url"))
+    parse_address(require_option(options, "url"))
     parse_min_bm25_score(options)
     if "user" in options:
-        secret(options, "passwordFile")
+        read_secret(options, "passwordFile")
 
 
 DRIVER: Driver[OpenSearch] = Driver("opensearch", _SETTINGS, OpenSearch, _check)

@@ -17,7 +17,7 @@ from incident_commander.adapters.options import require_option
 from incident_commander.api.pattern import Pattern, parse_pattern
 from incident_commander.errors import StoreError
 from incident_commander.evidence import fields
-from incident_commander.evidence.terms import build_search_query, terms
+from incident_commander.evidence.terms import build_search_query, extract_terms
 from incident_commander.ports import Driver, Options, Similar
 
 _SETTINGS = {
@@ -69,7 +69,7 @@ class VectorIndex:
                 "key": pattern.uid,
                 "data": {"float32": [1.0]},
                 "metadata": {
-                    "text": " ".join(terms(pattern.text)),
+                    "text": " ".join(extract_terms(pattern.text)),
                     "pattern": pattern.stored(),
                 },
             }

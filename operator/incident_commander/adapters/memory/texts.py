@@ -10,7 +10,7 @@ from pathlib import Path
 
 import tantivy
 
-from incident_commander.evidence.terms import as_written, rarity, terms
+from incident_commander.evidence.terms import as_written, compute_idf, extract_terms
 from incident_commander.evidence.texts import Search
 
 _HEAP_BYTES = 50_000_000
@@ -33,7 +33,7 @@ class NearTexts:
     def search(self, text: str) -> Search:
         """Build a query whose terms are weighted by their rarity in this index."""
         query_terms, texts = as_written(text), self._searcher.num_docs
-        weights = {term: rarity(term, texts, self._searcher.doc_freq("text", term)) for term in query_terms}
+        weights = {term: compute_idf(term, texts, self._searcher.doc_freq("text", term)) for term in query_terms}
         return Search(query_terms, weights, self._terms / texts)
 
     def nearest(self, search: Search, most: int) -> list[tuple[int, float]]:
@@ -71,7 +71,7 @@ def write_index(folder: Path, texts: Iterable[tuple[int, str]]) -> None:
         writer = tantivy.Index(builder.build(), str(draft)).writer(heap_size=_HEAP_BYTES, num_threads=1)
         total = 0
         for number, text in texts:
-            tokens = terms(text)
+            tokens = extract_terms(text)
             total += len(tokens)
             writer.add_document(tantivy.Document(number=number, text=" ".join(tokens)))
         writer.commit()

@@ -8,14 +8,14 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from incident_commander.adapters.http_body import body_of
+from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.prometheus.sigv4 import sign_request
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.api.incident import Alert, AlertStatus
 from incident_commander.errors import ConfigurationError, MetricsUnavailable, Unavailable
 from incident_commander.evidence import fields
 from incident_commander.intake.bounds import bounded_maps, sanitize_text
-from incident_commander.intake.fingerprint import fingerprint
+from incident_commander.intake.fingerprint import compute_fingerprint
 from incident_commander.intake.target import TARGET_LABELS
 
 _MAX_RESPONSE_BYTES = 16 * 1024 * 1024
@@ -58,7 +58,7 @@ async def _get_alerts(url: str, sigv4_region: str | None, *, suppressed: bool) -
                 endpoint, headers=signature, allow_redirects=not signature, proxy=environment_proxy(endpoint)
             ) as response,
         ):
-            body = await body_of(response, _MAX_RESPONSE_BYTES + 1)
+            body = await read_body(response, _MAX_RESPONSE_BYTES + 1)
             status = response.status
     except (aiohttp.ClientError, OSError, TimeoutError, MetricsUnavailable) as error:
         raise Unavailable(f"{base.host}: {type(error).__name__}: {error}") from error
@@ -83,7 +83,7 @@ def read_alerts(entries: Sequence[Any]) -> list[Alert]:
         )
         alerts.append(
             Alert(
-                fingerprint=sanitize_text(fields.text(entry, "fingerprint"), 64) or fingerprint(labels),
+                fingerprint=sanitize_text(fields.text(entry, "fingerprint"), 64) or compute_fingerprint(labels),
                 status=AlertStatus.FIRING,
                 labels=bounded_labels,
                 annotations=annotations,

@@ -54,10 +54,10 @@ def verify(
     with 1 if verification fails.
     """
     from incident_commander.cli.work import audit
-    from incident_commander.cli.work.session import session_of
+    from incident_commander.cli.work.session import get_session
 
     if not with_cluster:
-        raise typer.Exit(audit.verify_offline(source, sinks, output, session_of(ctx)))
+        raise typer.Exit(audit.verify_offline(source, sinks, output, get_session(ctx)))
     return lambda desk: audit.verify(desk, source, sinks, output)
 
 

@@ -183,7 +183,7 @@ def breaker_status(operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESP
     """Show which circuit breakers are tripped, and why."""
     from incident_commander.cli.work import breaker
 
-    return lambda desk: breaker.status(desk, operator_namespace)
+    return lambda desk: breaker.print_status(desk, operator_namespace)
 
 
 @command(
@@ -227,10 +227,10 @@ def keygen(
     """
     from incident_commander.api.role import Role
     from incident_commander.cli.work import keygen
-    from incident_commander.cli.work.session import fail, session_of
+    from incident_commander.cli.work.session import fail, get_session
     from incident_commander.errors import IncidentCommanderError
 
-    session = session_of(ctx)
+    session = get_session(ctx)
     try:
         keygen.keygen(Role(role), name or role, days=days, directory=out, now=session.now())
     except IncidentCommanderError as error:

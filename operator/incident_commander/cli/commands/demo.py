@@ -18,7 +18,7 @@ from rich.text import Text
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.options import Format
-from incident_commander.cli.render.demo import sections
+from incident_commander.cli.render.demo import iter_sections
 from incident_commander.cli.work.failure import ExitCode
 from incident_commander.cli.work.report import ReportWriter
 from incident_commander.cli.work.session import fail
@@ -100,7 +100,7 @@ def show(console: Console, seed: int) -> Recording:
 
 
 def _print_recording(console: Console, recording: Recording, scenario: Scenario) -> None:
-    for section in sections(recording):
+    for section in iter_sections(recording):
         console.print(section.render())
     console.print()
     if not recording.ended:

@@ -83,12 +83,12 @@ def diagnose(
     from incident_commander.cli.diagnose import work
     from incident_commander.cli.render.text import styled
     from incident_commander.cli.work.gather import Addresses
-    from incident_commander.cli.work.session import console, session_of
+    from incident_commander.cli.work.session import create_console, get_session
     from incident_commander.rules.validation import compile_files
 
     rules, errors = compile_files(rules_path) if rules_path else ([], [])
     for error in errors:
-        console(stderr=True).print(styled(f"warning: skipped {error}", "yellow", 2000))
+        create_console(stderr=True).print(styled(f"warning: skipped {error}", "yellow", 2000))
     arguments = what or []
     if graph is not None and output not in (Form.TEXT, Form.WIDE):
         raise typer.BadParameter(f"cannot be combined with -o {output}", param_hint="--graph")
@@ -103,7 +103,7 @@ def diagnose(
         requested_target = arguments[2] if len(arguments) > 2 else None
         raise typer.Exit(
             work.diagnose_folder(
-                Path(arguments[1]), requested_target, namespace, graph or output, session_of(ctx).program, rules
+                Path(arguments[1]), requested_target, namespace, graph or output, get_session(ctx).program, rules
             )
         )
     files = list(itertools.takewhile(work.is_text, arguments))
@@ -115,7 +115,7 @@ def diagnose(
             )
         requested_target = arguments[len(files)] if len(arguments) > len(files) else None
         raise typer.Exit(
-            work.diagnose_pasted(files, requested_target, namespace, graph or output, session_of(ctx).program, rules)
+            work.diagnose_pasted(files, requested_target, namespace, graph or output, get_session(ctx).program, rules)
         )
     if arguments and work.is_folder(arguments[0]):
         advice = " ".join(("diagnose", _BUNDLE, *arguments))

@@ -59,12 +59,12 @@ def examine_cluster(
     """
     from incident_commander.cli.doctor.inputs import DoctorOptions
     from incident_commander.cli.doctor.login import access_from_environment
-    from incident_commander.cli.doctor.report import examine_with
-    from incident_commander.cli.work.session import session_of
+    from incident_commander.cli.doctor.report import run_doctor
+    from incident_commander.cli.work.session import get_session
 
     try:
         token = token_file.read_text().strip() if token_file is not None else None
     except (OSError, UnicodeDecodeError) as error:
         raise typer.BadParameter(f"{token_file} cannot be read: {error}", param_hint="--token-file") from None
     options = DoctorOptions(namespace, gateway_url, prometheus_url, alertmanager_url, token, access_from_environment())
-    raise typer.Exit(examine_with(options, kubeconfig, context, output, session_of(ctx)))
+    raise typer.Exit(run_doctor(options, kubeconfig, context, output, get_session(ctx)))

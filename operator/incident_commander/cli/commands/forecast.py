@@ -67,10 +67,10 @@ def forecast(
     """
     from incident_commander.cli.forecast import arguments, sources, work
     from incident_commander.cli.work.gather import Addresses
-    from incident_commander.cli.work.session import current_namespace, fail, session_of
+    from incident_commander.cli.work.session import current_namespace, fail, get_session
     from incident_commander.errors import IncidentCommanderError
 
-    session = session_of(ctx)
+    session = get_session(ctx)
     if file and (query or resource or namespace or all_namespaces):
         raise typer.BadParameter("cannot be combined with --query, --resource, -n or -A", param_hint="FILE")
     if query and (resource or namespace):

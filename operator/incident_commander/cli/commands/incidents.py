@@ -79,14 +79,14 @@ def show(
     shows the cost and any discarded output. With --file, their recorded responses are validated again.
     """
     from incident_commander.cli.work import show
-    from incident_commander.cli.work.session import session_of
+    from incident_commander.cli.work.session import get_session
 
     if file is not None:
         if not why:
             raise typer.BadParameter("--file needs --why", param_hint="--file")
-        raise typer.Exit(show.why_of_file(file, name, namespace, session_of(ctx)))
+        raise typer.Exit(show.print_sources_from_file(file, name, namespace, get_session(ctx)))
     if why:
-        return lambda desk: show.why(desk, name)
+        return lambda desk: show.print_sources(desk, name)
     return lambda desk: show.show(desk, name, output, store)
 
 
@@ -110,7 +110,7 @@ def similar(
     """
     from incident_commander.cli.work import memory, similar
 
-    return lambda desk: similar.similar_to(desk, name, memory.HistoryLocation(operator_namespace, store), output)
+    return lambda desk: similar.print_similar(desk, name, memory.HistoryLocation(operator_namespace, store), output)
 
 
 @command(
@@ -127,7 +127,7 @@ def proposal(name: NameArgument, namespace: NamespaceOption = None) -> Work:
     """
     from incident_commander.cli.work import show
 
-    return lambda desk: show.proposal(desk, name)
+    return lambda desk: show.print_proposal(desk, name)
 
 
 @command(app, "kubectl incident timeline kubepodcrashlooping-5f2c81a90d -n shop")
@@ -139,7 +139,7 @@ def timeline(name: NameArgument, namespace: NamespaceOption = None, output: Outp
     """
     from incident_commander.cli.work import show
 
-    return lambda desk: show.timeline(desk, name, output)
+    return lambda desk: show.print_timeline(desk, name, output)
 
 
 @command(
@@ -169,7 +169,7 @@ def changes(
     """
     from incident_commander.cli.work import changes
 
-    return lambda desk: changes.changes(desk, what, since, operator_namespace, output)
+    return lambda desk: changes.print_changes(desk, what, since, operator_namespace, output)
 
 
 @command(
@@ -212,14 +212,14 @@ def verify(
     and prints one line per Incident if there are several.
     """
     from incident_commander.cli.work import verify
-    from incident_commander.cli.work.session import session_of
+    from incident_commander.cli.work.session import get_session
 
     if file is not None:
         if keys is None:
             raise typer.BadParameter(
                 "--file needs --keys: `kubectl get agents -o yaml > agents.yaml`", param_hint="--keys"
             )
-        program = session_of(ctx).program
+        program = get_session(ctx).program
         raise typer.Exit(verify.verify_files(file, keys, policy, name, namespace, output, program))
     if name is None or keys is not None or policy is not None:
         raise typer.BadParameter("specify an Incident NAME, or --file and --keys", param_hint="NAME")

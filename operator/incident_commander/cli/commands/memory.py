@@ -118,4 +118,4 @@ def stats(
     """
     from incident_commander.cli.work import memory
 
-    return lambda desk: memory.stats(desk, memory.HistoryLocation(operator_namespace, store), output)
+    return lambda desk: memory.print_stats(desk, memory.HistoryLocation(operator_namespace, store), output)

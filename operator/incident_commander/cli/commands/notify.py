@@ -78,7 +78,7 @@ def notify(
 
     event = NotificationEvent(sample) if sample is not None else None
     if test is not None and not (dry_run or name or file):
-        return lambda desk: notify.test(desk, test, event, Severity(severity))
+        return lambda desk: notify.send_test(desk, test, event, Severity(severity))
     if dry_run and test is None and (name is None) != (sample is None):
         return lambda desk: notify.dry_run(desk, name, event, Severity(severity), operator_namespace, file)
     raise typer.BadParameter("specify --dry-run with an Incident name or --sample EVENT, or --test DESTINATION")

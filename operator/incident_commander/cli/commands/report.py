@@ -68,12 +68,12 @@ def report(
     """
     from incident_commander.cli.work import report
     from incident_commander.cli.work.gather import Addresses
-    from incident_commander.cli.work.session import session_of
+    from incident_commander.cli.work.session import get_session
     from incident_commander.history.reports.month_data import Month
 
     addresses, writer = Addresses.given(ctx, prometheus_url, None), report.ReportWriter(output, out)
     if file is not None:
-        raise typer.Exit(report.report_file(file, name, namespace, addresses, writer, session_of(ctx)))
+        raise typer.Exit(report.report_file(file, name, namespace, addresses, writer, get_session(ctx)))
     if name == _MONTH:
         month_filter = Month(month, namespace, team, operator_namespace)
         return lambda desk: report.report_month(desk, month_filter, writer)

@@ -21,10 +21,10 @@ def check_rules(
     Needs no cluster. Exits with 1 if a rule is invalid, an example fails or a path has no rules.
     """
     from incident_commander.cli.render.text import styled
-    from incident_commander.cli.work.session import console
+    from incident_commander.cli.work.session import create_console
     from incident_commander.rules.validation import compile_files
 
-    out, passed, failed = console(), 0, 0
+    out, passed, failed = create_console(), 0, 0
     for rules, errors in map(compile_files, paths):
         for rule in (compiled.rule for compiled in rules):
             out.print(styled(f"ok    {rule.name} (examples: {len(rule.examples) + len(rule.counterexamples)})"))

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from difflib import get_close_matches
 
-from incident_agents.diagnosis.analysers.running.gone import traces
+from incident_agents.diagnosis.analysers.running.gone import cite_references
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.layout import MANIFEST
@@ -59,10 +59,10 @@ def resolve_target(bundle: Bundle, target: str | None, namespace: str | None, tr
 
 def require_known_target(bundle: Bundle, evidence: Evidence, about: TargetRef, tried: str) -> None:
     """Raise ``CommandError`` if the kind was captured but the bundle neither contains nor references the object."""
-    kind = kinds.kind_of(about.api_version, about.kind)
+    kind = kinds.find_kind(about.api_version, about.kind)
     if kind is None or not evidence.asked(kind) or evidence.find(kind, about.namespace, about.name) is not None:
         return
-    if traces(evidence, about, evidence.alerts) or cite_target_references(bundle, about):
+    if cite_references(evidence, about, evidence.alerts) or cite_target_references(bundle, about):
         return
     names = {fields.name(o) for o in evidence.of(kind) if not kind.namespaced or fields.namespace(o) == about.namespace}
     suggestions = get_close_matches(about.name, sorted(names), n=3)
@@ -87,7 +87,7 @@ def cite_target_references(bundle: Bundle, about: TargetRef) -> list[Citation]:
         incidents = []
     target_key = (about.kind, about.namespace or "", about.name)
     citations = [
-        citing.of_object(incident, "spec.targetRef.name")
+        citing.cite_object(incident, "spec.targetRef.name")
         for incident in incidents
         if tuple(fields.text(incident, "spec", "targetRef", key) for key in ("kind", "namespace", "name")) == target_key
     ]
@@ -135,7 +135,7 @@ def remove_placeholders(diagnosis: Diagnosis, bundle: Bundle) -> Diagnosis:
         missing = {citation.ref for citation in evidence} if not pasted else set()
         return (
             pasted
-            or [event_citation for event in events if (event_citation := citing.of_event(event)).ref in missing][
+            or [event_citation for event in events if (event_citation := citing.cite_event(event)).ref in missing][
                 :_MAX_CITATIONS
             ]
         )

@@ -10,8 +10,8 @@ from incident_agents.diagnosis.report.alerts import format_remainder
 from incident_agents.diagnosis.report.report import Report
 from incident_commander.api.statement import Citation, Hypothesis
 from incident_commander.cli.diagnose.choosing import select_changes, without_alerts
-from incident_commander.cli.diagnose.words import consequences, counts
-from incident_commander.cli.render.text import when
+from incident_commander.cli.diagnose.words import format_consequences, format_counts
+from incident_commander.cli.render.text import format_time_on_day
 from incident_commander.evidence.series import plot
 from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.citations import describe_source
@@ -40,14 +40,14 @@ class Section:
     lines: Sequence[Line]
 
 
-def sections(report: Report) -> Iterator[Section]:
+def iter_sections(report: Report) -> Iterator[Section]:
     """Yield the non-empty sections, the most important first."""
     for title, lines in _build_sections(report):
         if content := list(lines):
             yield Section(title, content)
 
 
-def name(hypothesis: Hypothesis) -> str:
+def format_hypothesis(hypothesis: Hypothesis) -> str:
     """Format a hypothesis, as in ``CrashLoop in Deployment/shop/web (66%)``."""
     at = f" in {hypothesis.object}" if hypothesis.object is not None else ""
     return f"{hypothesis.cause}{at} ({hypothesis.confidence}%)"
@@ -57,15 +57,21 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
     yield "Diagnosis rules", (Line(*row) for row in format_advice(report.rule_matches))
     for rank, root in enumerate(report.roots[:_MAX_CAUSES]):
         lines = [Line(root.cause.summary)] if rank else []
-        lines += [Line(f"Explains: {consequences(root.effects)}")] if rank and root.effects else []
+        lines += [Line(f"Explains: {format_consequences(root.effects)}")] if rank and root.effects else []
         if rank and root.next_step is not None:
             lines.append(Line(f"Next: {root.next_step.words}", root.next_step.command))
-        yield f"Also: {name(root.cause)}" if rank else "Evidence", [*lines, *_format_citations(root.cause.evidence)]
+        yield (
+            f"Also: {format_hypothesis(root.cause)}" if rank else "Evidence",
+            [*lines, *_format_citations(root.cause.evidence)],
+        )
     yield "Where to look", _format_citations(report.clues)
     title = "Less likely" if report.roots else "Possible causes"
-    yield title, (Line(f"{name(hypothesis)}: {hypothesis.summary}") for hypothesis in report.suspicions)
+    yield title, (Line(f"{format_hypothesis(hypothesis)}: {hypothesis.summary}") for hypothesis in report.suspicions)
     checked = (*(root.cause for root in report.roots[:_MAX_CAUSES]), *report.suspicions)
-    yield "Checks", (Line(f"{name(h)}: {check}: {check.message}") for h in checked for check in h.checks or ())
+    yield (
+        "Checks",
+        (Line(f"{format_hypothesis(h)}: {check}: {check.message}") for h in checked for check in h.checks or ()),
+    )
     yield "Metrics (^ marks the change)", _plot_series(report)
     if len(report.order.groups) > 1:
         moved = zip(report.order.began, report.order.groups, strict=True)
@@ -73,8 +79,8 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
     alerts = [Line(str(group), at=group.since) for group in report.alerts[:_MAX_ENTRIES]]
     yield "Alerts and start times", [*alerts, *map(Line, format_remainder(report.alerts, _MAX_ENTRIES))]
     yield "Changes (=) and symptoms (!)", _format_changes(report)
-    ruled_out = [Line(f"{e.question} ({counts(e.looked_at)})") for e in report.ruled_out if e.answered]
-    yield "Ruled out", [*ruled_out, Line(f"Total examined: {counts(report.looked_at)}")] if ruled_out else ()
+    ruled_out = [Line(f"{e.question} ({format_counts(e.looked_at)})") for e in report.ruled_out if e.answered]
+    yield "Ruled out", [*ruled_out, Line(f"Total examined: {format_counts(report.looked_at)}")] if ruled_out else ()
     missing = (e for e in report.ruled_out if not e.answered)
     yield "Not checked", (Line(f"{e.question} (missing: {', '.join(e.missing)})") for e in missing)
     yield "Missing evidence", map(Line, report.not_seen)
@@ -100,6 +106,6 @@ def _format_changes(report: Report) -> Iterator[Line]:
     yield from (Line(f"{'!' if change.symptom else '='} {change.ref}", change.text, change.at) for change in shown)
 
 
-def time_of(line: Line, report: Report) -> str:
+def format_time(line: Line, report: Report) -> str:
     """Format the line's time, with the date if it differs from the capture date."""
-    return when(line.at, report.captured_at) if line.at is not None else ""
+    return format_time_on_day(line.at, report.captured_at) if line.at is not None else ""

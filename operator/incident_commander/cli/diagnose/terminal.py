@@ -16,12 +16,12 @@ from incident_agents.diagnosis.report.ruled_out import METRICS_PREFIX
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
 from incident_commander.cli.diagnose.requested_target import NOT_PASTED
-from incident_commander.cli.diagnose.sections import Line, name, sections, time_of
-from incident_commander.cli.diagnose.words import VERDICTS, consequences
-from incident_commander.cli.render.text import moment, safe, styled
+from incident_commander.cli.diagnose.sections import Line, format_hypothesis, format_time, iter_sections
+from incident_commander.cli.diagnose.words import VERDICTS, format_consequences
+from incident_commander.cli.render.text import format_datetime, styled, to_printable
 from incident_commander.evidence.changes import Change
 from incident_commander.evidence.gaps import CAPTURE_PREFIX, format_names, shorten_gap
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.structured import truncate_middle
 from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.citations import describe_source
@@ -46,10 +46,10 @@ _STATUS = re.compile(r"status\.containerStatuses\[\d+\]\.(?:state\.|lastState\.)
 _LABELS = re.compile(r'\{.*\bpod="([^"]*)".*\}')
 
 
-def page(report: Report) -> RenderableType:
+def render_page(report: Report) -> RenderableType:
     """Render the one-screen summary."""
     evidence = [_render_row("-", line) for line in _render_evidence(report)]
-    source = f"{report.subject}, as of {moment(report.captured_at)}"
+    source = f"{report.subject}, as of {format_datetime(report.captured_at)}"
     heading = (
         [Text.assemble(("Evidence", "bold"), styled(f" ({source})", "dim"))] if evidence else [styled(source, "dim")]
     )
@@ -65,10 +65,10 @@ def render_full_report(report: Report) -> RenderableType:
     """Render the full report for ``-o wide``."""
     parts = [
         *_render_verdict(report, wide=True),
-        styled(f"{report.subject}, as of {moment(report.captured_at)}", "dim"),
+        styled(f"{report.subject}, as of {format_datetime(report.captured_at)}", "dim"),
     ]
-    for section in sections(report):
-        lines = (shown for line in section.lines for shown in _render_line(line, time_of(line, report)))
+    for section in iter_sections(report):
+        lines = (shown for line in section.lines for shown in _render_line(line, format_time(line, report)))
         parts += [Text(), styled(section.title, "bold underline"), Padding(Group(*lines), (0, 0, 0, 2), expand=False)]
     return Group(*parts)
 
@@ -76,7 +76,7 @@ def render_full_report(report: Report) -> RenderableType:
 def _render_line(line: Line, time: str) -> Iterator[RenderableType]:
     quote = (": ", styled(line.said, limit=_MAX_WIDE_LENGTH)) if line.said else ()
     yield _render_row(time or "-", Text.assemble(styled(line.text, "dim" if quote else "", _MAX_WIDE_LENGTH), *quote))
-    yield from (Text(safe(plot_line), no_wrap=True) for plot_line in line.plot)
+    yield from (Text(to_printable(plot_line), no_wrap=True) for plot_line in line.plot)
 
 
 def _render_row(mark: str, text: Text) -> Table:
@@ -95,7 +95,7 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
     if not report.roots:
         return
     first, limit = report.roots[0], _MAX_WIDE_LENGTH if wide else _MAX_SENTENCE_LENGTH
-    summary, effects = first.cause.summary, consequences(first.effects)
+    summary, effects = first.cause.summary, format_consequences(first.effects)
     if not wide:
         summary, effects = _strip_namespace(summary, report), _strip_namespace(effects, report)
     yield Text.assemble(
@@ -123,7 +123,7 @@ def find_log_quote(cause: Hypothesis) -> str:
         return ""
     pod_prefix = f"Pod/{cause.object.namespace}/{cause.object.name}"
     line = next((c.value for c in cause.evidence if c.kind is CitationKind.LOG and c.ref.startswith(pod_prefix)), "")
-    message = gist(line)
+    message = extract_message(line)
     return "" if message[:_QUOTE_PREFIX_LENGTH] in cause.summary or _SUCCESSFUL_REQUEST.search(line) else message
 
 
@@ -147,12 +147,14 @@ def _render_evidence(report: Report) -> Iterator[Text]:
     for citation in [*distinct.values()][:_MAX_CITATIONS]:
         source = _strip_namespace(_LABELS.sub(r" of \1", _STATUS.sub("", describe_source(citation))), report)
         value = (
-            gist(citation.value) if citation.kind is CitationKind.LOG else citation.value.partition(DETAIL_SEPARATOR)[0]
+            extract_message(citation.value)
+            if citation.kind is CitationKind.LOG
+            else citation.value.partition(DETAIL_SEPARATOR)[0]
         )
         quoted = len(value) > _QUOTE_PREFIX_LENGTH // 3 and value[:_QUOTE_PREFIX_LENGTH] in shown_text
         yield styled(source, "dim") if quoted else _render_citation(source, value)
     if report.roots and (change := _find_last_rollout(report)) is not None:
-        yield _render_citation(f"{moment(change.at)} {_strip_namespace(change.ref, report)}", change.text)
+        yield _render_citation(f"{format_datetime(change.at)} {_strip_namespace(change.ref, report)}", change.text)
 
 
 def _render_citation(source: str, value: str) -> Text:
@@ -170,7 +172,7 @@ def _render_other_causes(report: Report) -> Iterator[RenderableType]:
     others = [root.cause for root in report.roots[1:]] or ([] if report.roots else report.suspicions)
     label = "Also" if report.roots else "Possible cause"
     for other in others[:_MAX_LISTED]:
-        text = styled(_strip_namespace(f"{name(other)}: {other.summary}", report), limit=_MAX_VALUE_LENGTH)
+        text = styled(_strip_namespace(f"{format_hypothesis(other)}: {other.summary}", report), limit=_MAX_VALUE_LENGTH)
         yield Text.assemble((f"{label}: ", "bold yellow"), text)
         yield from (styled(f"  {check}: {check.message}", "dim") for check in other.checks or () if not check.passed)
 

@@ -13,7 +13,7 @@ from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.dump.files import read_chunks
 from incident_commander.adapters.bundle.dump.loader import is_dump, open_stream
 from incident_commander.adapters.bundle.pasted.paste import MAX_BYTES, build_bundle
-from incident_commander.cli.work.session import console
+from incident_commander.cli.work.session import create_console
 from incident_commander.errors import BundleError
 
 STDIN = "-"
@@ -22,7 +22,7 @@ STDIN = "-"
 def open_inputs(names: Sequence[str], namespace: str | None) -> Bundle:
     """Open pasted texts, or a single archive or dump stream, as a bundle. Raises ``BundleError``."""
     if len(names) > 1:
-        return build_bundle(texts(names), datetime.now(UTC))
+        return build_bundle(read_texts(names), datetime.now(UTC))
     with _open_input(names[0]) as file:
         content = file.read(MAX_BYTES + 1)
         if is_dump(content):
@@ -30,7 +30,7 @@ def open_inputs(names: Sequence[str], namespace: str | None) -> Bundle:
     return build_bundle([(names[0], _check_size(content, MAX_BYTES))], datetime.now(UTC))
 
 
-def texts(names: Sequence[str]) -> list[tuple[str, bytes]]:
+def read_texts(names: Sequence[str]) -> list[tuple[str, bytes]]:
     """Return each input's name and content. Raises ``BundleError`` if one is unreadable or the total is too large."""
     inputs: list[tuple[str, bytes]] = []
     remaining_bytes = MAX_BYTES
@@ -47,7 +47,7 @@ def _open_input(name: str) -> Iterator[BinaryIO]:
     try:
         if name == STDIN:
             if sys.stdin.isatty():
-                console(stderr=True).print("Paste, then press Enter and Ctrl-D.")
+                create_console(stderr=True).print("Paste, then press Enter and Ctrl-D.")
             yield sys.stdin.buffer
         else:
             with open(name, "rb") as file:

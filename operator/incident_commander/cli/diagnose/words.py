@@ -16,13 +16,13 @@ VERDICTS = {
 _NAMES = {"logLines": "log lines", "metrics": "series"}
 
 
-def counts(looked_at: Mapping[str, int]) -> str:
+def format_counts(looked_at: Mapping[str, int]) -> str:
     """Format evidence counts without API groups, as in ``pods: 12, events: 40, log lines: 7,213``."""
     parts = [f"{_NAMES.get(source, source.split('.', 1)[0])}: {amount:,}" for source, amount in looked_at.items()]
     return ", ".join(parts) or "nothing"
 
 
-def consequences(effects: Sequence[Hypothesis]) -> str:
+def format_consequences(effects: Sequence[Hypothesis]) -> str:
     """Format effects grouped by cause, as in ``CrashLoop in Deployment/shop/web, Deployment/shop/api; JobFailed``."""
     return "; ".join(_group_effects(effects))
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from incident_agents.diagnosis.engine import Workup, work_up
+from incident_agents.diagnosis.engine import Workup, run_diagnosis
 from incident_agents.diagnosis.report.report import report_of
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
@@ -26,21 +26,21 @@ from incident_commander.cli.diagnose.requested_target import (
     require_known_target,
     resolve_target,
 )
-from incident_commander.cli.diagnose.terminal import page, render_full_report
+from incident_commander.cli.diagnose.terminal import render_full_report, render_page
 from incident_commander.cli.diagnose.texts import STDIN, open_inputs
 from incident_commander.cli.options import Drawing, Form, Output
-from incident_commander.cli.render.graph import dot, mermaid
+from incident_commander.cli.render.graph import render_dot, render_mermaid
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.gather import Addresses, alerts_of, prometheus
+from incident_commander.cli.work.gather import Addresses, fetch_alerts, open_prometheus
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.progress import progress
-from incident_commander.cli.work.session import CommandContext, console, fail
+from incident_commander.cli.work.progress import show_progress
+from incident_commander.cli.work.session import CommandContext, create_console, fail
 from incident_commander.cli.work.targets import parse_target
 from incident_commander.errors import BundleError, ClusterError, IncidentCommanderError
-from incident_commander.evidence.evidence import Evidence, target_of
+from incident_commander.evidence.evidence import Evidence, build_target_ref
 from incident_commander.evidence.gaps import NOT_IN_BUNDLE
 from incident_commander.evidence.gatherer import gather
-from incident_commander.evidence.graph import graph
+from incident_commander.evidence.graph import build_graph
 from incident_commander.evidence.scope import ON_DEMAND_LIMITS
 from incident_commander.history.changes.memory import Memory
 from incident_commander.rules.live import list_rules
@@ -75,7 +75,7 @@ def diagnose_bundle(
 
 def _diagnose_with_rules(evidence: Evidence, rules: Sequence[CompiledRule]) -> Workup:
     evidence, noise = remove_noise(rules, evidence)
-    workup = work_up(evidence, None, evidence.captured_at)
+    workup = run_diagnosis(evidence, None, evidence.captured_at)
     advice = find_advice([compiled for compiled in rules if not compiled.rule.ignore], evidence, workup.diagnosis)
     return replace(workup, diagnosis=workup.diagnosis.model_copy(update={"rule_matches": [*advice, *noise] or None}))
 
@@ -133,7 +133,7 @@ def _diagnose_offline(
 ) -> ExitCode:
     operation = source.tried
     try:
-        with progress(console(stderr=True), f"reading {source.subject}"):
+        with show_progress(create_console(stderr=True), f"reading {source.subject}"):
             bundle = source.opened()
             target_ref = resolve_target(bundle, target, namespace, operation)
             workup = diagnose_bundle(bundle, target=target_ref, namespace=namespace, rules=rules)
@@ -180,14 +180,14 @@ async def diagnose_live(
     rules: Sequence[CompiledRule] = (),
 ) -> ExitCode:
     """Diagnose a live namespace, or one object in it, and print the report."""
-    subject, workup = await examine_live(desk, target, addresses, rules=rules)
+    subject, workup = await gather_and_diagnose(desk, target, addresses, rules=rules)
     code = _print_report(subject, workup, form)
     evidence = workup.case.evidence
     forbidden = not evidence.asked(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
     return ExitCode.FORBIDDEN if code is ExitCode.NO and forbidden else code
 
 
-async def examine_live(
+async def gather_and_diagnose(
     desk: CommandContext,
     target: str | None,
     addresses: Addresses,
@@ -206,11 +206,11 @@ async def examine_live(
         namespace = desk.namespace if kind.namespaced else None
         desk.trying(f"read {kind.kind} {name}" + (f" in namespace {namespace}" if namespace else ""), namespace)
         stored = await desk.cluster.get(kind, namespace, name)
-        ref = target_of(kind.body(**stored))
+        ref = build_target_ref(kind.body(**stored))
     desk.trying(f"diagnose {target or f'namespace {desk.namespace}'}")
-    with progress(console(stderr=True), f"querying {addresses.named()}"):
-        active = await alerts_of(addresses, desk.namespace)
-        async with prometheus(addresses) as metrics:
+    with show_progress(create_console(stderr=True), f"querying {addresses.named()}"):
+        active = await fetch_alerts(addresses, desk.namespace)
+        async with open_prometheus(addresses) as metrics:
             evidence = await gather(
                 ref,
                 cluster=desk.cluster,
@@ -234,17 +234,17 @@ async def examine_live(
 
 def _print_report(subject: str, workup: Workup, form: Form | Drawing) -> ExitCode:
     if isinstance(form, Drawing):
-        topology = graph(workup.case.evidence)
-        console().file.write(mermaid(topology) if form is Drawing.MERMAID else dot(topology))
+        topology = build_graph(workup.case.evidence)
+        create_console().file.write(render_mermaid(topology) if form is Drawing.MERMAID else render_dot(topology))
         return ExitCode.DONE
     report = report_of(subject, workup)
-    out = console()
+    out = create_console()
     if form is Form.JSON:
-        from incident_agents.diagnosis.report.document import document
+        from incident_agents.diagnosis.report.document import build_document
 
-        print_data(out, document(report).to_json(), Output.JSON)
+        print_data(out, build_document(report).to_json(), Output.JSON)
     elif form is Form.MARKDOWN:
         out.file.write(report_markdown(report))
     else:
-        out.print(render_full_report(report) if form is Form.WIDE else page(report), crop=False)
+        out.print(render_full_report(report) if form is Form.WIDE else render_page(report), crop=False)
     return ExitCode.DONE if report.verdict in (Verdict.CAUSE_FOUND, Verdict.HEALTHY) else ExitCode.NO

@@ -12,9 +12,9 @@ from incident_commander.cli.doctor.finding import Finding, ok, skipped, warn
 from incident_commander.cli.doctor.inputs import find_env_value, read
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence import fields
-from incident_commander.history.audit.pending import WAITING, list_pending_sinks, mark_of
+from incident_commander.history.audit.pending import WAITING, get_cursor, list_pending_sinks
 from incident_commander.ports import Cluster, Object
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 from incident_commander.runtime.event_sinks import CONFIG_MAP, FILE, parse_each_sink
 
 _MAX_DELIVERY_DELAY = timedelta(minutes=10)
@@ -33,7 +33,7 @@ async def read_sinks(cluster: Cluster, namespace: str, now: datetime) -> list[Si
     sinks = [*map(Sink, valid), *(Sink(name, failed=now, problem=problem) for name, problem in invalid.items())]
     if not sinks:
         return []
-    async for page in pages(cluster, kinds.INCIDENT):
+    async for page in iter_pages(cluster, kinds.INCIDENT):
         for incident in page:
             for sink in sinks:
                 _update_sink(sink, incident, now)
@@ -49,7 +49,7 @@ async def read_sinks(cluster: Cluster, namespace: str, now: datetime) -> list[Si
 
 def _update_sink(sink: Sink, incident: Object, now: datetime) -> None:
     """Update the sink's delivery status from one Incident."""
-    sink.took = max(filter(None, (sink.took, mark_of(incident, sink.name).at)), default=None)
+    sink.took = max(filter(None, (sink.took, get_cursor(incident, sink.name).at)), default=None)
     ended = fields.moment(incident, "status", "finishedAt")
     if ended is not None and list_pending_sinks(incident, [sink.name], now):
         sink.lacks.append(ended)

@@ -15,7 +15,7 @@ from incident_commander.ports import Object
 _SKEW_WARN_SECONDS, _SKEW_FAIL_SECONDS = 2.0, 30.0
 
 
-def api_server(facts: Facts) -> Iterator[Finding]:
+def check_api_server(facts: Facts) -> Iterator[Finding]:
     """Check that the caller is authenticated."""
     if isinstance(facts.user, Unread):
         yield unknown("API server", facts.user.why, "log in to the cluster and check with `kubectl auth whoami`")
@@ -23,7 +23,7 @@ def api_server(facts: Facts) -> Iterator[Finding]:
         yield ok("API server", f"reachable; authenticated as {facts.user}")
 
 
-def clock(facts: Facts) -> Iterator[Finding]:
+def check_clock(facts: Facts) -> Iterator[Finding]:
     """Check clock skew, which affects the expiry of signatures and votes."""
     if facts.server_time is None:
         yield unknown("Clock", "the API server did not send its time", "compare `date -u` with a node's clock")
@@ -39,7 +39,7 @@ def clock(facts: Facts) -> Iterator[Finding]:
         yield ok("Clock", "this machine and the API server are in sync")
 
 
-def features(facts: Facts) -> Iterator[Finding]:
+def check_features(facts: Facts) -> Iterator[Finding]:
     """Check for admission policies (Kubernetes 1.30) and in-place pod resize (1.33)."""
     if not facts.offered.get("validatingadmissionpolicybindings.admissionregistration.k8s.io"):
         yield fail(
@@ -78,7 +78,7 @@ def check_install_permissions(facts: Facts) -> Iterator[Finding]:
         yield ok("Your permissions", "you have permission to install CRDs, roles, admission policies and workloads")
 
 
-def setup_hook(facts: Facts) -> Iterator[Finding]:
+def check_setup_hook(facts: Facts) -> Iterator[Finding]:
     """Check for hook permissions left behind by an interrupted Helm run."""
     reviews = [
         (permission, facts.rights.get(permission)) for permission in needs.setup_hook_permissions(facts.namespace)
@@ -101,7 +101,7 @@ def setup_hook(facts: Facts) -> Iterator[Finding]:
         )
 
 
-def resources(facts: Facts) -> Iterator[Finding]:
+def check_resources(facts: Facts) -> Iterator[Finding]:
     """Check that the CRDs are either all installed or all absent."""
     crds = {name: served for name, served in facts.offered.items() if name.endswith("incidentcommander.io")}
     missing = sorted(name for name, served in crds.items() if not served)
@@ -129,7 +129,7 @@ def _check_crd_versions(facts: Facts) -> Iterator[Finding]:
         yield ok("Resources", "all CRDs are served and match this version")
 
 
-def installation(facts: Facts) -> Iterator[Finding]:
+def check_installation(facts: Facts) -> Iterator[Finding]:
     """Detect CRDs without the chart, or a wrong operator namespace."""
     if facts.served and not facts.installed:
         yield warn(
@@ -147,7 +147,15 @@ def installation(facts: Facts) -> Iterator[Finding]:
         )
 
 
-CHECKS = (api_server, clock, features, check_install_permissions, setup_hook, resources, installation)
+CHECKS = (
+    check_api_server,
+    check_clock,
+    check_features,
+    check_install_permissions,
+    check_setup_hook,
+    check_resources,
+    check_installation,
+)
 
 
 def _missing_fields(installed: Sequence[Object], shipped: Mapping[str, Mapping[str, Any]]) -> list[str]:

@@ -16,7 +16,7 @@ from incident_commander.cli.doctor.login import read_mounted_secret
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence import fields
 from incident_commander.notifier.policies import build_default_policy, find_policy_errors, parse_policies
-from incident_commander.notifier.preview import example, preview, replay_last_event
+from incident_commander.notifier.preview import build_example, preview, replay_last_event
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import Cluster, Object
 from incident_commander.runtime.destinations import CONFIG_MAP, FILE, WEBHOOK, parse_destinations
@@ -45,7 +45,7 @@ async def validate_webhook(
     return ""
 
 
-async def names_of(cluster: Cluster, namespace: str) -> list[str]:
+async def read_destination_names(cluster: Cluster, namespace: str) -> list[str]:
     """Return the names of the configured destinations. Raises ``ClusterError`` or ``ConfigurationError``."""
     deployments = await cluster.list(kinds.DEPLOYMENT, namespace)
     names: list[str] = []
@@ -57,14 +57,14 @@ async def names_of(cluster: Cluster, namespace: str) -> list[str]:
     return names
 
 
-async def links_in(cluster: Cluster, namespace: str) -> Mapping[str, str]:
+async def read_link_templates(cluster: Cluster, namespace: str) -> Mapping[str, str]:
     """Return the link templates for notifications. Raises ``ClusterError`` or ``ConfigurationError``."""
     deployments = await cluster.list(kinds.DEPLOYMENT, namespace)
     names = (f"{_ENV_PREFIX}LINKS", f"{PREFIX}CONSOLE_URL")
     return Settings.from_environment({name: find_env_value(deployments, name) or "" for name in names}).notify_links
 
 
-def notifications(facts: Facts) -> Iterator[Finding]:
+def check_notifications(facts: Facts) -> Iterator[Finding]:
     """Check the configuration of the notification destinations."""
     webhook_error, names = facts.notifications, facts.destinations
     if isinstance(names, Unread):
@@ -104,7 +104,7 @@ def check_routing(facts: Facts) -> Iterator[Finding]:
 
 def _is_routed(rules: Rules, names: Sequence[str], namespace: str, facts: Facts) -> bool:
     """Return True if a Critical Incident in the namespace reaches a destination within an hour."""
-    incident = example(NotificationEvent.ESCALATED, Severity.CRITICAL, namespace, facts.now)
+    incident = build_example(NotificationEvent.ESCALATED, Severity.CRITICAL, namespace, facts.now)
     fresh = replay_last_event(incident, names, facts.now)
     until = facts.now + timedelta(hours=1)
     return fresh is not None and any(any(preview(rules, fresh, name, facts.now, until)) for name in names)

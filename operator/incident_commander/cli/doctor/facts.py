@@ -150,11 +150,11 @@ class Facts:
         """
         deployments, bindings = self.of(kinds.DEPLOYMENT), self.of(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
         if not isinstance(bindings, Unread):  # Ignore the hook's binding, which exists during installation.
-            bindings = [binding for binding in bindings if policy_of(binding)]
+            bindings = [binding for binding in bindings if find_policy(binding)]
         return self.served and any(isinstance(objects, Unread) or objects for objects in (deployments, bindings))
 
 
-def policy_of(binding: Object) -> str:
+def find_policy(binding: Object) -> str:
     """Return the entry of ``ADMISSION_POLICIES`` that a binding refers to, ignoring any prefix, or an empty string."""
     policy_name = str((binding.get("spec") or {}).get("policyName", "")).removesuffix(f".{GROUP}")
     return next((policy for policy in ADMISSION_POLICIES if policy_name.endswith(policy)), "")

@@ -11,7 +11,7 @@ from typing import Any
 from incident_commander.adapters.kubernetes.service_proxy import ServiceClient
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
-from incident_commander.api.schemas import schemas
+from incident_commander.api.schemas import get_schemas
 from incident_commander.cli.doctor import audit, console, destinations, models, monitoring, needs
 from incident_commander.cli.doctor.facts import Facts, Permission, Token, Unread
 from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
@@ -47,7 +47,7 @@ _KINDS_TO_LIST = (
 async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions) -> Facts:
     """Collect the input of all checks. Raises ``ClusterError`` only if the API server is unavailable."""
     user, server_time = await _identify_caller(cluster)
-    facts = Facts(now(), wanted.namespace, user, server_time, shipped=schemas())
+    facts = Facts(now(), wanted.namespace, user, server_time, shipped=get_schemas())
     slots = asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS)
 
     async def list_kind(kind: Kind, namespace: str | None = None) -> Sequence[Object] | Unread:
@@ -66,7 +66,9 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
     installed = facts.installed
     permissions = needs.list_installer_permissions(wanted.namespace)
     if installed:
-        permissions = needs.list_operator_permissions(wanted.namespace) + needs.forbidden(wanted.namespace)
+        permissions = needs.list_operator_permissions(wanted.namespace) + needs.list_forbidden_permissions(
+            wanted.namespace
+        )
         permissions += console.list_expected_permissions(facts)
     permissions += needs.setup_hook_permissions(wanted.namespace)
     reviews = await asyncio.gather(*(_review_access(cluster, slots, right) for right in permissions))
@@ -85,7 +87,7 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
             facts,
             gateway=await read(lambda: web.get(f"{gateway.rstrip('/')}/readyz")),
             notifications=await destinations.validate_webhook(cluster, facts.of(kinds.DEPLOYMENT), wanted.namespace),
-            destinations=await read(lambda: destinations.names_of(cluster, wanted.namespace)),
+            destinations=await read(lambda: destinations.read_destination_names(cluster, wanted.namespace)),
             language_models=await models.check_models(cluster, web, facts.of(kinds.DEPLOYMENT), facts),
             sinks=await read(lambda: audit.read_sinks(cluster, wanted.namespace, facts.now)),
             console=await console.probe_console(cluster, web, facts),

@@ -13,15 +13,15 @@ from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.cli.doctor import needs
 from incident_commander.cli.doctor.audit import check_audit_sinks
 from incident_commander.cli.doctor.console import check_console
-from incident_commander.cli.doctor.destinations import check_routing, notifications
-from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Unread, policy_of
+from incident_commander.cli.doctor.destinations import check_notifications, check_routing
+from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Unread, find_policy
 from incident_commander.cli.doctor.finding import Finding, fail, ok, unknown, warn
 from incident_commander.cli.doctor.inputs import find_env_value
 from incident_commander.cli.doctor.models import language_models
-from incident_commander.cli.doctor.runbooks import runbooks
-from incident_commander.cli.doctor.scope import scope, system_namespaces
+from incident_commander.cli.doctor.runbooks import check_runbooks
+from incident_commander.cli.doctor.scope import check_scope, system_namespaces
 from incident_commander.consensus.envelope import is_key_valid
-from incident_commander.consensus.membership import MIN_MEMBERS, is_quarantined, members_of, quorum
+from incident_commander.consensus.membership import MIN_MEMBERS, is_quarantined, list_members, quorum
 from incident_commander.guards.breaker import list_tripped_namespaces, parse_breaker
 from incident_commander.ports import Object
 from incident_commander.runtime.lease import is_lease_active
@@ -31,7 +31,7 @@ _LEASE_GRACE = timedelta(seconds=30)
 """Added to the Lease duration to allow for clock skew."""
 
 
-def processes(facts: Facts) -> Iterator[Finding]:
+def check_processes(facts: Facts) -> Iterator[Finding]:
     """Check that the Deployments are ready and that every component renews its Lease."""
     deployments, leases = facts.of(kinds.DEPLOYMENT), facts.of(kinds.LEASE)
     if isinstance(deployments, Unread):
@@ -60,7 +60,7 @@ def processes(facts: Facts) -> Iterator[Finding]:
         yield ok("Heartbeats", f"coordinator, executor and {len(ROLES)} agents hold their Leases")
 
 
-def agents(facts: Facts) -> Iterator[Finding]:
+def check_agents(facts: Facts) -> Iterator[Finding]:
     """Check that enough agents have valid keys to form a quorum."""
     stored = facts.of(kinds.AGENT)
     if isinstance(stored, Unread):
@@ -71,7 +71,7 @@ def agents(facts: Facts) -> Iterator[Finding]:
         yield fail(
             "Agents", f"invalid Agent resources: {', '.join(invalid)}", "kubectl get agents -o yaml; correct the field"
         )
-    members = members_of(parsed, facts.now)
+    members = list_members(parsed, facts.now)
     quarantined = [a.metadata.name for a in parsed if is_quarantined(a, facts.now)]
     excluded = sorted({m.agent for m in members} & {*quarantined, *_inspect_signing_keys(facts, parsed)[0]})
     roles = {str(member.role) for member in members}
@@ -149,7 +149,10 @@ def check_rbac(facts: Facts) -> Iterator[Finding]:
             "request `create` permission on subjectaccessreviews, or ClusterRole system:auth-delegator",
         )
         return
-    needed, forbidden = needs.list_operator_permissions(facts.namespace), needs.forbidden(facts.namespace)
+    needed, forbidden = (
+        needs.list_operator_permissions(facts.namespace),
+        needs.list_forbidden_permissions(facts.namespace),
+    )
     journaled = find_env_value(facts.of(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_CHANGES_RESOURCES") or ""
     granted = needs.journal_permissions(facts.namespace, journaled)
     needed += [permission for permission in forbidden if permission in granted]
@@ -176,14 +179,14 @@ def check_rbac(facts: Facts) -> Iterator[Finding]:
         )
 
 
-def admission(facts: Facts) -> Iterator[Finding]:
+def check_admission(facts: Facts) -> Iterator[Finding]:
     """Check that the admission policies, which restrict writes by field, are enforced."""
     bindings = facts.of(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
     if isinstance(bindings, Unread):
         yield unknown("Admission", bindings.why, "request `list` permission on validatingadmissionpolicybindings")
         return
     enforced = {
-        policy_of(binding)
+        find_policy(binding)
         for binding in bindings
         if "Deny" in ((binding.get("spec") or {}).get("validationActions") or [])
     }
@@ -198,7 +201,7 @@ def admission(facts: Facts) -> Iterator[Finding]:
         yield ok("Admission", f"all {len(ADMISSION_POLICIES)} policies are enforced")
 
 
-def breaker(facts: Facts) -> Iterator[Finding]:
+def check_breaker(facts: Facts) -> Iterator[Finding]:
     """Check for tripped circuit breakers, which block fixes until they are reset."""
     if isinstance(facts.breaker, Unread):
         yield unknown("Breaker", facts.breaker.why, f"request `get` permission on configmaps in {facts.namespace}")
@@ -219,16 +222,16 @@ def breaker(facts: Facts) -> Iterator[Finding]:
 
 
 CHECKS = (
-    processes,
-    agents,
+    check_processes,
+    check_agents,
     check_signing_keys,
     check_rbac,
-    admission,
-    runbooks,
-    scope,
+    check_admission,
+    check_runbooks,
+    check_scope,
     system_namespaces,
-    breaker,
-    notifications,
+    check_breaker,
+    check_notifications,
     check_routing,
     language_models,
     check_console,

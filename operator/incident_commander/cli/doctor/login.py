@@ -23,7 +23,7 @@ _HEADERS, _HEADERS_FILE, _TOKEN_FILE, _CA_FILE, _SIGV4_REGION = (
 )
 
 
-async def access(
+async def read_prometheus_access(
     cluster: Cluster, deployments: Sequence[Object] | Unread, namespace: str, *, secret: bool
 ) -> PrometheusAccess:
     """Return the Prometheus headers set in the Deployments and, if ``secret`` is set, the credentials from Secrets."""

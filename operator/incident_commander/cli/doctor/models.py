@@ -54,13 +54,13 @@ async def check_models(
     # Imported late, because most installations have no models.
     from incident_commander.adapters.options import NotInstalled
     from incident_commander.runtime.drivers import read_yaml
-    from incident_commander.runtime.language_models import build_model_config, products
+    from incident_commander.runtime.language_models import build_model_config, build_models
 
     models: Mapping[str, Configured[LanguageModel]] = {}
     general_findings = {}
     try:
         configured = read_yaml(fields.text(stored, "data", _FILE))
-        models = products(configured)
+        models = build_models(configured)
         build_model_config(_without_files(configured))
         if guardrail := configured.get("guardrail"):
             general_findings[_GUARDRAIL] = await _check_guardrail(

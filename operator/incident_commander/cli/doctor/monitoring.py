@@ -20,7 +20,7 @@ from incident_commander.adapters.prometheus.sigv4 import sign_request
 from incident_commander.api import kinds
 from incident_commander.cli.doctor.facts import Facts, PrometheusNetwork, Queries, Unread
 from incident_commander.cli.doctor.inputs import DoctorOptions, find_env_value, read
-from incident_commander.cli.doctor.login import access, cluster_labels
+from incident_commander.cli.doctor.login import cluster_labels, read_prometheus_access
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence import fields
 from incident_commander.evidence.promql import inject_label_matchers
@@ -55,7 +55,9 @@ async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClien
         is_operator_url = url == configured
         secret = url.startswith("https:")
         login = wanted.access or (
-            await access(cluster, deployments, wanted.namespace, secret=secret) if is_operator_url else None
+            await read_prometheus_access(cluster, deployments, wanted.namespace, secret=secret)
+            if is_operator_url
+            else None
         )
         labels = cluster_labels(deployments)
         results: dict[str, float | Unread | None] = {}

@@ -16,7 +16,7 @@ from incident_commander.ports import Object
 ALERTS_PATH = "/api/v1/alerts"
 
 
-def gateway(facts: Facts) -> Iterator[Finding]:
+def check_gateway(facts: Facts) -> Iterator[Finding]:
     """Check that the gateway is ready to receive alerts."""
     if facts.gateway is None:
         return
@@ -33,7 +33,7 @@ def gateway(facts: Facts) -> Iterator[Finding]:
         yield ok("Gateway", f"is ready, reached {facts.gateway.through}")
 
 
-def token(facts: Facts) -> Iterator[Finding]:
+def check_token(facts: Facts) -> Iterator[Finding]:
     """Check that Alertmanager's token is valid and can create Incidents."""
     if facts.token is None:
         if facts.installed:
@@ -57,7 +57,7 @@ def token(facts: Facts) -> Iterator[Finding]:
         yield ok("Alert token", f"{facts.token.user} can create Incidents in all namespaces")
 
 
-def prometheus(facts: Facts) -> Iterator[Finding]:
+def check_prometheus(facts: Facts) -> Iterator[Finding]:
     """Check that Prometheus is reachable and has the metrics needed for diagnosis and verification."""
     if facts.prometheus is None:
         yield warn(
@@ -145,7 +145,7 @@ def _check_network_policies(facts: Facts) -> Iterator[Finding]:
         )
 
 
-def alertmanager(facts: Facts) -> Iterator[Finding]:
+def check_alertmanager(facts: Facts) -> Iterator[Finding]:
     """Check that Alertmanager routes alerts to the gateway without diverting them from other receivers."""
     if facts.alertmanager is None:
         yield skipped(
@@ -179,7 +179,7 @@ def alertmanager(facts: Facts) -> Iterator[Finding]:
 
 def _check_route(config: Mapping[str, Any], receivers: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
     """Check that Alertmanager routes firing and resolved alerts to the gateway without bypassing on-call."""
-    gateway_routes = routes.leading_to(receivers, config.get("route") or {})
+    gateway_routes = routes.find_routes_to(receivers, config.get("route") or {})
     if not gateway_routes:
         receiver = next(iter(receivers))
         yield fail("Alertmanager", f"no route leads to receiver {receiver}", "add one: docs/alertmanager.md")
@@ -269,4 +269,4 @@ def check_scanner(facts: Facts) -> Iterator[Finding]:
         yield ok("Scanner", "the latest scan had no errors")
 
 
-CHECKS = (gateway, token, prometheus, check_scanner, alertmanager)
+CHECKS = (check_gateway, check_token, check_prometheus, check_scanner, check_alertmanager)

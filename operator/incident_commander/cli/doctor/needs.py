@@ -57,7 +57,7 @@ def list_operator_permissions(namespace: str) -> list[Permission]:
     return _expand_permissions(namespace, _NEEDED)
 
 
-def forbidden(namespace: str) -> list[Permission]:
+def list_forbidden_permissions(namespace: str) -> list[Permission]:
     """Return the permissions that would let one component bypass the quorum or read Secrets."""
     return _expand_permissions(namespace, _FORBIDDEN)
 

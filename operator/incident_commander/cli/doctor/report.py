@@ -22,7 +22,7 @@ from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import Session, console, fail
+from incident_commander.cli.work.session import Session, create_console, fail
 from incident_commander.errors import IncidentCommanderError
 
 _STYLE = {
@@ -34,7 +34,7 @@ _STYLE = {
 }
 
 
-def examine(facts: Facts) -> list[Finding]:
+def run_checks(facts: Facts) -> list[Finding]:
     """Run the cluster, installation and monitoring checks."""
     checks = [*cluster_checks.CHECKS]
     if facts.installed:
@@ -42,7 +42,7 @@ def examine(facts: Facts) -> list[Finding]:
     return [finding for check in (*checks, *monitoring_checks.CHECKS) for finding in check(facts)]
 
 
-def healthy(findings: Sequence[Finding]) -> bool:
+def is_healthy(findings: Sequence[Finding]) -> bool:
     """Return True if no check is FAIL or UNKNOWN."""
     return not any(f.verdict in (Verdict.FAIL, Verdict.UNKNOWN) for f in findings)
 
@@ -71,14 +71,14 @@ def report(facts: Facts, findings: Sequence[Finding], *, wide: bool = False) -> 
 def _render_verdict(facts: Facts, findings: Sequence[Finding]) -> Text:
     counts = {verdict: sum(f.verdict is verdict for f in findings) for verdict in Verdict}
     summary = ", ".join(f"{count} {verdict.value}" for verdict, count in counts.items() if count)
-    if not healthy(findings):
+    if not is_healthy(findings):
         return Text.assemble(("Not ready", "bold red"), styled(f": {summary}"))
     if not facts.installed:
         return Text.assemble(("Ready to be installed", "bold green"), styled(f": {summary}"))
     return Text.assemble(("Healthy", "bold green"), styled(f": {summary}"))
 
 
-def examine_with(
+def run_doctor(
     wanted: DoctorOptions, kubeconfig: str | None, context: str | None, output: PageOutput, session: Session
 ) -> ExitCode:
     """Connect to the cluster, run all checks and print the report."""
@@ -87,13 +87,13 @@ def examine_with(
             facts = asyncio.run(_collect_facts(kubeconfig, context, wanted, session.now))
     except IncidentCommanderError as error:
         return fail(error, "examine the cluster", session.program)
-    findings = examine(facts)
+    findings = run_checks(facts)
     if output in (PageOutput.TABLE, PageOutput.WIDE):
-        console().print(report(facts, findings, wide=output is PageOutput.WIDE))
+        create_console().print(report(facts, findings, wide=output is PageOutput.WIDE))
     else:
         shown = [{"check": f.check, "verdict": f.verdict, "message": f.message, "advice": f.advice} for f in findings]
-        print_data(console(), {"healthy": healthy(findings), "checks": shown}, Output(output))
-    return ExitCode.DONE if healthy(findings) else ExitCode.NO
+        print_data(create_console(), {"healthy": is_healthy(findings), "checks": shown}, Output(output))
+    return ExitCode.DONE if is_healthy(findings) else ExitCode.NO
 
 
 async def _collect_facts(kubeconfig: str | None, context: str | None, wanted: DoctorOptions, now: Any) -> Facts:

@@ -25,7 +25,7 @@ class RoutePosition:
     """The routes evaluated earlier at this level or above, each with its receiver."""
 
 
-def leading_to(receivers: Collection[str], top: _Route) -> list[RoutePosition]:
+def find_routes_to(receivers: Collection[str], top: _Route) -> list[RoutePosition]:
     """Return the routes to any of the receivers, in evaluation order."""
     return [
         placed for placed in _walk_routes(RoutePosition(top, "", ()), "") if placed.route.get("receiver") in receivers

@@ -10,11 +10,11 @@ from incident_commander.cli.doctor.facts import Facts, Unread
 from incident_commander.cli.doctor.finding import Finding, fail, ok, unknown
 from incident_commander.planning.fact_names import unknown_facts
 from incident_commander.planning.promql import find_invalid_queries
-from incident_commander.planning.runbooks import runbooks_of
+from incident_commander.planning.runbooks import parse_runbooks
 from incident_commander.planning.step_parameters import wrong_parameters
 
 
-def runbooks(facts: Facts) -> Iterator[Finding]:
+def check_runbooks(facts: Facts) -> Iterator[Finding]:
     """Check each Runbook's schema, facts, parameters and verification queries."""
     stored = facts.of(kinds.RUNBOOK)
     if isinstance(stored, Unread):
@@ -23,7 +23,7 @@ def runbooks(facts: Facts) -> Iterator[Finding]:
     if not stored:
         yield ok("Runbooks", "none in the cluster: the built-in ones are used")
         return
-    parsed, problems = runbooks_of(stored)
+    parsed, problems = parse_runbooks(stored)
     problems += [
         problem for runbook in parsed for problem in (*unknown_facts(runbook, KNOWN), *wrong_parameters(runbook))
     ]

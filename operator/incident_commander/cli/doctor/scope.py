@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from incident_commander.api import kinds
 from incident_commander.api.names import LABEL_MANAGED
-from incident_commander.cli.doctor.facts import Facts, Unread, policy_of
+from incident_commander.cli.doctor.facts import Facts, Unread, find_policy
 from incident_commander.cli.doctor.finding import Finding, ok, unknown, warn
 from incident_commander.evidence import fields
 from incident_commander.guards.deny_list import SYSTEM_NAMESPACES
@@ -16,7 +16,7 @@ _SYSTEM_NAMESPACES_ANNOTATION = "incidentcommander.io/system-namespaces"
 """The binding's annotation that lists the chart value executor.systemNamespaces."""
 
 
-def scope(facts: Facts) -> Iterator[Finding]:
+def check_scope(facts: Facts) -> Iterator[Finding]:
     """Report the policy modes and the opted-in namespaces."""
     policies, namespaces = facts.of(kinds.REMEDIATION_POLICY), facts.of(kinds.NAMESPACE)
     if isinstance(policies, Unread):
@@ -50,7 +50,7 @@ def system_namespaces(facts: Facts) -> Iterator[Finding]:
     allowed = {
         name
         for binding in bindings
-        if policy_of(binding) == "executor-not-here"
+        if find_policy(binding) == "executor-not-here"
         for name in str((binding["metadata"].get("annotations") or {}).get(_SYSTEM_NAMESPACES_ANNOTATION, "")).split(
             ","
         )

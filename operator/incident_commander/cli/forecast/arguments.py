@@ -7,7 +7,7 @@ import math
 import typer
 
 from incident_commander.api.quantity import parse_quantity
-from incident_commander.cli.work.span import span
+from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.forecasting.catalogue import Resource, load_catalogue
 
 _MAX_DAYS = 365
@@ -15,7 +15,7 @@ _MAX_DAYS = 365
 
 def parse_seconds(text: str, option: str) -> int:
     """Parse a positive duration."""
-    seconds = int(span(text, option, f"use {option} {text}").total_seconds())
+    seconds = int(parse_duration_option(text, option, f"use {option} {text}").total_seconds())
     if not 0 < seconds <= _MAX_DAYS * 86400:
         raise typer.BadParameter(f"must be between 1s and {_MAX_DAYS}d", param_hint=option)
     return seconds

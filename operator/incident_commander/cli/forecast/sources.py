@@ -10,8 +10,8 @@ from pathlib import Path
 from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.prometheus.bulk import BulkPrometheus, parse_matrix
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.progress import progress
-from incident_commander.cli.work.session import console
+from incident_commander.cli.work.progress import show_progress
+from incident_commander.cli.work.session import create_console
 from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.forecasting.catalogue import Resource
 from incident_commander.forecasting.usage import Usage, join_limits
@@ -65,7 +65,7 @@ def read_prometheus(
     labels = settings.cluster_labels if settings.prometheus_shared else None
     client = BulkPrometheus(url, PrometheusAccess.of(settings), labels=labels, timeout_seconds=timeout_seconds)
     dataset = Dataset(f"namespace {namespace}" if namespace else "the cluster", now)
-    with closing(client), progress(console(stderr=True), "querying Prometheus"):
+    with closing(client), show_progress(create_console(stderr=True), "querying Prometheus"):
         for resource in resources:
             seconds = _RECENT_SECONDS if resource.deadline else history_seconds
             series = _query_resource(client, resource, namespace, now, seconds)

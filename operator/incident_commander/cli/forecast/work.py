@@ -11,7 +11,7 @@ from incident_commander.cli.forecast.sources import Dataset
 from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import console
+from incident_commander.cli.work.session import create_console
 from incident_commander.forecasting.backtest import run_backtest, summarise_backtests
 from incident_commander.forecasting.history import MIN_SAMPLES
 from incident_commander.forecasting.result import Exhaustion, Prediction, Status
@@ -36,7 +36,7 @@ def print_forecast(dataset: Dataset, horizon_seconds: int, output: PageOutput) -
     ]
     rows.sort(key=lambda row: _rank_urgency(*row))
     if output in (PageOutput.TABLE, PageOutput.WIDE):
-        terminal.show_forecasts(console(), dataset, rows, horizon_seconds, wide=output is PageOutput.WIDE)
+        terminal.show_forecasts(create_console(), dataset, rows, horizon_seconds, wide=output is PageOutput.WIDE)
     else:
         forecasts = [
             {
@@ -50,7 +50,9 @@ def print_forecast(dataset: Dataset, horizon_seconds: int, output: PageOutput) -
             }
             for usage, prediction in rows
         ]
-        print_data(console(), {"at": dataset.now, "forecasts": forecasts, "noMetrics": dataset.absent}, Output(output))
+        print_data(
+            create_console(), {"at": dataset.now, "forecasts": forecasts, "noMetrics": dataset.absent}, Output(output)
+        )
     statuses = {prediction.status for _, prediction in rows}
     if statuses == {Status.NO_FORECAST}:
         return ExitCode.NOT_FOUND
@@ -68,7 +70,7 @@ def print_backtest(dataset: Dataset, horizon_seconds: int, output: PageOutput) -
         cause = f"no series in {dataset.scope} has a limit and at least {MIN_SAMPLES} samples"
         raise CommandError("run a backtest", cause, _NO_DATA_ADVICE, ExitCode.NOT_FOUND)
     if output in (PageOutput.TABLE, PageOutput.WIDE):
-        terminal.show_backtests(console(), dataset, rows, horizon_seconds, wide=output is PageOutput.WIDE)
+        terminal.show_backtests(create_console(), dataset, rows, horizon_seconds, wide=output is PageOutput.WIDE)
         return ExitCode.DONE
     summary = asdict(summarise_backtests([result for _, result in rows]))
     warnings = [
@@ -88,7 +90,7 @@ def print_backtest(dataset: Dataset, horizon_seconds: int, output: PageOutput) -
         "skippedSeries": len(dataset.series) - len(rows),
         "noMetrics": dataset.absent,
     }
-    print_data(console(), report, Output(output))
+    print_data(create_console(), report, Output(output))
     return ExitCode.DONE
 
 

@@ -16,8 +16,8 @@ from incident_commander.cli.options import Output
 from incident_commander.cli.rehearse import terminal
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.progress import progress
-from incident_commander.cli.work.session import console
+from incident_commander.cli.work.progress import show_progress
+from incident_commander.cli.work.session import create_console
 from incident_rehearsal.campaign.generate import generate_trial
 from incident_rehearsal.campaign.inputs.loading import LoadedInputs
 from incident_rehearsal.campaign.model import Inputs, Trial, TrialResult
@@ -56,7 +56,7 @@ def run_campaign(loaded: LoadedInputs, options: CampaignOptions) -> int:
         with _explain_write_errors(directory):
             directory.mkdir(parents=True, exist_ok=True)
             tempfile.TemporaryFile(dir=directory).close()
-    terminal.print_warnings(console(stderr=True), loaded.warnings)
+    terminal.print_warnings(create_console(stderr=True), loaded.warnings)
     with _catch_interrupts() as is_interrupted:
         summary, run = _run_trials(loaded.inputs, options, is_interrupted)
         cases = dict(_shrink_failures(summary, loaded.inputs, options, is_interrupted)) if options.shrink else {}
@@ -66,13 +66,13 @@ def run_campaign(loaded: LoadedInputs, options: CampaignOptions) -> int:
                 _write_reports(directory, report)
         finally:
             if options.output is not Output.TABLE:
-                print_data(console(), report.model_dump(mode="json", by_alias=True), options.output)
+                print_data(create_console(), report.model_dump(mode="json", by_alias=True), options.output)
             elif options.trace:
-                terminal.print_outcome(console(), report, with_traces=True)
+                terminal.print_outcome(create_console(), report, with_traces=True)
             else:
-                terminal.print_summary(console(), report)
+                terminal.print_summary(create_console(), report)
     if directory:
-        terminal.print_line(console(stderr=True), f"Reports: {directory / 'report.html'} and report.json")
+        terminal.print_line(create_console(stderr=True), f"Reports: {directory / 'report.html'} and report.json")
     if report.failures:
         return ExitCode.NO
     return INTERRUPTED_EXIT_CODE if run.interrupted else ExitCode.DONE
@@ -97,14 +97,14 @@ def _run_trials(
     pool = TrialPool(partial(run_trial, inputs=inputs, trace=options.trace), options.jobs, options.timeout_seconds)
     with (
         closing(pool),
-        closing(terminal.CampaignProgress(console(stderr=True), enabled=not options.trace)) as bar,
+        closing(terminal.CampaignProgress(create_console(stderr=True), enabled=not options.trace)) as bar,
         closing(pool.run_trials(generate_trials(), is_interrupted)) as results,
     ):
         for result in results:
             summary.add(result)
             last_seed = max(last_seed, result.seed)
             if options.trace:
-                terminal.print_trace(console(), generate_trial(result.seed, inputs), result)
+                terminal.print_trace(create_console(), generate_trial(result.seed, inputs), result)
             else:
                 bar.update(summary, result, measure_progress())
     return summary, RunInfo(
@@ -133,7 +133,9 @@ def _shrink_failures(
         for index, invariant in enumerate(invariants):
             trial, now = generate_trial(min(summary.failures[invariant].messages), inputs), time.monotonic()
             run = partial(run_before, now + (end - now) / (len(invariants) - index))
-            with progress(console(stderr=True), f"Shrinking seed {trial.seed} for {invariant} (Ctrl-C skips this)"):
+            with show_progress(
+                create_console(stderr=True), f"Shrinking seed {trial.seed} for {invariant} (Ctrl-C skips this)"
+            ):
                 shrunk = shrink_trial(trial, invariant, run)
             if shrunk is not None:
                 yield invariant, build_shrunk_case(trial, shrunk, invariant)

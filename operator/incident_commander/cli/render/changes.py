@@ -10,7 +10,7 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.padding import Padding
 from rich.text import Text
 
-from incident_commander.cli.render.text import duration, styled, when
+from incident_commander.cli.render.text import format_age, format_time_on_day, styled
 from incident_commander.evidence.edited import ObjectChange
 
 _MAX_FIELDS = 12
@@ -26,11 +26,11 @@ class ChangesView:
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         """Render the changes in the given order."""
-        width = max((len(when(edit.version.at, self.now)) for edit in self.edits), default=0)
+        width = max((len(format_time_on_day(edit.version.at, self.now)) for edit in self.edits), default=0)
         for edit in self.edits:
-            ago = duration(self.now - edit.version.at)
+            ago = format_age(self.now - edit.version.at)
             yield Text.assemble(
-                styled(f"{when(edit.version.at, self.now):{width}}  {ago:>6} ago  ", "dim"),
+                styled(f"{format_time_on_day(edit.version.at, self.now):{width}}  {ago:>6} ago  ", "dim"),
                 styled(edit.ref, "bold"),
                 styled(f"  {_describe_edit(edit)}"),
                 overflow="fold",

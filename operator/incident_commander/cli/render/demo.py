@@ -12,13 +12,13 @@ from rich.console import Group, RenderableType
 from rich.table import Table
 from rich.text import Text
 
-from incident_commander.adapters.destinations.content import content
+from incident_commander.adapters.destinations.content import build_content
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Attempt, Certificate, CheckResult, Consensus, Incident, Phase, StepOutcome
 from incident_commander.api.kinds import AGENT
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Citation, Decision
-from incident_commander.cli.render.text import clock, styled
+from incident_commander.cli.render.text import format_time_of_day, styled
 from incident_commander.consensus.certificate import explain_invalid_certificate
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes, plan_rows, undo_rows
@@ -62,7 +62,7 @@ class Section:
         return grid
 
 
-def sections(recording: Recording) -> Iterator[Section]:
+def iter_sections(recording: Recording) -> Iterator[Section]:
     """Yield the sections in chronological order."""
     if not recording.states:
         yield Section("Alert", "no alert fired", mood=Mood.PLAIN)
@@ -101,9 +101,9 @@ def _render_alert(recording: Recording) -> Section:
     alert = payload["alerts"][0]
     labels = alert["labels"]
     fault = recording.stage.fault_at
-    since = f", {seconds(at - fault)} after the fault" if fault is not None else ""
+    since = f", {format_seconds(at - fault)} after the fault" if fault is not None else ""
     body = styled(alert["annotations"].get("summary", ""))
-    return Section("Alert", f"{labels['alertname']} ({labels['severity']}) at {clock(at)}{since}", body)
+    return Section("Alert", f"{labels['alertname']} ({labels['severity']}) at {format_time_of_day(at)}{since}", body)
 
 
 def _render_evidence(incident: Incident) -> Section:
@@ -199,7 +199,7 @@ def _render_verification(recording: Recording) -> Section:
         _truncate_line(Text.assemble(_RESULT[check.result], " ", styled(check.message)))
         for check in verification.checks
     ]
-    window = f" after {seconds(_measure_verification_time(verification.started_at, recording))}"
+    window = f" after {format_seconds(_measure_verification_time(verification.started_at, recording))}"
     mood = Mood.GOOD if verification.result is CheckResult.PASS else Mood.BAD
     return Section("Verification", f"{verification.result}{window}", Group(*lines), mood)
 
@@ -238,8 +238,12 @@ def _render_timings(recording: Recording) -> Section:
         ("end", _find_phase_start(recording, Phase.RESOLVED, Phase.ESCALATED, Phase.CLOSED)),
     ]
     known = [(label, at) for label, at in points if at is not None]
-    steps = [f"{label} +{seconds(at - before)}" for (_, before), (label, at) in pairwise(known)]
-    verdict = f"{seconds(patched - first_alert)} from the alert to the accepted patch" if patched else "nothing written"
+    steps = [f"{label} +{format_seconds(at - before)}" for (_, before), (label, at) in pairwise(known)]
+    verdict = (
+        f"{format_seconds(patched - first_alert)} from the alert to the accepted patch"
+        if patched
+        else "nothing written"
+    )
     return Section("Time", f"{verdict} (simulated)", styled(", ".join(steps)))
 
 
@@ -248,9 +252,9 @@ def _render_notification(recording: Recording) -> Section:
     if not recording.phone.messages:
         return Section("Message", "on-call was not paged", mood=Mood.GOOD)
     at, notice = recording.phone.messages[-1]
-    message = content(notice)
+    message = build_content(notice)
     facts = [_truncate_line(styled(f"{name}: {text}")) for name, text in message.facts]
-    when = styled(f"sent to on-call at {clock(at)}", "dim")
+    when = styled(f"sent to on-call at {format_time_of_day(at)}", "dim")
     lines = (when, styled(message.message), styled(message.wanted, "bold"), *facts, *map(styled, message.commands))
     return Section("Message", message.verdict, Group(*lines))
 
@@ -287,7 +291,7 @@ def _format_time(at: datetime | None) -> str:
     return at.strftime("%H:%M:%S.%f")[:-3] if at is not None else "never"
 
 
-def seconds(span: timedelta) -> str:
+def format_seconds(span: timedelta) -> str:
     """Format a duration, as in ``0.34 s``, ``12.5 s`` or ``4 min 12 s``."""
     total = span.total_seconds()
     if total < 10:

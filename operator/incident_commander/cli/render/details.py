@@ -21,9 +21,9 @@ from incident_commander.api.incident import (
     Verification,
 )
 from incident_commander.api.statement import Decision
-from incident_commander.cli.render.plan import plan_diff
-from incident_commander.cli.render.text import moment, safe, styled
-from incident_commander.cli.render.timeline import timeline_view
+from incident_commander.cli.render.plan import render_plan_diff
+from incident_commander.cli.render.text import format_datetime, styled, to_printable
+from incident_commander.cli.render.timeline import render_timeline_view
 from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import describe_votes
@@ -44,14 +44,14 @@ _STEP = {StepOutcome.APPLIED: "green", StepOutcome.FAILED: "red", StepOutcome.UN
 _Cell = str | Text
 
 
-def details(incident: Incident) -> Iterator[RenderableType]:
+def iter_details(incident: Incident) -> Iterator[RenderableType]:
     """Yield the sections that ``show -o wide`` adds."""
     status = incident.status
     sections: dict[str, Iterable[RenderableType]] = {"Evidence": _render_evidence(incident)}
     if status.explanation is not None:
         sections["Language model"] = _render_explanation(status.explanation)
     if status.plan is not None:
-        sections["Plan"] = [plan_diff(status.plan)]
+        sections["Plan"] = [render_plan_diff(status.plan)]
     if status.consensus.round or status.consensus.history:
         sections["Votes"] = _render_votes(status.consensus, list_members(incident))
     if status.execution.attempts or any(not g.allowed for g in status.execution.guards):
@@ -60,7 +60,7 @@ def details(incident: Incident) -> Iterator[RenderableType]:
         sections["Verification"] = _render_verification(status.verification, ended=status.phase.terminal)
     if status.told:
         sections["Notifications"] = [_build_table(_list_deliveries(status))]
-    sections["Timeline"] = [timeline_view(merge_timeline(incident), opened_at(incident), limit=120)]
+    sections["Timeline"] = [render_timeline_view(merge_timeline(incident), opened_at(incident), limit=120)]
     for title, body in sections.items():
         yield from (Text(), Text(title, style="bold underline"), Padding(Group(*body), (0, 0, 0, 2), expand=False))
 
@@ -71,7 +71,7 @@ def _list_deliveries(status: IncidentStatus) -> Iterator[tuple[_Cell, _Cell]]:
         if delivery.missed is not None:
             yield name, styled("delivery failed; see the Incident's Events", "yellow")
         elif delivery.at is not None:
-            yield name, moment(delivery.at)
+            yield name, format_datetime(delivery.at)
 
 
 def _build_table(rows: Iterable[Sequence[_Cell]]) -> Table:
@@ -137,11 +137,15 @@ def _render_votes(consensus: Consensus, members: Sequence[Member] = ()) -> Itera
                 rows.append((member.agent, "!" if member.quarantined else "·", "no valid vote"))
             else:
                 rows.append(
-                    (member.agent, Text(*_VOTE[vote.decision]), safe(_join_parts(vote.reason, vote.message), 160))
+                    (
+                        member.agent,
+                        Text(*_VOTE[vote.decision]),
+                        to_printable(_join_parts(vote.reason, vote.message), 160),
+                    )
                 )
         yield _build_table(rows)
     if (certificate := consensus.certificate) is not None:
-        signed = f"{len(certificate.envelopes)} signed approvals, valid until {moment(certificate.expires_at)}"
+        signed = f"{len(certificate.envelopes)} signed approvals, valid until {format_datetime(certificate.expires_at)}"
         yield styled(f"Certificate {certificate.plan_digest[:19]}…: {signed}")
     for past in consensus.history:
         counted = f"{past.approvals} approved, {past.rejections} rejected"
@@ -159,7 +163,7 @@ def _render_execution(execution: Execution) -> Iterator[RenderableType]:
     for guard in (guard for guard in execution.guards if not guard.allowed):
         yield styled(f"denied by guard {guard.guard} ({guard.reason}): {guard.message}", "yellow")
     if execution.waiting_until is not None:
-        yield styled(f"waiting until {moment(execution.waiting_until)}", "yellow")
+        yield styled(f"waiting until {format_datetime(execution.waiting_until)}", "yellow")
 
 
 def _render_verification(verification: Verification, *, ended: bool) -> Iterator[RenderableType]:
@@ -170,7 +174,7 @@ def _render_verification(verification: Verification, *, ended: bool) -> Iterator
     yield (
         _build_table(checks)
         if checks or result is None
-        else Text.assemble(_CHECK[result], " ", safe(verification.message))
+        else Text.assemble(_CHECK[result], " ", to_printable(verification.message))
     )
     if verification.undo_checked is not None:
         yield Text.assemble("After the undo: ", _CHECK[verification.undo_checked])

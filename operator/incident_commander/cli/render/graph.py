@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 
-from incident_commander.cli.render.text import safe
+from incident_commander.cli.render.text import to_printable
 from incident_commander.evidence.graph import Graph, Relation
 
 _SPECIAL_CHARACTER = re.compile(r"[^A-Za-z0-9 ./_-]")
 _DOTTED = frozenset({Relation.MOUNTS, Relation.READS, Relation.RUNS_ON, Relation.RUNS_AS, Relation.FILTERS})
 
 
-def mermaid(graph: Graph) -> str:
+def render_mermaid(graph: Graph) -> str:
     """Render a Mermaid flowchart with unhealthy nodes in red."""
     ids = {node: f"n{index}" for index, node in enumerate(graph.nodes)}
     lines = ["flowchart LR"]
@@ -23,7 +23,7 @@ def mermaid(graph: Graph) -> str:
     return "\n".join(lines) + "\n"
 
 
-def dot(graph: Graph) -> str:
+def render_dot(graph: Graph) -> str:
     """Render a DOT digraph with unhealthy nodes in red."""
     lines = ["digraph incident {", "  rankdir=LR;", "  node [shape=box];"]
     for node in graph.nodes:
@@ -39,9 +39,9 @@ def dot(graph: Graph) -> str:
 
 
 def _escape_mermaid(text: str) -> str:
-    return _SPECIAL_CHARACTER.sub(lambda match: f"#{ord(match[0])};", safe(text, 300))
+    return _SPECIAL_CHARACTER.sub(lambda match: f"#{ord(match[0])};", to_printable(text, 300))
 
 
 def _quote_dot(text: str) -> str:
-    escaped = safe(text, 300).replace("\\", "\\\\").replace('"', '\\"')
+    escaped = to_printable(text, 300).replace("\\", "\\\\").replace('"', '\\"')
     return f'"{escaped}"'

@@ -25,14 +25,14 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.statement import CitationKind, Hypothesis, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.cli.render.changes import summarize_edit
-from incident_commander.cli.render.details import details
-from incident_commander.cli.render.text import duration, moment, safe, styled, wrap_text
+from incident_commander.cli.render.details import iter_details
+from incident_commander.cli.render.text import format_age, format_datetime, styled, to_printable, wrap_text
 from incident_commander.evidence.edited import ObjectChange
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.plans import Row, describe_verification, plan_rows
-from incident_commander.history.words.seen_before import seen_before
+from incident_commander.history.words.seen_before import iter_similar_rows
 from incident_commander.history.words.story import opened_at
 from incident_commander.ports import Similar
 from incident_commander.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE
@@ -58,14 +58,14 @@ class NextStep:
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         """Yield pre-wrapped lines that Rich must not wrap again."""
-        for index, line in enumerate(wrap_text(f"Next: {safe(self.advice)}", options.max_width)):
+        for index, line in enumerate(wrap_text(f"Next: {to_printable(self.advice)}", options.max_width)):
             text = Text(line, no_wrap=True, overflow="ignore")
             if index == 0:
                 text.stylize("bold yellow", 0, len("Next:"))
             yield text
 
 
-def phase_text(incident: Incident) -> Text:
+def render_phase_text(incident: Incident) -> Text:
     """Render the phase and, if set, the outcome."""
     status = incident.status
     if status.outcome is None:
@@ -81,10 +81,12 @@ def _format_opened(incident: Incident, now: datetime) -> str:
     started, end = opened_at(incident), incident.status.finished_at
     if started is None:
         return ""
-    return f"{moment(started)}, " + (f"took {duration(end - started)}" if end else f"{duration(now - started)} ago")
+    return f"{format_datetime(started)}, " + (
+        f"took {format_age(end - started)}" if end else f"{format_age(now - started)} ago"
+    )
 
 
-def incident_page(
+def render_incident_page(
     incident: Incident,
     *,
     now: datetime,
@@ -102,7 +104,7 @@ def incident_page(
     """
     status = incident.status
     severity = incident.spec.severity
-    heading = (styled(incident.key, "bold"), styled(severity, SEVERITY_STYLE[severity]), phase_text(incident))
+    heading = (styled(incident.key, "bold"), styled(severity, SEVERITY_STYLE[severity]), render_phase_text(incident))
     parts: list[RenderableType] = [Text("  ").join(heading)]
     if message := status.message if wide else without_repeats(status.message, incident):
         parts.append(styled(message, limit=2000 if wide else _MAX_MESSAGE_LENGTH))
@@ -114,14 +116,14 @@ def incident_page(
         *_build_change_rows(incident, changed, program, wide),
         *_build_history_rows(incident, past, program),
     ]
-    parts.append(table_of([*rows, *(_build_detail_rows(incident) if wide else ())]))
+    parts.append(build_table([*rows, *(_build_detail_rows(incident) if wide else ())]))
     if advice:
         parts.append(NextStep(advice))
     hint = Text("-o wide shows the evidence, the full diff, the votes and the timeline.", style="dim")
-    return Group(*parts, *(details(incident) if wide else [hint]))
+    return Group(*parts, *(iter_details(incident) if wide else [hint]))
 
 
-def table_of(rows: Sequence[Row]) -> Table:
+def build_table(rows: Sequence[Row]) -> Table:
     """Build a table of labels and values."""
     table = Table.grid(padding=(0, 2, 0, 0))
     table.add_column(style="bold", no_wrap=True)
@@ -140,7 +142,7 @@ def cause_rows(hypotheses: Sequence[Hypothesis], said: str = "", plan: Plan | No
     shown_with_plan = plan is not None and any(first.summary in text for _, text in plan_rows(plan))
     summary = "" if shown_with_plan else first.summary
     yield "Cause", f"{summary} ({first.cause}, {first.confidence}%)".strip()
-    log_line = next((gist(c.value) for c in first.evidence if c.kind is CitationKind.LOG), "")
+    log_line = next((extract_message(c.value) for c in first.evidence if c.kind is CitationKind.LOG), "")
     if log_line and log_line not in f"{first.summary} {said}":
         yield "Log", log_line
 
@@ -172,9 +174,9 @@ def _build_model_rows(explanation: Explanation | None, program: str) -> Iterator
 def _build_status_rows(incident: Incident, now: datetime, effects: Sequence[Incident]) -> Iterator[Row]:
     status, spec = incident.status, incident.spec
     if spec.claim is not None:
-        yield "Claimed", f"by {spec.claim.by}, {duration(now - spec.claim.at)} ago"
+        yield "Claimed", f"by {spec.claim.by}, {format_age(now - spec.claim.at)} ago"
     if spec.snooze is not None and now < spec.snooze.until:
-        yield "Snoozed", f"by {spec.snooze.by}; reminders paused until {moment(spec.snooze.until)}"
+        yield "Snoozed", f"by {spec.snooze.by}; reminders paused until {format_datetime(spec.snooze.until)}"
     if status.plan is not None:
         yield from _build_plan_rows(status.plan, status.execution)
     if (undo := spec.undo) is not None and undo.reason not in status.message:
@@ -215,14 +217,14 @@ def _build_change_rows(incident: Incident, changed: Sequence[ObjectChange], prog
     opened = opened_at(incident)
     shown = changed if wide else changed[:_MAX_CHANGES]
     for index, edit in enumerate(shown):
-        before = f"{duration(opened - edit.version.at)} before, " if opened is not None else ""
+        before = f"{format_age(opened - edit.version.at)} before, " if opened is not None else ""
         yield "" if index else "Changed", f"{before}{summarize_edit(edit)}"
     if len(changed) > len(shown):
         yield "", f"and {len(changed) - len(shown)} more: {program} changes -n {incident.metadata.namespace}"
 
 
 def _build_history_rows(incident: Incident, past: Sequence[Similar], program: str) -> Iterator[Row]:
-    yield from seen_before(past)
+    yield from iter_similar_rows(past)
     if past:
         yield "", f"more: {program} similar {incident.metadata.name} -n {incident.metadata.namespace}"
 
@@ -261,13 +263,13 @@ def _build_progress_rows(incident: Incident) -> Iterator[Row]:
     if status.phase is Phase.VERIFYING and status.plan is not None and status.verification is not None:
         yield "Verifying", f"{describe_verification(status.plan.verification)}{_format_deadline(status.deadline)}"
         if messages := [
-            safe(c.message, _MAX_CHECK_LENGTH) for c in status.verification.checks if c.name != CHANGE_IN_PLACE
+            to_printable(c.message, _MAX_CHECK_LENGTH) for c in status.verification.checks if c.name != CHANGE_IN_PLACE
         ]:
             yield "So far", "; ".join(messages)
 
 
 def _format_deadline(deadline: datetime | None) -> str:
-    return f", until {moment(deadline)}" if deadline is not None else ""
+    return f", until {format_datetime(deadline)}" if deadline is not None else ""
 
 
 def _find_waiting_attempt(incident: Incident) -> Attempt | None:

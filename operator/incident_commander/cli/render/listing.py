@@ -10,8 +10,8 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
 from incident_commander.api.incident import Incident, Phase
-from incident_commander.cli.render.incident import SEVERITY_STYLE, phase_text
-from incident_commander.cli.render.text import duration, safe, styled
+from incident_commander.cli.render.incident import SEVERITY_STYLE, render_phase_text
+from incident_commander.cli.render.text import format_age, styled, to_printable
 from incident_commander.history.words.story import opened_at
 from incident_commander.views.summary import build_summary
 
@@ -40,7 +40,7 @@ class IncidentTable:
             root = _get_pending_root(incident)
             (effects.setdefault(root, []) if root in listed else top_level).append(incident)
         names = [self._name(i) for i in top_level]
-        phases = [phase_text(i) for i in top_level]
+        phases = [render_phase_text(i) for i in top_level]
         ages = [self._age(i) for i in top_level]
         phase = max([len("PHASE"), *(p.cell_len for p in phases)])
         fixed_width = 2 + _SEVERITY_WIDTH + 2 + phase + 2 + max([len("AGE"), *map(len, ages)])
@@ -61,11 +61,11 @@ class IncidentTable:
                 yield Text.assemble("    ", styled(f"{_format_target(effect)}  waiting for the root Incident", "dim"))
 
     def _name(self, incident: Incident) -> str:
-        return safe(incident.key if self.namespaces else incident.metadata.name)
+        return to_printable(incident.key if self.namespaces else incident.metadata.name)
 
     def _age(self, incident: Incident) -> str:
         opened = opened_at(incident)
-        return duration(self.now - opened) if opened is not None else "-"
+        return format_age(self.now - opened) if opened is not None else "-"
 
 
 def _get_pending_root(incident: Incident) -> str:

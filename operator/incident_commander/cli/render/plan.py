@@ -17,7 +17,7 @@ MAX_CHANGES = 40
 _STYLE = {"": "bold", "-": "red", "+": "green"}
 
 
-def plan_diff(plan: Plan) -> RenderableType:
+def render_plan_diff(plan: Plan) -> RenderableType:
     """Render the Runbook, risk and digest, then each step as a diff."""
     view = build_plan_view(plan)
     parts: list[RenderableType] = [

@@ -9,14 +9,14 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.padding import Padding
 from rich.text import Text
 
-from incident_commander.cli.render.incident import table_of
+from incident_commander.cli.render.incident import build_table
 from incident_commander.cli.render.text import styled
 from incident_commander.history.words.plans import Row
 from incident_commander.history.words.seen_before import (
     describe_trial,
     format_pattern_name,
     format_pattern_start,
-    successes,
+    summarise_successes,
 )
 from incident_commander.ports import Similar
 
@@ -32,7 +32,7 @@ class SimilarView:
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         """Render the matches in the given order."""
-        if record := successes(self.found):
+        if record := summarise_successes(self.found):
             yield styled(f"{record}.")
         for match in self.found[:_MAX_MATCHES]:
             past = match.pattern
@@ -42,7 +42,7 @@ class SimilarView:
                 styled(f"  {past.outcome}{f', from {past.source}' if past.source else ''}"),
                 overflow="fold",
             )
-            yield Padding(table_of([*_build_rows(match)]), (0, 0, 0, 2))
+            yield Padding(build_table([*_build_rows(match)]), (0, 0, 0, 2))
         if len(self.found) > _MAX_MATCHES:
             yield styled(f"and {len(self.found) - _MAX_MATCHES} more; see -o json", "dim")
 

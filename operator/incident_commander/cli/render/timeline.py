@@ -10,10 +10,10 @@ from rich.table import Table
 from rich.text import Text
 
 from incident_commander.api.incident import TimelineEntry
-from incident_commander.cli.render.text import duration, styled, when
+from incident_commander.cli.render.text import format_age, format_time_on_day, styled
 
 
-def timeline_view(
+def render_timeline_view(
     entries: Sequence[TimelineEntry], started_at: datetime | None = None, *, limit: int = 1024
 ) -> RenderableType:
     """Render each entry's UTC time, offset from the start, actor and message.
@@ -32,6 +32,6 @@ def timeline_view(
         event = Text.assemble(
             styled(entry.reason, "bold"), "  " if entry.message else "", styled(entry.message, limit=limit)
         )
-        offset = f"+{duration(entry.at - start)}" if entry.at >= start else f"-{duration(start - entry.at)}"
-        table.add_row(when(entry.at, start), offset, styled(entry.actor), event)
+        offset = f"+{format_age(entry.at - start)}" if entry.at >= start else f"-{format_age(start - entry.at)}"
+        table.add_row(format_time_on_day(entry.at, start), offset, styled(entry.actor), event)
     return table

@@ -14,7 +14,7 @@ from rich.text import Text
 from incident_commander.api.explanation import Explanation
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Citation, CitationKind
-from incident_commander.cli.render.incident import phase_text, without_repeats
+from incident_commander.cli.render.incident import render_phase_text, without_repeats
 from incident_commander.cli.render.text import styled
 from incident_commander.history.words.citations import describe_source
 from incident_commander.llm.models import Result
@@ -33,9 +33,9 @@ class AttributedStatement:
     evidence: Sequence[Citation] = ()
 
 
-def why_page(incident: Incident, explanation: Explanation | None) -> RenderableType:
+def render_why_page(incident: Incident, explanation: Explanation | None) -> RenderableType:
     """Render statements by source. ``explanation`` is the stored one, or one rebuilt from recorded responses."""
-    parts: list[RenderableType] = [Text("  ").join((styled(incident.key, "bold"), phase_text(incident)))]
+    parts: list[RenderableType] = [Text("  ").join((styled(incident.key, "bold"), render_phase_text(incident)))]
     sources = list_sources(incident, explanation, without_repeats(incident.status.message, incident))
     for origin, title in (("rules", "From rules"), ("user", "From users"), ("model", "From language models")):
         sentences = [

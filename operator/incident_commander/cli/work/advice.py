@@ -10,12 +10,12 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
-from incident_commander.cli.render.text import clock
+from incident_commander.cli.render.text import format_time_of_day
 from incident_commander.cli.work.failure import CommandError
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.cli.work.targets import TARGETS
 from incident_commander.consensus.certificate import explain_invalid_certificate
-from incident_commander.consensus.membership import MIN_MEMBERS, members_of
+from incident_commander.consensus.membership import MIN_MEMBERS, list_members
 from incident_commander.errors import ClusterError
 from incident_commander.guards.gather import read_policy
 from incident_commander.guards.permission import format_allow_command
@@ -36,14 +36,14 @@ _PHASE_DESCRIPTIONS = {
 }
 
 
-def advice(incident: Incident, program: str, now: datetime) -> str:
+def get_advice(incident: Incident, program: str, now: datetime) -> str:
     """Return the next step in one sentence, with a command if one applies."""
     status, name = incident.status, f"{incident.metadata.name} -n {incident.metadata.namespace}"
     if incident.spec.claim is not None and not status.phase.terminal:
         return f"`{program} claim {name} --release` hands it back to the operator"
     if status.phase is Phase.AWAITING_APPROVAL:
         expires = status.approval.expires_at if status.approval is not None else None
-        until = f" by {clock(expires)}, when the request expires" if expires is not None else ""
+        until = f" by {format_time_of_day(expires)}, when the request expires" if expires is not None else ""
         return f"{_describe_stale_decision(incident)}`{program} approve {name}` (or reject){until}"
     undo = f"; `{program} undo {name}` reverts the change" if _can_be_undone(incident) else ""
     if status.phase is Phase.VERIFYING:
@@ -71,7 +71,7 @@ def advice(incident: Incident, program: str, now: datetime) -> str:
     return f"no action needed{undo}"
 
 
-async def obstacle(desk: CommandContext, incident: Incident) -> str:
+async def explain_approval_obstacle(desk: CommandContext, incident: Incident) -> str:
     """Explain why an approval would have no effect; return an empty string if it would, or Agents are unreadable."""
     status = incident.status
     if status.phase is Phase.PENDING or not status.phase.before_acting:
@@ -80,7 +80,7 @@ async def obstacle(desk: CommandContext, incident: Incident) -> str:
         agents = await desk.agents()
     except (CommandError, ClusterError):
         return ""  # Optional data: show the page without it.
-    voters = len(members_of(agents, desk.now()))
+    voters = len(list_members(agents, desk.now()))
     if voters < MIN_MEMBERS:
         return (
             f"no plan can be certified or applied: {voters} Agents have a valid key, {MIN_MEMBERS} are needed; check "
@@ -98,7 +98,7 @@ async def obstacle(desk: CommandContext, incident: Incident) -> str:
     return ""
 
 
-async def allowed_since(desk: CommandContext, incident: Incident) -> str:
+async def describe_policy_change(desk: CommandContext, incident: Incident) -> str:
     """Return a note if the policy has become more permissive since planning, or an empty string."""
     status, ref = incident.status, incident.spec.target_ref
     awaiting_approval = status.phase is Phase.AWAITING_APPROVAL
@@ -108,7 +108,7 @@ async def allowed_since(desk: CommandContext, incident: Incident) -> str:
         or status.mode not in _MODE_ORDER
     ):
         return ""
-    kind = kinds.kind_of(ref.api_version, ref.kind)
+    kind = kinds.find_kind(ref.api_version, ref.kind)
     try:
         target = await desk.cluster.get(kind, ref.namespace, ref.name) if kind is not None else {}
         policy = await read_policy(desk.cluster, incident, target)
@@ -127,7 +127,7 @@ async def allowed_since(desk: CommandContext, incident: Incident) -> str:
 def _format_deadline(incident: Incident, now: datetime) -> str:
     """Format the phase deadline, or return an empty string if it is unset or has passed."""
     deadline = incident.status.deadline
-    return f", until {clock(deadline)} at the latest" if deadline is not None and deadline > now else ""
+    return f", until {format_time_of_day(deadline)} at the latest" if deadline is not None and deadline > now else ""
 
 
 def _suggest_manual_fix(incident: Incident, program: str) -> str:

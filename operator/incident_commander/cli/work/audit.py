@@ -17,11 +17,11 @@ from incident_commander.cli.options import Output
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import CommandContext, Session, console, fail
+from incident_commander.cli.work.session import CommandContext, Session, create_console, fail
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence import fields
 from incident_commander.history.audit.check import Chains, Finding
-from incident_commander.history.audit.pending import mark_of
+from incident_commander.history.audit.pending import get_cursor
 from incident_commander.ports import EventSink
 from incident_commander.runtime.event_sinks import load_sinks
 
@@ -49,7 +49,7 @@ def verify_offline(source: str | None, sinks: Path | None, output: Output, sessi
     """Verify a sink without a cluster."""
     try:
         name, sink = open_sink(source, sinks)
-        return asyncio.run(_verify(console(), name, sink, None, output))
+        return asyncio.run(_verify(create_console(), name, sink, None, output))
     except IncidentCommanderError as error:
         return fail(error, f"read the events of {source or 'the sink'}", session.program)
 
@@ -61,7 +61,7 @@ async def verify(desk: CommandContext, source: str | None, sinks: Path | None, o
     deliveries: dict[str, Mapping[str, AuditSinkStatus]] = {}
     keys: dict[str, str] = {}
     for incident in await desk.cluster.list(kinds.INCIDENT):
-        marks = {sink: mark_of(incident, sink) for sink in fields.mapping(incident, "status", "recorded")}
+        marks = {sink: get_cursor(incident, sink) for sink in fields.mapping(incident, "status", "recorded")}
         uid = fields.text(incident, "metadata", "uid")
         deliveries[uid], keys[uid] = marks, f"{fields.namespace(incident)}/{fields.name(incident)}"
     names = {known for marks in deliveries.values() for known in marks}

@@ -17,8 +17,14 @@ from incident_commander.cli.work.session import CommandContext
 from incident_commander.errors import AlreadyExists, Forbidden, Invalid, NotFound
 from incident_commander.evidence import fields
 from incident_commander.history.audit.check import Chains, Finding
-from incident_commander.history.audit.restoring import Archive, Ended, build_restored_incident, oldest, rebuild_record
-from incident_commander.history.records import Records, month_of, months_until, read_records
+from incident_commander.history.audit.restoring import (
+    Archive,
+    Ended,
+    build_restored_incident,
+    compute_cutoff,
+    rebuild_record,
+)
+from incident_commander.history.records import Records, format_month, months_until, read_records
 from incident_commander.ports import PatchType
 
 _MANAGER = "incident-commander-restore"
@@ -40,7 +46,7 @@ async def restore(
     """Verify the whole audit log, then restore the Incidents whose events are intact."""
     name, sink = open_sink(source, sinks)
     desk.trying(f"read the events of {name}")
-    chains, archive = Chains(), Archive(oldest(desk.now(), wanted.days), wanted.count)
+    chains, archive = Chains(), Archive(compute_cutoff(desk.now(), wanted.days), wanted.count)
     findings: list[Finding] = []
     async for event in sink.read():
         findings += chains.saw(event)
@@ -75,13 +81,13 @@ async def restore(
 async def _store_records(desk: CommandContext, restored: Sequence[Ended], namespace: str) -> None:
     """Add history records for the last year. Existing records are more complete and are not replaced."""
     desk.trying("store the history records of the restored Incidents")
-    months = months_until(month_of(desk.now()))
+    months = months_until(format_month(desk.now()))
     records = Records(desk.cluster, namespace)
     try:
         known = {record.uid for record in (await read_records(desk.cluster, namespace, months))[0]}
         for ended in restored:
             record = rebuild_record(ended.incident()) if ended.uid not in known else None
-            if record is not None and month_of(record.ended) in months:
+            if record is not None and format_month(record.ended) in months:
                 await records.add(record)
     except (NotFound, Forbidden) as error:
         advice = "install the chart, bind Role incident-commander-memory-writer to your user and retry"

@@ -7,7 +7,7 @@ from rich.text import Text
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.cli.render.text import moment, styled
+from incident_commander.cli.render.text import format_datetime, styled
 from incident_commander.cli.work.decide import FIELD_MANAGER
 from incident_commander.cli.work.failure import INSTALL, CommandError, ExitCode
 from incident_commander.cli.work.session import CommandContext
@@ -20,7 +20,7 @@ from incident_commander.ports import Object
 _TRIPPED = "Tripped"
 
 
-async def status(desk: CommandContext, operator_namespace: str) -> None:
+async def print_status(desk: CommandContext, operator_namespace: str) -> None:
     """Print which circuit breakers are tripped, since when and why."""
     stored = await _read_config_map(desk, operator_namespace)
     data = fields.strings(stored, "data")
@@ -89,7 +89,7 @@ def _describe_trip(stored: Object, scope: str | None = None) -> str:
     at = fields.parse_moment(
         data.get("trippedAt", "") if manager == FIELD_MANAGER_EXECUTOR else fields.text(last, "time")
     )
-    when = f" at {moment(at)}" if at is not None else ""
+    when = f" at {format_datetime(at)}" if at is not None else ""
     return f"by {by}{when}: {data.get('reason') or 'no reason is recorded'}"
 
 

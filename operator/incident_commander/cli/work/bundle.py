@@ -18,9 +18,9 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.gather import Addresses, alerts_of, prometheus
-from incident_commander.cli.work.progress import progress
-from incident_commander.cli.work.session import CommandContext, console
+from incident_commander.cli.work.gather import Addresses, fetch_alerts, open_prometheus
+from incident_commander.cli.work.progress import show_progress
+from incident_commander.cli.work.session import CommandContext, create_console
 from incident_commander.errors import BundleError
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.redaction.redactor import Redactor
@@ -54,7 +54,7 @@ async def write(
         await desk.namespace_must_exist(requested, ADVICE)
     if path.exists() or path.is_symlink():
         raise desk.no("the path already exists", "choose another directory with -o")
-    with progress(console(stderr=True), f"querying {addresses.named()}, then writing {path}"):
+    with show_progress(create_console(stderr=True), f"querying {addresses.named()}, then writing {path}"):
         record = await _capture(desk, namespaces, target, incident, addresses)
         refusal = (
             next((gap for gap in record.gaps if "Forbidden" in gap), "") if kinds.POD not in record.objects else ""
@@ -87,8 +87,8 @@ async def _capture(
 ) -> Record:
     """Collect the namespaces' objects, logs, metrics, alerts and change history for a bundle."""
     cluster = RecordingCluster(desk.cluster)
-    active = await alerts_of(addresses, *namespaces)
-    async with prometheus(addresses) as client:
+    active = await fetch_alerts(addresses, *namespaces)
+    async with open_prometheus(addresses) as client:
         metrics = RecordingMetrics(client) if client is not None else None
         # Capture the whole namespace, so that any target in it can be diagnosed later.
         captures = [

@@ -1,4 +1,4 @@
-"""``changes``: list entries of the change journal."""
+"""``print_changes``: list entries of the change journal."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import CommandContext
-from incident_commander.cli.work.span import span
+from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.cli.work.targets import TARGETS
 from incident_commander.errors import Forbidden
-from incident_commander.evidence.edited import edits
+from incident_commander.evidence.edited import list_edits
 from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.changes.watched import WATCHED
 from incident_commander.ports import Version
@@ -31,9 +31,11 @@ _SHORT_NAMES = {
 }
 
 
-async def changes(desk: CommandContext, about: str | None, since: str, operator_namespace: str, output: Output) -> None:
+async def print_changes(
+    desk: CommandContext, about: str | None, since: str, operator_namespace: str, output: Output
+) -> None:
     """Print changes, newest first. ``about`` filters by KIND/NAME or KIND."""
-    period = span(since, "--since", f"look back {since!r}")
+    period = parse_duration_option(since, "--since", f"look back {since!r}")
     namespace = None if desk.everywhere else desk.namespace
     desk.trying("read the change journal")
     start = desk.now() - period
@@ -50,7 +52,7 @@ async def changes(desk: CommandContext, about: str | None, since: str, operator_
         ) from error
     if about is not None:
         versions = _filter_versions(desk, versions, about)
-    entries = edits(versions, start)
+    entries = list_edits(versions, start)
     if output is not Output.TABLE:
         print_data(desk.out, {"changes": [edit.to_json() for edit in entries], "notes": list(notes)}, output)
         return

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from datetime import timedelta
 
-from incident_commander.cli.render.text import duration, styled
+from incident_commander.cli.render.text import format_age, styled
 from incident_commander.cli.work.decide import explain_refusals, record_decision
 from incident_commander.cli.work.session import CommandContext
-from incident_commander.cli.work.span import span
+from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.decisions.rules import (
     Action,
     DecisionRequest,
@@ -24,7 +24,7 @@ async def claim(desk: CommandContext, name: str, *, yes: bool) -> None:
         desk.trying(f"claim Incident {incident.key}")
         with explain_refusals(desk, incident):
             evaluate_decision(incident, request, desk.now())
-        desk.confirm(f"{current.by} claimed it {duration(desk.now() - current.at)} ago. Take it over?", yes=yes)
+        desk.confirm(f"{current.by} claimed it {format_age(desk.now() - current.at)} ago. Take it over?", yes=yes)
     change = await record_decision(desk, incident, request)
     desk.out.print(styled(change.message))
     desk.tell_command("To release it", f"{desk.program} claim {name} {desk.flag()} --release")
@@ -41,7 +41,7 @@ async def snooze(desk: CommandContext, name: str, length: str) -> None:
     """Pause reminders and escalation. A length of 0 resumes them."""
     _, incident = await desk.incident(name)
     desk.trying(f"snooze Incident {incident.key} for {length!r}")
-    snooze_for = timedelta() if length.strip() == "0" else span(length, "--for", desk.tried)
+    snooze_for = timedelta() if length.strip() == "0" else parse_duration_option(length, "--for", desk.tried)
     request = DecisionRequest(Action.SNOOZE, await desk.username(), snooze_for=snooze_for)
     change = await record_decision(desk, incident, request)
     desk.out.print(styled(change.message))

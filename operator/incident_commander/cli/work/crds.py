@@ -34,7 +34,7 @@ async def apply(desk: CommandContext) -> None:
             desk.trying(f"create CRD {name}")
             await desk.cluster.create(CUSTOM_RESOURCE_DEFINITION, None, crd, field_manager=FIELD_MANAGER)
             result = "created"
-        elif differences(crd, stored):
+        elif find_difference(crd, stored):
             desk.trying(f"update CRD {name}")
             await desk.merge(CUSTOM_RESOURCE_DEFINITION, None, name, {"spec": crd["spec"]}, FIELD_MANAGER)
             result = "updated"
@@ -51,7 +51,7 @@ async def check(desk: CommandContext) -> None:
         stored = await _find_crd(desk, name)
         if stored is None:
             problems.append(f"{name} is missing")
-        elif difference := differences(_strip_optional_fields(crd), stored):
+        elif difference := find_difference(_strip_optional_fields(crd), stored):
             problems.append(f"{name} is from another version: {difference}")
         else:
             desk.out.print(styled(f"{name:44} up to date"))
@@ -70,7 +70,7 @@ def _strip_optional_fields(crd: Object) -> Object:
     return {"spec": {**crd["spec"], "versions": versions}}
 
 
-def differences(crd: Object, stored: Object) -> str:
+def find_difference(crd: Object, stored: Object) -> str:
     """Return the first path at which the stored CRD differs, or an empty string.
 
     Lists and schemas must match exactly. Other fields that the API server adds, such as conversion, are ignored.

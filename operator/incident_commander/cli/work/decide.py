@@ -12,8 +12,8 @@ from rich.text import Text
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import Plan
-from incident_commander.cli.render.incident import cause_rows, table_of
-from incident_commander.cli.render.text import clock, styled
+from incident_commander.cli.render.incident import build_table, cause_rows
+from incident_commander.cli.render.text import format_time_of_day, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.session import TO_VERIFY, CommandContext
 from incident_commander.decisions.errors import DecisionRefused, InvalidRequest
@@ -58,7 +58,7 @@ async def decide(
         if verdict is Verdict.APPROVE:
             await check_targets(desk.cluster, plan)
         votes = ("Votes", describe_votes(incident.status.consensus, list_members(incident)))
-        desk.out.print(table_of([*cause_rows(incident.status.hypotheses), *plan_rows(plan), votes]))
+        desk.out.print(build_table([*cause_rows(incident.status.hypotheses), *plan_rows(plan), votes]))
         if verdict is Verdict.APPROVE:
             await _verify_certificate(desk, incident, plan)
             desk.trying(f"approve the plan of Incident {incident.key}")
@@ -85,7 +85,9 @@ async def _verify_certificate(desk: CommandContext, incident: Incident, plan: Pl
         )
     else:
         desk.out.print(
-            Text(f"Verified: the signatures are valid until {clock(certificate.expires_at)}.", style="green")
+            Text(
+                f"Verified: the signatures are valid until {format_time_of_day(certificate.expires_at)}.", style="green"
+            )
         )
 
 

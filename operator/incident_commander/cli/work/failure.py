@@ -10,7 +10,7 @@ from rich.text import Text
 
 from incident_commander import errors
 from incident_commander.api import kinds
-from incident_commander.cli.render.text import safe_lines, wrap_text
+from incident_commander.cli.render.text import to_printable_lines, wrap_text
 
 INSTALL = "install the chart; check for its CRDs with `kubectl get crd incidents.incidentcommander.io`"
 _NOT_FOUND = re.compile(r'(?P<resource>[a-z0-9.-]+) "(?P<name>[^"]+)" not found')
@@ -46,7 +46,7 @@ class CommandError(errors.IncidentCommanderError):
         parts = (("error:", "bold red", f"cannot {self.tried}"), ("cause:", "bold", self.found))
         for label, style, text in (*parts, ("next:", "bold", self.advice)):
             width = console.width - _LABEL_WIDTH
-            lines = [line for paragraph in safe_lines(text) for line in wrap_text(paragraph, width)]
+            lines = [line for paragraph in to_printable_lines(text) for line in wrap_text(paragraph, width)]
             for index, line in enumerate(lines):
                 head = label if index == 0 else ""
                 console.print(Text.assemble((f"{head:{_LABEL_WIDTH}}", style), line), soft_wrap=True)

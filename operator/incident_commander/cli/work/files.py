@@ -10,7 +10,7 @@ from typing import Any
 import yaml
 
 from incident_commander.adapters.bundle.mixed import ObjectLoader
-from incident_commander.adapters.bundle.parsing import MARK_BYTES, encoding_of
+from incident_commander.adapters.bundle.parsing import MARK_BYTES, detect_encoding
 from incident_commander.cli.work.failure import CommandError
 from incident_commander.ports import Object
 
@@ -35,7 +35,7 @@ def read_objects(path: Path) -> list[Object]:
             content = file.read(MAX_FILE + 1)
         if len(content) > MAX_FILE:
             raise CommandError(tried, f"the file has more than {MAX_FILE} bytes", _EXPORT_HINT)
-        documents = _parse_documents(content.decode(encoding_of(content[:MARK_BYTES])), tried)
+        documents = _parse_documents(content.decode(detect_encoding(content[:MARK_BYTES])), tried)
     except (OSError, UnicodeDecodeError, RecursionError) as error:
         raise CommandError(tried, f"{type(error).__name__}: {error}", "specify a YAML or JSON file") from None
     except (yaml.YAMLError, ValueError) as error:

@@ -57,7 +57,7 @@ def _is_http_url(url: str) -> bool:
 
 
 @asynccontextmanager
-async def prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetrics | None]:
+async def open_prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetrics | None]:
     """Yield a Prometheus client, or None if no URL is set."""
     from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
     from incident_commander.settings import Settings
@@ -80,7 +80,7 @@ class ActiveAlerts:
     gaps: tuple[str, ...] = ()
 
 
-async def alerts_of(addresses: Addresses, *namespaces: str) -> ActiveAlerts:
+async def fetch_alerts(addresses: Addresses, *namespaces: str) -> ActiveAlerts:
     """Fetch the active alerts that are in these namespaces or have none. Failures are returned as gaps."""
     from incident_commander.settings import PREFIX
 

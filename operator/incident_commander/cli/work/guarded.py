@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 
 from incident_commander.api import kinds
-from incident_commander.cli.work.progress import progress
+from incident_commander.cli.work.progress import show_progress
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.errors import Forbidden
 from incident_commander.ports import Object
@@ -24,7 +24,7 @@ _ACCOUNT = "kubernetes.io/service-account.name"
 async def verify_restriction(desk: CommandContext) -> None:
     """Raise ``CommandError`` (exit code 1) unless the admission policy denies a token Secret."""
     desk.trying(f"verify that admission policy {POLICY} restricts this identity (dry run)")
-    with progress(desk.out, f"waiting for admission policy {POLICY}"):
+    with show_progress(desk.out, f"waiting for admission policy {POLICY}"):
         for attempt in range(ATTEMPTS):
             if attempt:
                 await asyncio.sleep(PAUSE_SECONDS)

@@ -14,7 +14,7 @@ from incident_commander.api.kinds import AGENT
 from incident_commander.api.role import Role
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.keyring import CLOCK_MARGIN
-from incident_commander.cli.work.session import console
+from incident_commander.cli.work.session import create_console
 from incident_commander.consensus.keys import SigningKey
 
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?")
@@ -51,7 +51,7 @@ def keygen(role: Role, name: str, *, days: int, directory: Path, now: datetime) 
     listed = [key.public_key(start, start + timedelta(days=days))]
     spec = AgentSpec(role=role, service_account=f"agent-{name}", public_keys=listed)
     manifest = AGENT.body(metadata={"name": name}, spec=spec.to_json())
-    out = console().file
+    out = create_console().file
     out.write(f"# private key: {path} (keep it in one Secret that only this agent mounts, and nowhere else)\n")
     out.write("# to rotate: add the new key to spec.publicKeys, restart the agent with it, then remove the old one\n")
     out.write(yaml.safe_dump(manifest, sort_keys=False))

@@ -35,7 +35,7 @@ _VOTES_IGNORED = "its votes are ignored"
 _LABELS = {"app.kubernetes.io/part-of": "incident-commander"}
 
 
-def secret_of(agent: str) -> str:
+def get_secret_name(agent: str) -> str:
     """Return the name of the Secret with an agent's private key. Only that agent mounts it."""
     return f"agent-{agent}-key"
 
@@ -136,9 +136,9 @@ async def _ensure_key(desk: CommandContext, role: Role, validity: timedelta) -> 
         return f"key unchanged; {_describe_validity(listed[key.key_id], now)}"
     # Reuse the key of an existing Secret. Always publish the Secret's key, or the agent's votes are ignored.
     private_key = key or SigningKey.generate()
-    public = public_half(private_key, now, validity)
+    public = build_public_key(private_key, now, validity)
     if key is None:
-        await store(desk, name, private_key, exists=False, dry_run=True)
+        await store_private_key(desk, name, private_key, exists=False, dry_run=True)
     if agent is None:
         await _create_agent(desk, name, AgentSpec(role=role, service_account=f"agent-{name}", public_keys=[public]))
         action = "key created" if key is None else "registered the key from its Secret"
@@ -147,7 +147,7 @@ async def _ensure_key(desk: CommandContext, role: Role, validity: timedelta) -> 
         await publish(desk, agent, [*unexpired, public])
         action = "Secret was missing: key created" if key is None else "published the key from its Secret"
     if key is None:
-        await store(desk, name, private_key, exists=False)
+        await store_private_key(desk, name, private_key, exists=False)
     return f"{action}; valid until {format_time(public.not_after)}"
 
 
@@ -165,7 +165,7 @@ async def read_key(desk: CommandContext, name: str, *, lenient: bool = False) ->
 
     An unusable key raises ``CommandError``, unless ``lenient`` is set because rotation will replace it.
     """
-    secret = secret_of(name)
+    secret = get_secret_name(name)
     desk.trying(f"read Secret {desk.namespace}/{secret}")
     try:
         stored = await desk.cluster.get(kinds.SECRET, desk.namespace, secret)
@@ -182,7 +182,7 @@ async def read_key(desk: CommandContext, name: str, *, lenient: bool = False) ->
     raise desk.no(problem, f"replace it: incident-commander keys rotate {name} {desk.flag()}")
 
 
-def public_half(key: SigningKey, now: datetime, validity: timedelta) -> PublicKey:
+def build_public_key(key: SigningKey, now: datetime, validity: timedelta) -> PublicKey:
     """Return the public key entry, valid from shortly before ``now`` for ``validity``."""
     return key.public_key(now - CLOCK_MARGIN, now + validity)
 
@@ -203,9 +203,11 @@ async def publish(desk: CommandContext, agent: Agent, keys: Sequence[PublicKey])
     await desk.merge(kinds.AGENT, None, name, body, FIELD_MANAGER)
 
 
-async def store(desk: CommandContext, name: str, key: SigningKey, *, exists: bool, dry_run: bool = False) -> None:
+async def store_private_key(
+    desk: CommandContext, name: str, key: SigningKey, *, exists: bool, dry_run: bool = False
+) -> None:
     """Write the private key to the agent's Secret, or only validate the write if ``dry_run`` is set."""
-    secret = secret_of(name)
+    secret = get_secret_name(name)
     desk.trying(f"write Secret {desk.namespace}/{secret}{'; nothing was changed' if dry_run else ''}", desk.namespace)
     data = {f"{name}.pem": base64.b64encode(key.to_pem()).decode()}
     if exists:

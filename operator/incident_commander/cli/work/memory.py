@@ -23,12 +23,12 @@ from incident_commander.cli.render.memory import MemoryView
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import CommandContext, console
-from incident_commander.cli.work.span import span
+from incident_commander.cli.work.session import CommandContext, create_console
+from incident_commander.cli.work.span import parse_duration_option
 from incident_commander.errors import ConfigurationError, Forbidden, StoreError
 from incident_commander.history.imported import Imported
 from incident_commander.history.record import Record
-from incident_commander.history.records import Records, month_of, months_until, read_records
+from incident_commander.history.records import Records, format_month, months_until, read_records
 from incident_commander.history.statistics import score_agents, score_runbooks
 from incident_commander.history.words.seen_before import format_pattern_name, format_pattern_start
 from incident_commander.history.words.text import format_count
@@ -61,7 +61,9 @@ class HistoryFilter:
 
     def among(self, patterns: Iterable[Pattern], now: datetime, tried: str) -> list[Pattern]:
         """Return the matching entries. Raises ``CommandError`` for an invalid duration."""
-        until = now - span(self.older_than, "--older-than", tried) if self.older_than is not None else None
+        until = (
+            now - parse_duration_option(self.older_than, "--older-than", tried) if self.older_than is not None else None
+        )
         return [
             pattern
             for pattern in patterns
@@ -135,7 +137,7 @@ async def import_history(desk: CommandContext, names: Sequence[str], about: str,
             pattern.uid: pattern if pattern.namespace else pattern.model_copy(update=default_namespace)
             for pattern in parsed.patterns
         }
-    err = console(stderr=True)
+    err = create_console(stderr=True)
     for line in skipped[:_MAX_LISTED_ERRORS]:
         err.print(styled(f"skipped: {line}"))
     if len(skipped) > _MAX_LISTED_ERRORS:
@@ -178,7 +180,7 @@ async def _read_record_uids(desk: CommandContext, place: HistoryLocation) -> set
     if place.store is not None:
         return set()
     try:
-        records, _ = await read_records(desk.cluster, place.operator_namespace, months_until(month_of(desk.now())))
+        records, _ = await read_records(desk.cluster, place.operator_namespace, months_until(format_month(desk.now())))
     except Forbidden:
         return set()
     return {record.uid for record in records}
@@ -222,7 +224,7 @@ async def _read_history(desk: CommandContext, place: HistoryLocation) -> tuple[l
     if place.store is not None:
         with open_store(place.store) as store:
             return [*await store.listed()], []
-    records, _ = await read_records(desk.cluster, place.operator_namespace, months_until(month_of(desk.now())))
+    records, _ = await read_records(desk.cluster, place.operator_namespace, months_until(format_month(desk.now())))
     return await Imported(desk.cluster, place.operator_namespace).read(), records
 
 
@@ -268,7 +270,7 @@ async def delete(desk: CommandContext, chosen: HistoryFilter, yes: bool, place: 
     return ExitCode.DONE
 
 
-async def stats(desk: CommandContext, place: HistoryLocation, output: Output) -> None:
+async def print_stats(desk: CommandContext, place: HistoryLocation, output: Output) -> None:
     """Print incident counts by source, and Runbook and agent accuracy."""
     desk.trying("read incident history")
     patterns, records = await _read_history(desk, place)

@@ -15,7 +15,7 @@ DELAY_SECONDS = 2.0
 
 
 @contextmanager
-def progress(console: Console, what: str) -> Iterator[None]:
+def show_progress(console: Console, what: str) -> Iterator[None]:
     """Show ``what`` after two seconds: as a spinner on a terminal, otherwise as one line."""
     shown: list[Status] = []
     lock = threading.Lock()

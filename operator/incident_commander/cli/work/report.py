@@ -13,17 +13,17 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.options import Format
 from incident_commander.cli.work.exported import load_exported_incident
 from incident_commander.cli.work.failure import CommandError, ExitCode
-from incident_commander.cli.work.gather import Addresses, prometheus
+from incident_commander.cli.work.gather import Addresses, open_prometheus
 from incident_commander.cli.work.session import CommandContext, Session, fail
 from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError
 from incident_commander.guards.undone_changes import AttributedHistory
-from incident_commander.history.records import month_of, months_until, read_records
+from incident_commander.history.records import format_month, months_until, read_records
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
-from incident_commander.history.reports.markdown import markdown
+from incident_commander.history.reports.markdown import render_markdown
 from incident_commander.history.reports.month import last_month
 from incident_commander.history.reports.month_data import Month, read_month
-from incident_commander.history.reports.page import page
+from incident_commander.history.reports.page import render_page
 from incident_commander.history.reports.surroundings import read_report_context
 
 
@@ -53,10 +53,10 @@ class ReportWriter:
 
     def _render(self, document: Document) -> bytes:
         if self.format is Format.PDF:
-            from incident_commander.history.reports.pdf import pdf
+            from incident_commander.history.reports.pdf import render_pdf
 
-            return pdf(document)
-        return (page if self.format is Format.HTML else markdown)(document).encode()
+            return render_pdf(document)
+        return (render_page if self.format is Format.HTML else render_markdown)(document).encode()
 
 
 async def report(desk: CommandContext, name: str, addresses: Addresses, written: ReportWriter) -> None:
@@ -64,12 +64,12 @@ async def report(desk: CommandContext, name: str, addresses: Addresses, written:
     _, incident = await desk.incident(name)
     desk.trying(f"write the report for {incident.key}")
     memory = AttributedHistory(desk.cluster, desk.now, OPERATOR_NAMESPACE)
-    async with prometheus(addresses) as metrics:
+    async with open_prometheus(addresses) as metrics:
         context = await read_report_context(
             incident, now=desk.now(), metrics=metrics, history=memory, cluster=desk.cluster
         )
     try:
-        records, _ = await read_records(desk.cluster, OPERATOR_NAMESPACE, months_until(month_of(desk.now())))
+        records, _ = await read_records(desk.cluster, OPERATOR_NAMESPACE, months_until(format_month(desk.now())))
     except ClusterError:
         records = []  # Optional data: show the report without it.
     written.write(incident_report(incident, context, desk.now(), records))
@@ -111,6 +111,6 @@ def report_file(
 
 async def _report_saved(incident: Incident, addresses: Addresses, writer: ReportWriter, session: Session) -> None:
     """Write the report for an exported Incident, with metrics if Prometheus is configured."""
-    async with prometheus(addresses) as metrics:
+    async with open_prometheus(addresses) as metrics:
         context = await read_report_context(incident, now=session.now(), metrics=metrics)
     writer.write(incident_report(incident, context, session.now()))

@@ -19,12 +19,12 @@ from incident_commander.cli.work.failure import CommandError, ExitCode, explain
 from incident_commander.cli.work.keyring import (
     FIELD_MANAGER,
     MAX_KEYS_PER_AGENT,
+    build_public_key,
     find_agent,
-    public_half,
+    get_secret_name,
     publish,
     read_key,
-    secret_of,
-    store,
+    store_private_key,
 )
 from incident_commander.cli.work.session import CommandContext
 from incident_commander.consensus.keys import SigningKey
@@ -53,8 +53,8 @@ async def rotate(desk: CommandContext, name: str, *, days: int, overlap_hours: i
     retained = _select_retained_keys(desk, agent, now, end)
     await _require_secret(desk, name)
     key = SigningKey.generate()
-    public = public_half(key, now, timedelta(days=days))
-    await store(desk, name, key, exists=True, dry_run=True)
+    public = build_public_key(key, now, timedelta(days=days))
+    await store_private_key(desk, name, key, exists=True, dry_run=True)
     await _publish_new_key(desk, agent, retained, public)
     await _store_private_key(desk, agent, key)
     desk.out.print(styled(f"{name}: new key {key.key_id[:12]}, valid until {format_time(public.not_after)}"))
@@ -83,7 +83,7 @@ async def _require_secret(desk: CommandContext, name: str) -> None:
         return
     raise CommandError(
         f"rotate the key of agent {name}; nothing was changed",
-        f"there is no Secret {desk.namespace}/{secret_of(name)}",
+        f"there is no Secret {desk.namespace}/{get_secret_name(name)}",
         f"specify the operator's namespace with -n; if it is {desk.namespace} and the Secret was lost: "
         f"incident-commander keys init {desk.flag()}",
         ExitCode.NOT_FOUND,
@@ -118,10 +118,10 @@ async def _publish_new_key(desk: CommandContext, agent: Agent, retained: list[Pu
 async def _store_private_key(desk: CommandContext, agent: Agent, key: SigningKey) -> None:
     """Store the private key. If the write definitely failed, restore the Agent's previous keys."""
     name = agent.metadata.name
-    tried = f"write Secret {desk.namespace}/{secret_of(name)}"
+    tried = f"write Secret {desk.namespace}/{get_secret_name(name)}"
 
     async def write() -> None:
-        await store(desk, name, key, exists=True)
+        await store_private_key(desk, name, key, exists=True)
 
     async def is_written() -> bool:
         current = await read_key(desk, name, lenient=True)

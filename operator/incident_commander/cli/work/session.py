@@ -23,7 +23,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import Kind
 from incident_commander.api.notification_policy import NotificationPolicy
 from incident_commander.cli.options import ConnectionOptions
-from incident_commander.cli.render.text import safe, styled
+from incident_commander.cli.render.text import styled, to_printable
 from incident_commander.cli.work.failure import CommandError, ExitCode, explain
 from incident_commander.errors import ConfigurationError, Forbidden, IncidentCommanderError, NotFound
 from incident_commander.evidence import fields
@@ -85,7 +85,7 @@ class CommandContext:
         self.everywhere = where.all_namespaces
         self.now = session.now
         self.program = session.program
-        self.out = console()
+        self.out = create_console()
         self.tried = "start"
         self.tried_namespace: str | None = None
 
@@ -154,7 +154,7 @@ class CommandContext:
         if yes:
             return
         try:
-            agreed = typer.confirm(safe(question), err=True)
+            agreed = typer.confirm(to_printable(question), err=True)
         except typer.Abort:
             agreed = False
         if not agreed:
@@ -169,12 +169,12 @@ def run_on_cluster(
     context: typer.Context, where: ConnectionOptions, work: Callable[[CommandContext], Awaitable[ExitCode | None]]
 ) -> None:
     """Run ``work`` with a cluster connection, print any error and exit with its code."""
-    session = session_of(context)
+    session = get_session(context)
     code = asyncio.run(_run_connected(session, where, work))
     raise typer.Exit(code)
 
 
-def session_of(context: typer.Context) -> Session:
+def get_session(context: typer.Context) -> Session:
     """Return the session injected by a test, or the default one."""
     if isinstance(context.obj, Session):
         return context.obj
@@ -184,7 +184,7 @@ def session_of(context: typer.Context) -> Session:
 def fail(error: IncidentCommanderError, tried: str, program: str, namespace: str | None = None) -> ExitCode:
     """Print an error to standard error and return its exit code."""
     explained = explain(error, tried, program, namespace)
-    explained.show(console(stderr=True))
+    explained.show(create_console(stderr=True))
     return explained.code
 
 
@@ -202,7 +202,7 @@ class _UnpaddedConsole(Console):
 _TRAILING_WHITESPACE = re.compile(r"[ \t]+(?=\n|$)")
 
 
-def console(*, stderr: bool = False) -> Console:
+def create_console(*, stderr: bool = False) -> Console:
     """Create a console with markup, highlighting and emoji disabled, so that untrusted text is printed literally.
 
     NO_COLOR disables both colours and bold.

@@ -1,4 +1,4 @@
-"""The read-only commands ``list``, ``show``, ``proposal`` and ``timeline``."""
+"""The read-only commands ``list``, ``show``, ``print_proposal`` and ``print_timeline``."""
 
 from __future__ import annotations
 
@@ -12,26 +12,26 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.names import LABEL_ARCHIVED, NOT_ARCHIVED, OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.cli.options import Output, PageOutput
-from incident_commander.cli.render.incident import incident_page
+from incident_commander.cli.render.incident import render_incident_page
 from incident_commander.cli.render.listing import IncidentTable
 from incident_commander.cli.render.proposal import kustomize_patches
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.render.timeline import timeline_view
-from incident_commander.cli.work.advice import advice, allowed_since, obstacle
+from incident_commander.cli.render.timeline import render_timeline_view
+from incident_commander.cli.work.advice import describe_policy_change, explain_approval_obstacle, get_advice
 from incident_commander.cli.work.exported import load_exported_incident
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.memory import HistoryLocation
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import CommandContext, Session, console, fail, read_as
+from incident_commander.cli.work.session import CommandContext, Session, create_console, fail, read_as
 from incident_commander.cli.work.similar import search_history
 from incident_commander.errors import ClusterError, Refusal, StoreError
 from incident_commander.evidence import fields
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.guards.undone_changes import AttributedHistory
-from incident_commander.history.reports.surroundings import changed_before
+from incident_commander.history.reports.surroundings import read_preceding_changes
 from incident_commander.history.words.story import merge_timeline, opened_at
 from incident_commander.ports import Object, Recalled, Similar
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 _LIST_STATUS_FIELDS = frozenset({"phase", "outcome", "target", "cause", "action", "cascade"})
 
@@ -44,7 +44,7 @@ async def list_incidents(desk: CommandContext, output: Output) -> None:
         stored = await desk.cluster.list(kinds.INCIDENT, namespace)
         print_data(desk.out, {"apiVersion": "v1", "kind": "List", "items": stored}, output)
         return
-    result_pages = pages(desk.cluster, kinds.INCIDENT, namespace=namespace)
+    result_pages = iter_pages(desk.cluster, kinds.INCIDENT, namespace=namespace)
     incidents = [read_as(Incident, _trim_for_list(item), desk.tried) async for page in result_pages for item in page]
     incidents.sort(key=lambda i: opened_at(i) or desk.now(), reverse=True)
     incidents.sort(key=lambda i: i.status.phase.terminal)
@@ -75,11 +75,13 @@ async def show(desk: CommandContext, name: str, output: PageOutput, store: Path 
     if output not in (PageOutput.TABLE, PageOutput.WIDE):
         print_data(desk.out, stored, Output(output))
         return
-    next_step = await obstacle(desk, incident)
-    next_step = next_step or advice(incident, desk.program, desk.now()) + await allowed_since(desk, incident)
+    next_step = await explain_approval_obstacle(desk, incident)
+    next_step = next_step or get_advice(incident, desk.program, desk.now()) + await describe_policy_change(
+        desk, incident
+    )
     effects, changed = await _find_effects(desk, incident), await _read_prior_changes(desk, incident)
     wide = output is PageOutput.WIDE
-    page = incident_page(
+    page = render_incident_page(
         incident,
         now=desk.now(),
         advice=next_step,
@@ -92,17 +94,17 @@ async def show(desk: CommandContext, name: str, output: PageOutput, store: Path 
     desk.out.print(page, crop=False)
 
 
-async def why(desk: CommandContext, name: str) -> None:
+async def print_sources(desk: CommandContext, name: str) -> None:
     """Print the source of each statement about an Incident."""
-    from incident_commander.cli.render.why import why_page
+    from incident_commander.cli.render.why import render_why_page
 
     _, incident = await desk.incident(name)
-    desk.out.print(why_page(incident, incident.status.explanation), crop=False)
+    desk.out.print(render_why_page(incident, incident.status.explanation), crop=False)
 
 
-def why_of_file(file: Path, name: str, namespace: str | None, session: Session) -> ExitCode:
+def print_sources_from_file(file: Path, name: str, namespace: str | None, session: Session) -> ExitCode:
     """Print ``show --why`` for an exported Incident, validating the recorded model responses again."""
-    from incident_commander.cli.render.why import why_page
+    from incident_commander.cli.render.why import render_why_page
     from incident_commander.llm.playback import replay_explanation
 
     tried = f"read {file}"
@@ -110,11 +112,13 @@ def why_of_file(file: Path, name: str, namespace: str | None, session: Session) 
         incident = load_exported_incident(file, name, namespace, tried)
     except CommandError as error:
         return fail(error, tried, session.program)
-    console().print(why_page(incident, replay_explanation(incident) or incident.status.explanation), crop=False)
+    create_console().print(
+        render_why_page(incident, replay_explanation(incident) or incident.status.explanation), crop=False
+    )
     return ExitCode.DONE
 
 
-async def proposal(desk: CommandContext, name: str) -> None:
+async def print_proposal(desk: CommandContext, name: str) -> None:
     """Print an Incident's GitOps proposal as Kustomize patches."""
     _, incident = await desk.incident(name)
     plan = incident.status.plan
@@ -140,12 +144,12 @@ async def _restore_proposal(desk: CommandContext, plan: Plan) -> Plan:
     return plan.model_copy(update={"steps": steps})
 
 
-async def timeline(desk: CommandContext, name: str, output: Output) -> None:
+async def print_timeline(desk: CommandContext, name: str, output: Output) -> None:
     """Print an Incident's timeline."""
     _, incident = await desk.incident(name)
     entries = merge_timeline(incident)
     if output is Output.TABLE:
-        desk.out.print(timeline_view(entries, opened_at(incident)))
+        desk.out.print(render_timeline_view(entries, opened_at(incident)))
     else:
         print_data(desk.out, [entry.to_json() for entry in entries], output)
 
@@ -161,7 +165,7 @@ async def _find_effects(desk: CommandContext, incident: Incident) -> list[Incide
     key = incident.key[:256]
     effects = []
     try:
-        async for page in pages(desk.cluster, kinds.INCIDENT, labels, where):
+        async for page in iter_pages(desk.cluster, kinds.INCIDENT, labels, where):
             for stored in page:
                 if fields.text(stored, "status", "cascade", "incident") == key:
                     with contextlib.suppress(CommandError):
@@ -174,7 +178,7 @@ async def _find_effects(desk: CommandContext, incident: Incident) -> list[Incide
 async def _read_prior_changes(desk: CommandContext, incident: Incident) -> list[ObjectChange]:
     """Return the changes that preceded the Incident, or none if the journal is unreadable."""
     try:
-        return await changed_before(AttributedHistory(desk.cluster, desk.now, OPERATOR_NAMESPACE), incident)
+        return await read_preceding_changes(AttributedHistory(desk.cluster, desk.now, OPERATOR_NAMESPACE), incident)
     except ClusterError:
         return []  # Optional data: show the page without it.
 
@@ -186,5 +190,5 @@ async def _find_similar(desk: CommandContext, incident: Incident, location: Hist
     except (ClusterError, StoreError) as error:  # Optional data: show the page without it.
         result = Recalled([], [f"past incidents were not searched: {error}"])
     for gap in result.gaps if location.store is not None else ():
-        console(stderr=True).print(styled(f"Note: {gap}.", "dim"))
+        create_console(stderr=True).print(styled(f"Note: {gap}.", "dim"))
     return result.similar

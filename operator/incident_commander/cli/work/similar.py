@@ -16,7 +16,7 @@ from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.ports import Object, Recalled, Similar
 
 
-async def similar_to(desk: CommandContext, name: str, place: HistoryLocation, output: Output) -> None:
+async def print_similar(desk: CommandContext, name: str, place: HistoryLocation, output: Output) -> None:
     """Print similar Incidents, the closest first."""
     _, incident = await desk.incident(name)
     desk.trying(f"find Incidents like {incident.key}")

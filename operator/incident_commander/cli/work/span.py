@@ -10,7 +10,7 @@ from incident_commander.cli.work.failure import CommandError, ExitCode
 _UNITS = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days"}
 
 
-def span(text: str, option: str, tried: str) -> timedelta:
+def parse_duration_option(text: str, option: str, tried: str) -> timedelta:
     """Parse a duration option. Raises ``CommandError`` for the operation ``tried``."""
     match = re.fullmatch(r"(\d{1,6})([smhd])", text.strip())
     if match is None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from incident_commander.api.incident import Incident
-from incident_commander.cli.render.incident import table_of
+from incident_commander.cli.render.incident import build_table
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import explain_refusals, record_decision
 from incident_commander.cli.work.session import CommandContext
@@ -19,7 +19,7 @@ from incident_commander.decisions.rules import (
 from incident_commander.errors import ClusterError
 from incident_commander.executor.breaker import BreakerRule, select_attempts, simulate_undo
 from incident_commander.guards.breaker import list_tripped_namespaces
-from incident_commander.guards.gather import attempts_of, read_breaker, read_history
+from incident_commander.guards.gather import list_recorded_attempts, read_breaker, read_history
 from incident_commander.guards.permission import format_allow_command
 from incident_commander.history.words.plans import undo_rows
 
@@ -38,7 +38,7 @@ async def undo(
     failed, scope = await _count_failures_after_undo(desk, incident, operator_namespace)
     risks = [*warn_about_fault(incident, attempt), *_warn_about_breaker(failed, scope)]
     warnings = [("" if index else "Warning", risk) for index, risk in enumerate(risks)]
-    desk.out.print(table_of([*undo_rows(attempt), *warnings]))
+    desk.out.print(build_table([*undo_rows(attempt), *warnings]))
     desk.confirm(f"Undo attempt {attempt.id} of {incident.key}?", yes=yes)
     request = DecisionRequest(Action.UNDO, await desk.username(), attempt.plan_digest, reason=reason)
     change = await record_decision(desk, incident, request)
@@ -72,7 +72,7 @@ async def _count_failures_after_undo(
     finally:
         desk.trying(tried)
     now = desk.now()
-    after = simulate_undo(history, attempts_of(incident)[-1], now)
+    after = simulate_undo(history, list_recorded_attempts(incident)[-1], now)
     stopped = list_tripped_namespaces(state)
     scopes = [] if state.tripped else [scope for scope in (None, namespace) if scope not in stopped]
     counts = [(len(select_attempts(after, state, scope, now=now, rule=_RULE).bad), scope) for scope in scopes]

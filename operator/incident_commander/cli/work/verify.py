@@ -19,11 +19,11 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_objects
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import TO_VERIFY, CommandContext, console, fail, read_as
-from incident_commander.cli.work.verify_history import not_covered, report_no_decision, verify_all
-from incident_commander.consensus.audit import NOT_COVERED, Finding, audit, nothing_decided
+from incident_commander.cli.work.session import TO_VERIFY, CommandContext, create_console, fail, read_as
+from incident_commander.cli.work.verify_history import render_limitations, report_no_decision, verify_all
+from incident_commander.consensus.audit import NOT_COVERED, Finding, audit, has_no_decision
 from incident_commander.errors import Forbidden, IncidentCommanderError, NotFound
-from incident_commander.planning.policy import names_of, strictest_consensus
+from incident_commander.planning.policy import split_policy_names, strictest_consensus
 from incident_commander.ports import Object
 
 
@@ -66,7 +66,12 @@ def verify_files(
         )
         if len(incidents) > 1:
             return verify_all(
-                console(), incidents, agents, lambda i: _find_exported_policy(i, policies, policy_file), note, output
+                create_console(),
+                incidents,
+                agents,
+                lambda i: _find_exported_policy(i, policies, policy_file),
+                note,
+                output,
             )
         incident = read_as(Incident, incidents[0], f"read {incident_file}")
         policy = None
@@ -74,7 +79,7 @@ def verify_files(
             policy = _merge_exported_policies(policies, policy_file, incident.status.policy)
     except IncidentCommanderError as error:
         return fail(error, tried, program)
-    return _audit_and_print(console(), incident, agents, policy, output, note=note)
+    return _audit_and_print(create_console(), incident, agents, policy, output, note=note)
 
 
 def _audit_and_print(
@@ -91,7 +96,7 @@ def _audit_and_print(
 
     ``note`` describes a check skipped on purpose. ``unread`` describes missing data, which fails verification.
     """
-    if nothing_decided(incident):
+    if has_no_decision(incident):
         return report_no_decision(out, [incident.key], output)
     findings = audit(incident, agents, policy)
     has_failure = any(finding.holds is False for finding in findings)
@@ -116,7 +121,7 @@ def _audit_and_print(
         out.print(Text.assemble(("note: ", "bold"), styled(note or unread)))
     for finding in findings:
         out.print(_render_finding(finding))
-    out.print(not_covered())
+    out.print(render_limitations())
     return ExitCode.DONE if verified else ExitCode.NO
 
 
@@ -134,7 +139,7 @@ def _render_finding(finding: Finding) -> Group:
 async def _fetch_consensus_policy(desk: CommandContext, incident: Incident) -> tuple[ConsensusPolicy | None, str]:
     """Return the strictest consensus rules of the Incident's policies, or the reason why they are unreadable."""
     policies = []
-    for name in names_of(incident.status.policy):
+    for name in split_policy_names(incident.status.policy):
         desk.trying(f"read RemediationPolicy {name}")
         try:
             policies.append(_read_policy(await desk.cluster.get(kinds.REMEDIATION_POLICY, None, name), desk.tried))
@@ -177,7 +182,7 @@ def _find_exported_policy(
 def _merge_exported_policies(documents: Sequence[Object], path: Path, effective: str) -> ConsensusPolicy:
     """Return the strictest consensus rules of the exported RemediationPolicies named in ``effective``."""
     policies = []
-    for name in names_of(effective) or [effective]:
+    for name in split_policy_names(effective) or [effective]:
         matching = [
             document
             for document in documents

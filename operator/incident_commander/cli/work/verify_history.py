@@ -18,7 +18,7 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import read_as
-from incident_commander.consensus.audit import NOT_COVERED, audit, nothing_decided
+from incident_commander.consensus.audit import NOT_COVERED, audit, has_no_decision
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
@@ -52,7 +52,7 @@ def verify_all(
             key = f"{fields.namespace(item) or '?'}/{fields.name(item) or '?'}"
             verdicts.append(_Verdict(key, f"not readable: {error.found}"))
             continue
-        if nothing_decided(incident):
+        if has_no_decision(incident):
             undecided_keys.append(incident.key)
             continue
         findings = audit(incident, agents, policy_of(incident))
@@ -89,11 +89,11 @@ def verify_all(
         mark = ("✗ NOT VERIFIED  ", "bold red") if verdict.false else ("✓ VERIFIED  ", "green")
         detail = f"  {verdict.false}" if verdict.false else ""
         out.print(Text.assemble(mark, styled(verdict.incident, "bold"), styled(detail)), soft_wrap=True)
-    out.print(not_covered())
+    out.print(render_limitations())
     return ExitCode.NO if failed else ExitCode.DONE
 
 
-def not_covered() -> Group:
+def render_limitations() -> Group:
     """Render the list of things that verification does not cover."""
     lines = (Padding(Text(f"· {line}"), (0, 0, 0, 2), expand=False) for line in NOT_COVERED)
     return Group(Text("not covered by the signatures:", "bold"), *lines)

@@ -17,7 +17,7 @@ from incident_commander.guards.claim import describe_claim
 _SUSPENDABLE_PHASES = frozenset({Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING})
 
 
-def note(view: View) -> Transition | None:
+def record_claim(view: View) -> Transition | None:
     """Record that a user took over or released the Incident. Return None if the status is up to date.
 
     This runs before every other decision and discards a plan that has not started. A running attempt is stopped by the

@@ -13,7 +13,7 @@ from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Assessment, Diagnosis, Forecast, Proposal
-from incident_commander.consensus.suspicion import outside_catalogue
+from incident_commander.consensus.suspicion import detect_catalogue_violation
 from incident_commander.coordinator.cascades import stop_waiting, wait_for_root
 from incident_commander.coordinator.diagnosis_queue import wait_for_turn
 from incident_commander.coordinator.failures import is_waiting
@@ -21,7 +21,7 @@ from incident_commander.coordinator.phases.again import restore_previous_outcome
 from incident_commander.coordinator.phases.claim import wait_for_release
 from incident_commander.coordinator.phases.common_cause import continue_correlation, start_correlation
 from incident_commander.coordinator.phases.hold import defer_vote
-from incident_commander.coordinator.phases.outcome import acceptable, escalate, escalate_as_planned
+from incident_commander.coordinator.phases.outcome import escalate, escalate_as_planned, is_acceptable
 from incident_commander.coordinator.phases.vote import open_round
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import TargetState, View
@@ -171,7 +171,7 @@ def plan_again(view: View) -> Transition:
 def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
     """Proceed with the first acceptable proposed plan, or escalate if the proposal is missing or invalid."""
     incident = view.incident
-    offence = outside_catalogue(view.proposal_envelope, view.outside, view.agents, view.now)
+    offence = detect_catalogue_violation(view.proposal_envelope, view.outside, view.agents, view.now)
     if offence is not None:
         draft.quarantines.append((Role.RESOLUTION.value, offence))
         draft.tell(Reason.AGENT_QUARANTINED, offence.message, warning=True)
@@ -185,7 +185,7 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
         return escalate(draft, Reason.PROPOSAL_TIMED_OUT, message)
     if proposal.rejected != incident.status.rejected_plans:
         draft.set(rejected_plans=proposal.rejected)
-    plans = [plan for plan in proposal.plans if acceptable(plan, incident)]
+    plans = [plan for plan in proposal.plans if is_acceptable(plan, incident)]
     if not plans:
         message = proposal.message or "no runbook matches this cause and target"
         draft.condition(ConditionType.PLANNED, False, Reason.NO_PLAN, message)

@@ -19,11 +19,11 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import ActionName, VerificationPlan
 from incident_commander.api.reasons import Reason
-from incident_commander.coordinator.phases.hold import finish_blocked, held_too_long
+from incident_commander.coordinator.phases.hold import find_overdue_hold, finish_blocked
 from incident_commander.coordinator.phases.outcome import escalate, replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.guards.past_attempts import wrote
+from incident_commander.guards.past_attempts import may_have_written
 from incident_commander.guards.undone_by_person import describe_external_revert
 from incident_commander.planning.prevention import is_preventive
 from incident_commander.planning.tried import OUT_OF_DATE
@@ -46,7 +46,7 @@ def current_attempt(incident: Incident) -> Attempt | None:
 
 def nothing_written(incident: Incident) -> bool:
     """Return True if no attempt has written to the cluster."""
-    return not any(attempt.steps and wrote(attempt) for attempt in incident.status.execution.attempts)
+    return not any(attempt.steps and may_have_written(attempt) for attempt in incident.status.execution.attempts)
 
 
 def follow(view: View) -> Transition:
@@ -55,7 +55,7 @@ def follow(view: View) -> Transition:
     draft = Draft(incident, view.now, actor="executor")
     attempt = current_attempt(incident)
     if attempt is None or attempt.outcome is StepOutcome.INTENDED:
-        blocker = held_too_long(view) if attempt is None else None
+        blocker = find_overdue_hold(view) if attempt is None else None
         plan = incident.status.plan
         if blocker is not None and plan is not None:
             draft.condition(ConditionType.EXECUTED, False, Reason.GUARD_REFUSED, blocker[1])
@@ -95,7 +95,7 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
     draft.condition(ConditionType.EXECUTED, False, Reason.GUARD_REFUSED, message)
     draft.tell(Reason.GUARD_REFUSED, message, warning=True)
     if attempt.reason == Reason.TARGET_REPLACED:
-        return target_replaced(view, draft)
+        return finish_replaced_target(view, draft)
     if attempt.reason == Reason.TARGET_DELETED:
         end = (Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED)
         return draft.end(*end, attempt.message, resolved=False).done()
@@ -104,7 +104,7 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
     return escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")
 
 
-def target_replaced(view: View, draft: Draft) -> Transition:
+def finish_replaced_target(view: View, draft: Draft) -> Transition:
     """Finish an Incident whose target was recreated. Escalate if an alert still fires."""
     message = "the target was replaced by a new object with the same name; "
     message += "nothing was changed" if nothing_written(view.incident) else "see the attempts for earlier changes"
@@ -187,7 +187,7 @@ def follow_undo(view: View) -> Transition:
     if attempt.outcome in (StepOutcome.INTENDED, StepOutcome.APPLIED, StepOutcome.UNDOING, StepOutcome.FAILED):
         if not view.overdue:
             return draft.done(view.until_deadline())
-        if not undo_missed(incident.status):
+        if not is_undo_overdue(incident.status):
             message = "the undo is overdue and the change is still applied; check that the executor is running"
             draft.set(phase=Phase.ROLLING_BACK, message=message)
             draft.condition(ConditionType.RESOLVED, False, Reason.UNDO_FAILED, message)
@@ -226,7 +226,7 @@ def follow_undo(view: View) -> Transition:
     return replan_or_escalate(view, draft, Reason.VERIFICATION_FAILED, message)
 
 
-def undo_missed(status: IncidentStatus) -> bool:
+def is_undo_overdue(status: IncidentStatus) -> bool:
     """Return True if the status already reports an overdue undo."""
     resolved = find_condition(status.conditions, ConditionType.RESOLVED)
     return status.phase is Phase.ROLLING_BACK and resolved is not None and resolved.reason == Reason.UNDO_FAILED
@@ -238,7 +238,7 @@ def _is_undoing_verified_fix(incident: Incident) -> bool:
     return incident.spec.undo is not None and verification is not None and verification.result is CheckResult.PASS
 
 
-def undo_wanted(view: View) -> bool:
+def is_undo_requested(view: View) -> bool:
     """Return True if a user has requested the undo of a change that is still applied."""
     attempts = view.incident.status.execution.attempts
     return (

@@ -50,7 +50,7 @@ def finish_blocked(draft: Draft, plan: Plan, reason: str, message: str) -> Trans
     )
 
 
-def held_too_long(view: View) -> tuple[str, str] | None:
+def find_overdue_hold(view: View) -> tuple[str, str] | None:
     """Return the reason and message of a guard that blocks execution past the deadline or certificate expiry."""
     status = view.incident.status
     until, certificate = status.execution.waiting_until, status.consensus.certificate

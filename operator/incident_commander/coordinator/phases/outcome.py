@@ -74,7 +74,7 @@ def escalate_as_planned(draft: Draft, plan: Plan, declined: str, *, after: str =
     return escalate(draft, Reason.ESCALATION_PLANNED, f"{after}. {message}" if after else message)
 
 
-def acceptable(plan: Plan, incident: Incident) -> bool:
+def is_acceptable(plan: Plan, incident: Incident) -> bool:
     """Return True if the plan belongs to this Incident, has a correct digest and has not been tried."""
     status = incident.status
     tried_digests = {past_round.plan_digest for past_round in list_final_rounds(status.consensus.history)}
@@ -97,5 +97,5 @@ def _find_next_plan(view: View, tried: set[str]) -> Plan | None:
     """
     if view.proposal is None or view.incident.status.plan is None:
         return None
-    untried = (p for p in view.proposal.plans if p.runbook not in tried and acceptable(p, view.incident))
+    untried = (p for p in view.proposal.plans if p.runbook not in tried and is_acceptable(p, view.incident))
     return next(untried, None)

@@ -32,7 +32,7 @@ def is_manual_incident(incident: Incident) -> bool:
     return not spec.alerts and not spec.omitted_alerts and not spec.predicted and spec.target_ref is not None
 
 
-def symptom_gone(view: View) -> bool:
+def has_symptom_cleared(view: View) -> bool:
     """Return True if the alerts are reported as resolved, no check disagrees, and the workload is healthy.
 
     In the final check before an escalation, passing alert and health checks are sufficient.

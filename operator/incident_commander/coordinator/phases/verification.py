@@ -23,7 +23,7 @@ from incident_commander.verification.cause import (
     find_remaining_cause,
     is_cause_check_requested,
 )
-from incident_commander.verification.judge import Verdict, judge
+from incident_commander.verification.judge import Verdict, decide_verdict
 from incident_commander.verification.observation import CHANGE_IN_PLACE, WORKLOAD_HEALTHY, Observation
 
 _POLL_SECONDS = 10.0
@@ -49,7 +49,7 @@ def verify(view: View) -> Transition:
         return _handle_external_change(view, draft, verification, plan, observation)
     verification = _track_healthy_since(verification, observation, view.now)
     helped = verification.well_since is not None and view.now - verification.well_since >= _MIN_HEALTHY_TIME
-    verdict = judge(plan.verification, observation, started_at=started, now=view.now, helped=helped)
+    verdict = decide_verdict(plan.verification, observation, started_at=started, now=view.now, helped=helped)
     if verdict.result is None:
         settled = view.now >= started + timedelta(seconds=plan.verification.settle_seconds)
         return _record_progress(draft, verification, observation, settled).done(verdict.again_seconds)

@@ -27,8 +27,8 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Account, Assessment, Decision, Forecast
 from incident_commander.consensus import certificate
 from incident_commander.consensus.ballot import accept_vote
-from incident_commander.consensus.membership import MIN_MEMBERS, members_of, quorum, tolerated_faults
-from incident_commander.consensus.suspicion import detect_false_evidence, equivocation, suspect
+from incident_commander.consensus.membership import MIN_MEMBERS, list_members, quorum, tolerated_faults
+from incident_commander.consensus.suspicion import build_suspicion, detect_equivocation, detect_false_evidence
 from incident_commander.consensus.tally import Tally, tally
 from incident_commander.coordinator.phases.outcome import replan_or_escalate
 from incident_commander.coordinator.transition import Draft, Transition
@@ -41,7 +41,7 @@ from incident_commander.planning.policy import needs_approval
 def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
     """Open a voting round on one plan, with a fixed membership."""
     rules = _get_consensus_policy(view)
-    members = members_of(view.agents, view.now)
+    members = list_members(view.agents, view.now)
     if len(members) < MIN_MEMBERS:
         message = (
             f"cannot vote on the fix: {len(members)} agents have a valid key, {MIN_MEMBERS} are needed for a quorum; "
@@ -77,16 +77,16 @@ def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
     return draft.done(float(rules.round_seconds))
 
 
-def votes_of(incident: Incident, agents: Iterable[str]) -> dict[str, str]:
+def get_votes(incident: Incident, agents: Iterable[str]) -> dict[str, str]:
     """Return the agents' unverified vote envelopes from the Incident's annotations."""
     envelopes = ((agent, incident.metadata.annotations.get(vote_annotation(agent))) for agent in agents)
     return {agent: envelope for agent, envelope in envelopes if envelope is not None}
 
 
-def undecidable(incident: Incident) -> bool:
+def is_undecidable(incident: Incident) -> bool:
     """Return True if too few members have voted to either certify or block the plan."""
     consensus = incident.status.consensus
-    voted = votes_of(incident, (member.agent for member in consensus.members))
+    voted = get_votes(incident, (member.agent for member in consensus.members))
     accounted_for = voted.keys() | {member.agent for member in consensus.members if member.quarantined}
     return len(accounted_for) < min(consensus.quorum, len(consensus.members) - consensus.quorum + 1)
 
@@ -119,7 +119,7 @@ def count(view: View) -> Transition:
             draft.set(forecast=body)
     draft.silent += sorted(waiting - {a for a, _, _ in invalid})
     for agent, reason, message in (*view.invalid, *invalid):
-        suspicion = suspect(agent, InvalidStatement(reason, message))
+        suspicion = build_suspicion(agent, InvalidStatement(reason, message))
         if suspicion is not None:
             draft.suspicions.append(suspicion)
             draft.tell(Reason.STATEMENT_REFUSED, suspicion.message, warning=True)
@@ -134,7 +134,7 @@ def _collect_votes(view: View, draft: Draft) -> tuple[list[RecordedVote], list[t
     votes: list[RecordedVote] = []
     invalid: list[tuple[str, str, str]] = []
     for agent, envelope in sorted(view.vote_envelopes.items()):
-        offence = offence_in(view, agent, envelope)
+        offence = detect_byzantine_vote(view, agent, envelope)
         if offence is not None:
             draft.quarantines.append((agent, offence))
             message = f"{agent}: {offence.message}"[:1024]
@@ -158,10 +158,10 @@ def _collect_votes(view: View, draft: Draft) -> tuple[list[RecordedVote], list[t
     return votes, invalid
 
 
-def offence_in(view: View, agent: str, envelope: str) -> Quarantine | None:
+def detect_byzantine_vote(view: View, agent: str, envelope: str) -> Quarantine | None:
     """Return a Quarantine if the vote conflicts with an earlier one or cites evidence that the API refutes."""
     for earlier in view.earlier_votes.get(agent, ()):
-        proof = equivocation(earlier, envelope, view.agents, view.now)
+        proof = detect_equivocation(earlier, envelope, view.agents, view.now)
         if proof is not None:
             return proof
     return detect_false_evidence(envelope, view.cited, view.agents, view.now)

@@ -15,20 +15,20 @@ from incident_commander.evidence.health.state import WorkloadHealth
 from incident_commander.evidence.owners import Objects, find
 from incident_commander.ports import Object
 
-__all__ = ["PRESSURES", "WorkloadHealth", "finished_at", "ready_endpoints", "workload_health"]
+__all__ = ["PRESSURES", "WorkloadHealth", "assess_workload_health", "finished_at", "ready_endpoints"]
 
 
-def workload_health(target: TargetRef, objects: Objects, *, since: datetime | None = None) -> WorkloadHealth:
+def assess_workload_health(target: TargetRef, objects: Objects, *, since: datetime | None = None) -> WorkloadHealth:
     """Assess the target's health from ``objects``, which is keyed by ``Kind.resource``.
 
     With ``since``, any container termination at or after that time makes the workload unhealthy, because a
     crash-looping container can be ready between crashes. Terminating and evicted pods are ignored, as are pods of older
     revisions once the rollout is complete.
     """
-    kind = kinds.kind_of(target.api_version, target.kind)
+    kind = kinds.find_kind(target.api_version, target.kind)
     check = _HEALTH_CHECKS.get(target.kind)
     if kind is None and (kind := kinds.custom_kind(target.api_version, target.kind)) is not None:
-        check = custom.resource
+        check = custom.check_resource
     if kind is None or check is None:
         return WorkloadHealth(target, None, None, "KindNotJudged", f"health checks do not support kind {target.kind}")
     if kind.resource not in objects:
@@ -48,16 +48,16 @@ def workload_health(target: TargetRef, objects: Objects, *, since: datetime | No
 _ROLLOUT_KINDS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet")
 """Kinds that the API server always returns with a status. Without one, the object is only a manifest."""
 _HEALTH_CHECKS: dict[str, Callable[[TargetRef, Object, Objects, datetime | None], WorkloadHealth]] = {
-    "Deployment": rollouts.deployment,
-    "ReplicaSet": rollouts.replica_set,
-    "StatefulSet": rollouts.stateful_set,
-    "DaemonSet": rollouts.daemon_set,
-    "Pod": batch.pod,
-    "Job": batch.job,
-    "CronJob": batch.cron_job,
-    "Node": infrastructure.node,
-    "PersistentVolumeClaim": infrastructure.claim,
-    "HorizontalPodAutoscaler": infrastructure.hpa,
-    "Service": infrastructure.service,
-    "PodDisruptionBudget": infrastructure.budget,
+    "Deployment": rollouts.check_deployment,
+    "ReplicaSet": rollouts.check_replica_set,
+    "StatefulSet": rollouts.check_stateful_set,
+    "DaemonSet": rollouts.check_daemon_set,
+    "Pod": batch.check_pod,
+    "Job": batch.check_job,
+    "CronJob": batch.check_cron_job,
+    "Node": infrastructure.check_node,
+    "PersistentVolumeClaim": infrastructure.check_claim,
+    "HorizontalPodAutoscaler": infrastructure.check_hpa,
+    "Service": infrastructure.check_service,
+    "PodDisruptionBudget": infrastructure.check_budget,
 }

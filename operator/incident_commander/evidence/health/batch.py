@@ -9,15 +9,15 @@ from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.health.state import WorkloadHealth, count, describe
-from incident_commander.evidence.owners import Objects, owns, pods_of
+from incident_commander.evidence.owners import Objects, list_pods, owns
 from incident_commander.ports import Object
 
 
-def pod(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_pod(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a pod is ready or has succeeded. The Failed phase is permanent."""
-    phase, is_ready = pods.phase(obj), pods.ready(obj)
+    phase, is_ready = pods.phase(obj), pods.is_ready(obj)
     problems = tuple(pods.find_container_problems(obj))
-    restarts = pods.restarted_since(obj, since) if since is not None else None
+    restarts = pods.count_restarts_since(obj, since) if since is not None else None
     health = WorkloadHealth(
         target,
         exists=True,
@@ -30,7 +30,7 @@ def pod(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
         troubles=problems,
         restarts=restarts,
     )
-    if pods.terminating(obj):
+    if pods.is_terminating(obj):
         return replace(health, healthy=None, reason="Terminating", message="the pod is being deleted")
     if phase in ("", "Unknown"):
         return replace(health, healthy=None)
@@ -45,7 +45,7 @@ def pod(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
     return health
 
 
-def job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check a Job's outcome. The health of a running Job is unknown unless its pods fail."""
     wanted = fields.integer(obj, "spec", "completions") or 1
     health = WorkloadHealth(
@@ -69,7 +69,7 @@ def job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
         return replace(health, reason="Suspended", message="the Job is suspended")
     if kinds.POD.resource not in objects:
         return replace(health, reason="PodsNotObserved")
-    active = [p for p in pods_of(obj, objects) if not pods.terminating(p) and not pods.finished(p)]
+    active = [p for p in list_pods(obj, objects) if not pods.is_terminating(p) and not pods.is_finished(p)]
     problems = tuple(t for p in active for t in pods.find_container_problems(p) if t.reason != "NotReady")
     if problems or count(obj, "failed"):
         message = describe(problems) or health.message
@@ -77,7 +77,7 @@ def job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
     return health
 
 
-def cron_job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_cron_job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check a CronJob by its last finished Job. A suspended CronJob without active Jobs is healthy.
 
     Health is unknown while a manually triggered Job runs. With ``since``, Jobs scheduled earlier and manual Jobs that

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.health.state import WorkloadHealth
-from incident_commander.evidence.owners import Objects, pods_of
+from incident_commander.evidence.owners import Objects, list_pods
 from incident_commander.ports import Object
 
 _STALL_TIMEOUT = timedelta(minutes=5)
@@ -29,16 +29,18 @@ class RolloutProgress(enum.Enum):
     """All pods are ready, but a container has terminated since the change."""
 
 
-def course(health: WorkloadHealth, obj: Object, objects: Objects, since: datetime, now: datetime) -> RolloutProgress:
+def assess_rollout_progress(
+    health: WorkloadHealth, obj: Object, objects: Objects, since: datetime, now: datetime
+) -> RolloutProgress:
     """Return whether the rollout of a workload changed at ``since`` is advancing, waiting, failing or restarted."""
     if health.rollout_complete is None or health.failed:
         return RolloutProgress.FAILING
     if health.rollout_complete and not health.troubles:
         return RolloutProgress.RESTARTED
-    created = [(at, pod) for pod in pods_of(obj, objects) if (at := fields.created(pod)) is not None and at >= since]
+    created = [(at, pod) for pod in list_pods(obj, objects) if (at := fields.created(pod)) is not None and at >= since]
     new = [pod for _, pod in created]
     if (
-        any(map(pods.ready, new))
+        any(map(pods.is_ready, new))
         and now - max(at for at, _ in created) < _STALL_TIMEOUT
         and not any(map(_has_failed, new))
     ):

@@ -6,9 +6,9 @@ from datetime import datetime, timedelta
 
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.health.state import describe
-from incident_commander.evidence.owners import Objects, pods_of
+from incident_commander.evidence.owners import Objects, list_pods
 from incident_commander.evidence.pods import ContainerProblem
-from incident_commander.evidence.revisions import in_newest, revisions
+from incident_commander.evidence.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
 
 FAILURE_GRACE_PERIOD = timedelta(seconds=90)
@@ -18,16 +18,16 @@ MAX_RECORDING_DELAY = timedelta(seconds=10)
 """A change can create pods this long before it is recorded as applied."""
 
 
-def keeps_failing(obj: Object, objects: Objects, since: datetime, now: datetime) -> str:
+def describe_persistent_failures(obj: Object, objects: Objects, since: datetime, now: datetime) -> str:
     """Describe the failures of new pods that are past the grace period; empty if there are none.
 
     Pods from before the change are ignored, because they may be in backoff and not have retried yet.
     """
-    history = revisions(obj, objects)
+    history = list_revisions(obj, objects)
     problems = tuple(
         problem
-        for pod in pods_of(obj, objects)
-        if _is_new(pod, since, now) and in_newest(pod, obj, history) is not False
+        for pod in list_pods(obj, objects)
+        if _is_new(pod, since, now) and is_in_newest_revision(pod, obj, history) is not False
         for problem in pods.find_container_problems(pod)
         if _is_persistent(problem)
     )
@@ -42,9 +42,9 @@ def describe_blocked_rollout(obj: Object, objects: Objects, since: datetime, now
     """
     if fields.text(obj, "kind") != "StatefulSet" or fields.text(obj, "spec", "podManagementPolicy") == "Parallel":
         return ""
-    members, history = pods_of(obj, objects), revisions(obj, objects)
+    members, history = list_pods(obj, objects), list_revisions(obj, objects)
     if now - since < FAILURE_GRACE_PERIOD or any(
-        pods.terminating(pod) or in_newest(pod, obj, history) is not False for pod in members
+        pods.is_terminating(pod) or is_in_newest_revision(pod, obj, history) is not False for pod in members
     ):
         return ""
     problems = tuple(
@@ -59,7 +59,7 @@ def _is_new(pod: Object, since: datetime, now: datetime) -> bool:
     return (
         created is not None
         and since - MAX_RECORDING_DELAY <= created <= now - FAILURE_GRACE_PERIOD
-        and not pods.terminating(pod)
+        and not pods.is_terminating(pod)
     )
 
 

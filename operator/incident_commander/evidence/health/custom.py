@@ -39,14 +39,14 @@ def find_status_failure(obj: Object) -> tuple[str, str, str] | None:
     return ("status.phase", phase, detail or f"phase {phase}") if phase.lower() in _FAILED_PHASES else None
 
 
-def resource(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_resource(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a custom resource's pods are ready and its status reports no failure.
 
     ``objects`` must contain only this resource's pods, since ownership is not checked here.
     """
-    members = [p for p in objects.get(kinds.POD.resource, ()) if not pods.terminating(p) and not pods.finished(p)]
+    members = [p for p in objects.get(kinds.POD.resource, ()) if not pods.is_terminating(p) and not pods.is_finished(p)]
     problems = tuple(problem for pod in members for problem in pods.find_container_problems(pod))
-    ready = sum(map(pods.ready, members))
+    ready = sum(map(pods.is_ready, members))
     health = WorkloadHealth(
         target,
         exists=True,

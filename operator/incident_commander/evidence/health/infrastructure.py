@@ -17,7 +17,7 @@ PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailabl
 """Node conditions that are bad when True."""
 
 
-def node(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_node(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a node is Ready and has no pressure condition. A cordoned node can be healthy."""
     status = fields.text(fields.condition(obj, "Ready"), "status")
     health = WorkloadHealth(target, exists=True, healthy=None, reason="NoStatus", message="no Ready condition reported")
@@ -36,7 +36,7 @@ def node(target: TargetRef, obj: Object, objects: Objects, since: datetime | Non
     return replace(health, healthy=True, reason="Ready", message=f"ready{cordoned}")
 
 
-def claim(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_claim(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a PVC is Bound and has its requested capacity. The Lost phase is permanent."""
     phase = fields.text(obj, "status", "phase")
     requested = fields.quantity(obj, "spec", "resources", "requests", "storage")
@@ -51,7 +51,7 @@ def claim(target: TargetRef, obj: Object, objects: Objects, since: datetime | No
     return WorkloadHealth(target, True, healthy, phase or "NoStatus", message, failed=phase == "Lost")
 
 
-def hpa(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_hpa(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that an HPA can scale and is not limited by ``maxReplicas``."""
     current, desired = (
         fields.integer(obj, "status", "currentReplicas"),
@@ -74,7 +74,7 @@ def hpa(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
     return replace(health, healthy=True, reason="Scaling", message=f"{current} replicas, {desired} desired")
 
 
-def service(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_service(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a Service has a ready endpoint. The health of an ExternalName Service is unknown."""
     health = WorkloadHealth(target, exists=True, healthy=None, reason="NotObserved", message="")
     if fields.text(obj, "spec", "type") == "ExternalName":
@@ -86,7 +86,7 @@ def service(target: TargetRef, obj: Object, objects: Objects, since: datetime | 
     return replace(health, healthy=count > 0, reason=reason, message=f"{count} ready endpoints", ready=count)
 
 
-def budget(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_budget(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a PodDisruptionBudget does not block the eviction of a pod on a cordoned node."""
     health = WorkloadHealth(target, exists=True, healthy=None, reason="NotObserved", message="")
     if kinds.POD.resource not in objects or kinds.NODE.resource not in objects:
@@ -101,7 +101,7 @@ def budget(target: TargetRef, obj: Object, objects: Objects, since: datetime | N
         for pod in objects[kinds.POD.resource]
         if fields.namespace(pod) == fields.namespace(obj)
         and fields.text(pod, "spec", "nodeName") in cordoned
-        and not pods.finished(pod)
+        and not pods.is_finished(pod)
         and isinstance(selector, dict)
         and matches_selector(fields.strings(pod, "metadata", "labels"), selector)
     ]

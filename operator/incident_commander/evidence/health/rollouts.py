@@ -12,8 +12,8 @@ from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.health.state import WorkloadHealth, count, describe, is_status_abridged
-from incident_commander.evidence.owners import Objects, pods_of
-from incident_commander.evidence.revisions import in_newest, revisions
+from incident_commander.evidence.owners import Objects, list_pods
+from incident_commander.evidence.revisions import is_in_newest_revision, list_revisions
 from incident_commander.ports import Object
 
 
@@ -31,7 +31,7 @@ def _check_pods(
         return replace(health, healthy=healthy, reason="PodsNotObserved", message=message)
     current = _current_pods(obj, objects, health.rollout_complete is True)
     problems = tuple(problem for pod in current for problem in pods.find_container_problems(pod))
-    restarts = sum(pods.restarted_since(pod, since) for pod in current) if since is not None else None
+    restarts = sum(pods.count_restarts_since(pod, since) for pod in current) if since is not None else None
     health = replace(health, troubles=problems, restarts=restarts)
     if health.failed:
         return health
@@ -47,9 +47,9 @@ def _check_pods(
 
 def _current_pods(obj: Object, objects: Objects, rolled_out: bool) -> list[Object]:
     """Return the workload's live pods, excluding those of older revisions once the rollout is complete."""
-    known = revisions(obj, objects)
-    alive = [pod for pod in pods_of(obj, objects) if not pods.terminating(pod) and not pods.finished(pod)]
-    return [pod for pod in alive if not rolled_out or in_newest(pod, obj, known) is not False]
+    known = list_revisions(obj, objects)
+    alive = [pod for pod in list_pods(obj, objects) if not pods.is_terminating(pod) and not pods.is_finished(pod)]
+    return [pod for pod in alive if not rolled_out or is_in_newest_revision(pod, obj, known) is not False]
 
 
 def _health_from_counts(target: TargetRef, message: str, *, desired: int, ready: int, complete: bool) -> WorkloadHealth:
@@ -57,7 +57,7 @@ def _health_from_counts(target: TargetRef, message: str, *, desired: int, ready:
     return WorkloadHealth(target, True, False, "", message, desired=desired, ready=ready, rollout_complete=complete)
 
 
-def deployment(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_deployment(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a Deployment is fully rolled out and available, with healthy pods."""
     desired = _desired_replicas(obj)
     ready = count(obj, "readyReplicas", "availableReplicas")
@@ -73,7 +73,7 @@ def deployment(target: TargetRef, obj: Object, objects: Objects, since: datetime
     return _check_pods(health, obj, objects, since, f"{available} of {desired} replicas available, rollout complete")
 
 
-def replica_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_replica_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that all replicas of a ReplicaSet are available and healthy."""
     desired, total = _desired_replicas(obj), count(obj, "replicas", "readyReplicas", "availableReplicas")
     ready = count(obj, "readyReplicas", "availableReplicas")
@@ -84,7 +84,7 @@ def replica_set(target: TargetRef, obj: Object, objects: Objects, since: datetim
     return _check_pods(health, obj, objects, since, message)
 
 
-def stateful_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_stateful_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a StatefulSet is updated down to its partition, with all replicas ready and healthy."""
     desired = _desired_replicas(obj)
     ready = count(obj, "readyReplicas", "availableReplicas")
@@ -104,7 +104,7 @@ def stateful_set(target: TargetRef, obj: Object, objects: Objects, since: dateti
     return _check_pods(health, obj, objects, since, f"{available} of {desired} replicas available, rollout complete")
 
 
-def daemon_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
+def check_daemon_set(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
     """Check that a DaemonSet has a healthy, available pod on every eligible node."""
     desired = count(obj, "desiredNumberScheduled")
     ready, available = count(obj, "numberReady", "numberAvailable"), count(obj, "numberAvailable", "numberReady")

@@ -1,9 +1,9 @@
 """Parse logs of any size into records, templates, first errors and dependency failures, in bounded memory. Pure."""
 
-from incident_commander.evidence.logs.excerpt import Excerpt, ExcerptLimits, excerpt
-from incident_commander.evidence.logs.failures import Failure, FailureKind, failure_in
+from incident_commander.evidence.logs.excerpt import Excerpt, ExcerptLimits, build_excerpt
+from incident_commander.evidence.logs.failures import Failure, FailureKind, match_failure
 from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.logs.reading import Skipped, lines_of, sample_lines
+from incident_commander.evidence.logs.reading import Skipped, iter_lines, sample_lines
 from incident_commander.evidence.logs.records import summarise
 from incident_commander.evidence.logs.summary import FailureCount, Limits, LogSummary, Occurrence, Template
 
@@ -19,9 +19,9 @@ __all__ = [
     "Occurrence",
     "Skipped",
     "Template",
-    "excerpt",
-    "failure_in",
-    "lines_of",
+    "build_excerpt",
+    "iter_lines",
+    "match_failure",
     "sample_lines",
     "summarise",
 ]

@@ -54,7 +54,7 @@ class Excerpt:
     """Retained lines that were truncated."""
 
 
-def excerpt(lines: Iterable[bytes | Skipped], room: ExcerptLimits) -> Excerpt:
+def build_excerpt(lines: Iterable[bytes | Skipped], room: ExcerptLimits) -> Excerpt:
     """Build an excerpt in a single pass. Malformed content never raises."""
     builder = _ExcerptBuilder(room)
     for line in lines:

@@ -104,12 +104,12 @@ _LOCAL = re.compile(r"(?:0\.0\.0\.0|\[::\])$")
 @cache
 def _patterns() -> list[tuple[FailureKind, str, Phrase]]:
     """Return (failure kind, product name or empty string, phrase) for every failure pattern."""
-    products = lexicon.systems()
+    products = lexicon.get_systems()
     return [
         (kind, products[system][0] if system in products else "", Phrase(phrase))
         for kind, meanings in _CATEGORIES.items()
         for meaning in meanings
-        for system, entries in lexicon.entries()[meaning].items()
+        for system, entries in lexicon.get_entries()[meaning].items()
         for phrase, _ in entries
     ]
 
@@ -132,20 +132,20 @@ class Failure:
     system: str = ""
 
 
-def failure_in(line: str) -> Failure | None:
+def match_failure(line: str) -> Failure | None:
     """Return the highest-precedence failure that a line reports, or None."""
     text = line[:MAX_SEARCH_LENGTH]
     lowered = text.lower()
     for n in _index().possible(lowered):
         kind, system, phrase = _patterns()[n]
         if phrase.search(text, lowered):
-            return Failure(kind, _extract_address(text) if kind.remote else "", system or system_of(lowered))
+            return Failure(kind, _extract_address(text) if kind.remote else "", system or detect_product(lowered))
     return None
 
 
-def system_of(lowered: str) -> str:
+def detect_product(lowered: str) -> str:
     """Return the product that a lowercased text refers to, or an empty string."""
-    return next((name for name, texts in lexicon.systems().values() if any(text in lowered for text in texts)), "")
+    return next((name for name, texts in lexicon.get_systems().values() if any(text in lowered for text in texts)), "")
 
 
 def _extract_address(text: str) -> str:

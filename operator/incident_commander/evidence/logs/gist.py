@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from incident_commander.evidence.logs.heads import STAMP
-from incident_commander.evidence.structured import message_of, parts_of, truncate_middle
+from incident_commander.evidence.structured import get_message, list_message_lines, truncate_middle
 
 _PREFIX = re.compile(
     r"(?:[A-Z]\d{4,6} [\d:.]+ +\d+ \S+:\d+\] "  # klog, glog
@@ -29,15 +29,15 @@ _MAX_PREFIXES = 12
 _QUOTED = re.compile(r'"((?:[^"\\]|\\.)*)"')
 
 
-def gist(line: str, limit: int = 400, *, about: re.Pattern[str] | None = None) -> str:
+def extract_message(line: str, limit: int = 400, *, about: re.Pattern[str] | None = None) -> str:
     """Return the message of a log line in at most ``limit`` characters.
 
     If the record has several messages or fields, prefer the one that matches ``about``.
     """
     line = _RUNTIME_TIMESTAMP.sub("", line)
-    message = message_of(line, len(line))
+    message = get_message(line, len(line))
     if about is not None and (len(message) > limit or about.search(message) is None):
-        message = next(filter(about.search, (*parts_of(line), *_QUOTED.findall(line))), message)
+        message = next(filter(about.search, (*list_message_lines(line), *_QUOTED.findall(line))), message)
     bare = _strip_prefixes(message)
     match = about.search(bare) if about is not None and len(bare) > limit else None
     return truncate_middle(bare[_find_start(match, limit) :] if match is not None else bare, limit)

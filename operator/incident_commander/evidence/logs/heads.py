@@ -85,7 +85,7 @@ _MAX_JSON_BYTES = 32 * 1024
 _TRACE_LINES = 30
 
 
-def head_of(line: bytes, *, unwrap: bool = True) -> Head:
+def parse_head(line: bytes, *, unwrap: bool = True) -> Head:
     """Parse a log line without its line terminator. Never raises."""
     if is_binary(line):
         return Head(Kind.UNREADABLE)
@@ -103,12 +103,12 @@ def head_of(line: bytes, *, unwrap: bool = True) -> Head:
     return _parse_plain(text[stamp.end() :] if stamp is not None else text, stamped=stamp is not None)
 
 
-def level_in(line: str) -> Level:
+def get_level(line: str) -> Level:
     """Return the level of a plain or JSON log line, skipping any leading timestamp."""
     raw = line.encode("utf-8", "replace")
     stamp = STAMP.match(raw)
     rest = raw[stamp.end() :] if stamp is not None else raw
-    return head_of(rest).level if rest.startswith(b"{") else levels.level_of(rest)
+    return parse_head(rest).level if rest.startswith(b"{") else levels.get_level(rest)
 
 
 def _parse_plain(rest: bytes, *, stamped: bool) -> Head:
@@ -120,21 +120,21 @@ def _parse_plain(rest: bytes, *, stamped: bool) -> Head:
         return Head(Kind.TRACEBACK, message=rest)
     if not stamped:
         if rest.endswith(b"]") and _CATEGORY.match(rest):
-            return Head(Kind.CATEGORY, levels.level_of(rest), rest)
+            return Head(Kind.CATEGORY, levels.get_level(rest), rest)
         if levels.is_exception_line(rest):
             fatal = rest.startswith(_PANICS)
             return Head(Kind.THROWN, Level.FATAL if fatal else Level.ERROR, rest, panics=fatal)
         if rest.endswith(b")") and _CALL.match(rest):
-            return Head(Kind.CALL, levels.level_of(rest), rest)
+            return Head(Kind.CALL, levels.get_level(rest), rest)
     if b"] <" in rest and (prefix := _ERLANG_PREFIX.match(rest)) is not None:
         message = rest[prefix.end() :].strip()
         return Head(Kind.INDENTED if message else Kind.BLANK, message=message)
     if b"HTTP/" in rest and (status := _HTTP_STATUS.search(rest)) is not None:
         shown = rest[: status.end(1)] + status[2] + b"xx" + rest[status.end() :]
         # Access logs have no level, so derive it from the HTTP status.
-        level = levels.level_of(rest) or (Level.ERROR if status[2] == b"5" else Level.UNKNOWN)
+        level = levels.get_level(rest) or (Level.ERROR if status[2] == b"5" else Level.UNKNOWN)
         return Head(Kind.START, level, shown)
-    return Head(Kind.START, levels.level_of(rest), rest, panics=rest.startswith(_PANICS))
+    return Head(Kind.START, levels.get_level(rest), rest, panics=rest.startswith(_PANICS))
 
 
 def _parse_json(text: bytes, unwrap: bool) -> Head | None:
@@ -147,7 +147,7 @@ def _parse_json(text: bytes, unwrap: bool) -> Head | None:
         return None
     record = unwrap_record(record)
     if unwrap and "stream" in record and isinstance(record.get("log"), str):
-        return head_of(record["log"].encode("utf-8", "replace"), unwrap=False)  # Docker's json-file
+        return parse_head(record["log"].encode("utf-8", "replace"), unwrap=False)  # Docker's json-file
     message = _first_text_field(record, _MESSAGE)
     parts = [message] if message else [f"{key}={record[key]}" for key in _ACCESS if key in record]
     error = _first_text_field(record, _ERROR)
@@ -161,7 +161,7 @@ def _parse_json(text: bytes, unwrap: bool) -> Head | None:
     lines = message.splitlines()[1:] + trace.splitlines()
     first = shown.split("\n", 1)[0].encode("utf-8", "replace")
     if level is Level.UNKNOWN and not any(key in record for key in _LEVEL):
-        level = levels.level_of(first)
+        level = levels.get_level(first)
     return Head(Kind.START, level, first, tuple(lines[:_TRACE_LINES]))
 
 

@@ -74,7 +74,7 @@ def parse_level_value(value: object) -> Level:
     return parse_level_name(str(value).encode("utf-8", "replace"))
 
 
-def level_of(head: bytes) -> Level:
+def get_level(head: bytes) -> Level:
     """Return the level in a record's first line, which must have its timestamp removed."""
     text = head[:SEARCHED]
     if match := _DOTNET.match(text):

@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterable
 
 from incident_commander.evidence.logs.counting import TemplateCounter
-from incident_commander.evidence.logs.failures import Failure, failure_in
-from incident_commander.evidence.logs.heads import Head, Kind, head_of, is_binary
+from incident_commander.evidence.logs.failures import Failure, match_failure
+from incident_commander.evidence.logs.heads import Head, Kind, is_binary, parse_head
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.summary import Limits
 from incident_commander.evidence.logs.templates import Miner
@@ -93,12 +93,12 @@ class LineCache:
     def _parse(self, line: bytes) -> Line:
         """Parse an uncached log line into its level, message, template counter and reported failure."""
         line = line.rstrip(b"\r\n")
-        head = head_of(line)
+        head = parse_head(line)
         varies = _STATUS if _STATUS.search(line) else None
         failure = None
         if head.message and head.level not in _NON_ERROR_LEVELS:
             for text in (head.message.decode("utf-8", "replace"), *head.trace):
-                if (failure := failure_in(text)) is not None:
+                if (failure := match_failure(text)) is not None:
                     break
             if failure is not None and varies is None and failure.dependency and _ADDRESS.search(line):
                 varies = _ADDRESS

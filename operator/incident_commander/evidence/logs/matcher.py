@@ -11,7 +11,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cache, cached_property
 
-from incident_commander.evidence.logs.levels import Level, level_of
+from incident_commander.evidence.logs.levels import Level, get_level
 
 SEARCHED = 2000
 """Characters of a line that are searched."""
@@ -193,6 +193,6 @@ def strip_quoted_text(line: str) -> str:
     """
     if ('"' not in line and "“" not in line) or line.lstrip().startswith("{"):
         return line
-    if not Level.UNKNOWN < level_of(line.encode(errors="replace")) <= Level.INFO:
+    if not Level.UNKNOWN < get_level(line.encode(errors="replace")) <= Level.INFO:
         return line
     return _QUOTED.sub(" ", line)

@@ -25,7 +25,7 @@ class Skipped:
     within_line: bool = False
 
 
-def lines_of(chunks: Iterable[bytes | Skipped], *, max_line: int = MAX_LINE) -> Iterator[bytes | Skipped]:
+def iter_lines(chunks: Iterable[bytes | Skipped], *, max_line: int = MAX_LINE) -> Iterator[bytes | Skipped]:
     """Yield lines without terminators. A line over ``max_line`` is truncated and followed by a ``Skipped``.
 
     Partial lines on either side of a ``Skipped`` chunk are dropped.
@@ -97,7 +97,7 @@ def sample_lines(
     The start and end each get a quarter of ``max_bytes``, and ``parts`` evenly spaced pieces share the rest. Pieces
     start at line boundaries and are separated by ``Skipped``. Once ``in_time`` returns False, only the end is read.
     """
-    return lines_of(_read_chunks(file, size, _plan_ranges(size, max_bytes, parts), in_time))
+    return iter_lines(_read_chunks(file, size, _plan_ranges(size, max_bytes, parts), in_time))
 
 
 def _plan_ranges(size: int, max_bytes: int, parts: int) -> list[tuple[int, int]]:

@@ -9,14 +9,14 @@ from dataclasses import replace
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs import levels
 from incident_commander.evidence.logs.counting import Failures, RawLine, TemplateCounter
-from incident_commander.evidence.logs.failures import failure_in
+from incident_commander.evidence.logs.failures import match_failure
 from incident_commander.evidence.logs.heads import Head, Kind
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.line_cache import Line, LineCache
 from incident_commander.evidence.logs.reading import Skipped
 from incident_commander.evidence.logs.summary import Limits, LogSummary, Template
-from incident_commander.evidence.logs.templates import alike
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.templates import templates_overlap
+from incident_commander.evidence.logs.times import find_time
 
 _CAUSED = re.compile(r"(?:Caused by: |---> )(.+)")
 
@@ -126,14 +126,14 @@ class Records:
         elif self._state == _State.HELD and kind in (Kind.START, Kind.THROWN, Kind.CALL):
             self._state = _State.NONE
             head = parsed.head._replace(level=max(parsed.head.level, Level.ERROR))
-            failure = parsed.failure or failure_in(head.message.decode("utf-8", "replace"))
+            failure = parsed.failure or match_failure(head.message.decode("utf-8", "replace"))
             self._begin(Line(head, self._line_cache.count(head), failure, None), line)
             self.opened = self._held_from
             self._keep_trace(self._held)
             self._held = []
             return Kind.BLANK
         elif self._state == _State.PANIC:
-            if kind == Kind.START and not levels.level_of(parsed.head.message) and not time_in(line[:40]):
+            if kind == Kind.START and not levels.get_level(parsed.head.message) and not find_time(line[:40]):
                 return Kind.CONTINUED
             if kind == Kind.CALL:
                 return Kind.CONTINUED
@@ -252,6 +252,6 @@ def _find_new_templates(baseline: Sequence[Template], templates: Sequence[Templa
     new = []
     for template in templates:
         tokens = template.text.encode().split()
-        if not any(alike(tokens, known) for known in shapes.get((template.level, len(tokens)), ())):
+        if not any(templates_overlap(tokens, known) for known in shapes.get((template.level, len(tokens)), ())):
             new.append(template)
     return tuple(new)

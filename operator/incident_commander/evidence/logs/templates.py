@@ -51,7 +51,7 @@ class Miner:
 
     def shape_of(self, message: bytes, level: Level) -> Shape | None:
         """Return the message's template, or None if it needs a new one and the limit is reached."""
-        tokens = tokens_of(message)
+        tokens = tokenise(message)
         leaf = self._leaf(tokens, level)
         best, score = _most_similar(leaf, tokens)
         if best is not None and (score > _MIN_SIMILARITY or len(leaf) >= _MAX_LEAF_SIZE):
@@ -78,7 +78,7 @@ class Miner:
         return leaf
 
 
-def tokens_of(message: bytes) -> list[bytes]:
+def tokenise(message: bytes) -> list[bytes]:
     """Split a message into tokens and mask those with digits, preserving the key of ``key=value``."""
     tokens = list(map(_mask, message.split(None, _MAX_TOKENS)))
     if len(tokens) > _MAX_TOKENS:
@@ -86,7 +86,7 @@ def tokens_of(message: bytes) -> list[bytes]:
     return tokens
 
 
-def alike(one: Sequence[bytes], other: Sequence[bytes]) -> bool:
+def templates_overlap(one: Sequence[bytes], other: Sequence[bytes]) -> bool:
     """Return True if two templates can match the same message."""
     return len(one) == len(other) and all(a in (b, WILDCARD) or b == WILDCARD for a, b in zip(one, other, strict=True))
 

@@ -26,7 +26,7 @@ _EPOCH = re.compile(r'"?(?:ts|time|timestamp|@timestamp|t)"?[=:]\s?"?(?P<e>\d{10
 _MAX_SEARCH_BYTES = 600
 
 
-def time_in(line: bytes) -> datetime | None:
+def find_time(line: bytes) -> datetime | None:
     """Return the first timestamp near the start of a line, or None if none includes a year.
 
     A timestamp without a time zone is taken as UTC, the default in containers.

@@ -14,7 +14,7 @@ from functools import cached_property
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.matcher import SEARCHED, Phrases
 from incident_commander.evidence.logs.sieve import Sieve
-from incident_commander.evidence.logs.times import has_time_zone, time_in
+from incident_commander.evidence.logs.times import find_time, has_time_zone
 
 RECENCY_RECENT, RECENCY_CURRENT = 0.5, 0.9
 """Minimum ``recency`` at which a logged problem is probably, or certainly, ongoing.
@@ -212,7 +212,7 @@ class IndexedLog:
 
 
 def _time_of(line: str) -> datetime | None:
-    return time_in(_encode_prefix(line))
+    return find_time(_encode_prefix(line))
 
 
 def _encode_prefix(line: str) -> bytes:

@@ -9,7 +9,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.redaction.commands import find_command_secrets
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.trim import edits
+from incident_commander.evidence.trim import trim_managed_fields
 from incident_commander.ports import Object
 
 _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
@@ -26,7 +26,7 @@ def redact_object(kind: Kind, obj: Object, redactor: Redactor) -> Object:
     """
     meta = dict(fields.mapping(obj, "metadata"))
     if "managedFields" in meta:
-        meta["managedFields"] = edits(kind, obj)
+        meta["managedFields"] = trim_managed_fields(kind, obj)
     annotations = fields.mapping(meta, "annotations")
     if annotations:
         retained = {} if kind == SECRET else {k: v for k, v in annotations.items() if k != _LAST_APPLIED}

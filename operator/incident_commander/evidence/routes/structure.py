@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from incident_commander.evidence.documents import document
-from incident_commander.evidence.placeholders import expand_placeholders, list_placeholder_variables, variable
+from incident_commander.evidence.documents import parse_document
+from incident_commander.evidence.placeholders import expand_placeholders, list_placeholder_variables, to_env_name
 
 _MAX_DEPTH, _MAX_ENTRIES = 40, 300
 _HINTS = ("route", "Route", "paths", "predicates", "endpoint")
@@ -27,7 +27,7 @@ Route = tuple[str, list[str], str]
 
 def parse_route_file(text: str) -> list[str]:
     """Parse a configuration file and return its route entries; empty if it defines no routes."""
-    return extract_routes(document(text)) if any(hint in text for hint in _HINTS) else []
+    return extract_routes(parse_document(text)) if any(hint in text for hint in _HINTS) else []
 
 
 def extract_routes(written: Any) -> list[str]:
@@ -219,7 +219,7 @@ def _parse_url(text: str) -> str:
         return f"${{{variables[0]}:{default}}}" if default else f"${{{variables[0]}}}"
     templated = _TEMPLATED_URL.match(text.strip())
     return (
-        _PLACEHOLDER.sub(lambda m: f"${{{variable(m[1])}{m[2] or ''}}}", templated[0])
+        _PLACEHOLDER.sub(lambda m: f"${{{to_env_name(m[1])}{m[2] or ''}}}", templated[0])
         if templated is not None
         else default
     )

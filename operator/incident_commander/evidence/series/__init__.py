@@ -1,9 +1,22 @@
 """Time series analysis: change points, growth and text plots. Missing data yields no result. Pure."""
 
-from incident_commander.evidence.series.changes import Change, Shape, change_in, changes, order_by_onset
-from incident_commander.evidence.series.growth import Growth, growths
-from incident_commander.evidence.series.plotting import inline, plot, sparkline, without_plot
-from incident_commander.evidence.series.samples import Points, Window, latest, merge_restarts, rates, samples
+from incident_commander.evidence.series.changes import (
+    Change,
+    Shape,
+    detect_change,
+    detect_change_in_arrays,
+    order_by_onset,
+)
+from incident_commander.evidence.series.growth import Growth, measure_growth
+from incident_commander.evidence.series.plotting import inline, plot, render_sparkline, without_plot
+from incident_commander.evidence.series.samples import (
+    Points,
+    Window,
+    compute_rates,
+    get_recent_median,
+    merge_restarts,
+    to_arrays,
+)
 
 __all__ = [
     "Change",
@@ -11,16 +24,16 @@ __all__ = [
     "Points",
     "Shape",
     "Window",
-    "change_in",
-    "changes",
-    "growths",
+    "compute_rates",
+    "detect_change",
+    "detect_change_in_arrays",
+    "get_recent_median",
     "inline",
-    "latest",
+    "measure_growth",
     "merge_restarts",
     "order_by_onset",
     "plot",
-    "rates",
-    "samples",
-    "sparkline",
+    "render_sparkline",
+    "to_arrays",
     "without_plot",
 ]

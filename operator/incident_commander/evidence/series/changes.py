@@ -12,9 +12,17 @@ import numpy as np
 from numpy.typing import NDArray
 
 from incident_commander.api.statement import Citation
-from incident_commander.evidence.citing import of_metric
+from incident_commander.evidence.citing import cite_metric
 from incident_commander.evidence.series import significance
-from incident_commander.evidence.series.samples import Array, Points, Window, independence, median, noise, samples
+from incident_commander.evidence.series.samples import (
+    Array,
+    Points,
+    Window,
+    estimate_noise,
+    estimate_sample_ratio,
+    median,
+    to_arrays,
+)
 from incident_commander.ports import Query
 
 MAX_FALSE_POSITIVE_RATE = 0.01
@@ -89,7 +97,7 @@ class Change:
 
     def cited(self, query: Query) -> Citation:
         """Cite the query with a description of this change."""
-        return of_metric(query, self.words(query.unit))
+        return cite_metric(query, self.words(query.unit))
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,17 +107,17 @@ class _Fit:
     """Sum of absolute residuals."""
 
 
-def changes(points: Points, window: Window | None = None) -> Change | None:
+def detect_change(points: Points, window: Window | None = None) -> Change | None:
     """Return the change that started in ``window`` (default: anywhere) and persists to the last point.
 
     Returns None if there is none, or it has fewer than ``MIN_BEFORE`` points before or ``MIN_AFTER`` after. The result
     is independent of scale and offset.
     """
-    return change_in(*samples(points), window)
+    return detect_change_in_arrays(*to_arrays(points), window)
 
 
-def change_in(times: Array, values: Array, window: Window | None = None) -> Change | None:
-    """Detect a sustained change in time and value arrays, as returned by ``samples``."""
+def detect_change_in_arrays(times: Array, values: Array, window: Window | None = None) -> Change | None:
+    """Detect a sustained change in time and value arrays, as returned by ``to_arrays``."""
     if window is not None:
         inside = times <= window.end
         times, values = times[inside], values[inside]
@@ -184,9 +192,9 @@ def _find_ongoing_climb(times: Array, values: Array) -> Change | None:
 def _fit_step(times: Array, values: Array) -> _Fit | None:
     """Fit a step change between two constant levels; return None unless it is statistically significant."""
     first, last = MIN_BEFORE, len(values) - MIN_AFTER
-    deficits, z = significance.splits(values, first, last)
+    deficits, z = significance.score_splits(values, first, last)
     n = len(values)
-    best = significance.likeliest(deficits, z, first, n)
+    best = significance.find_best_split(deficits, z, first, n)
     split = first + best
     before, after = median(values[:split]), median(values[split:])
     residuals = np.concatenate([values[:split] - before, values[split:] - after])
@@ -194,7 +202,7 @@ def _fit_step(times: Array, values: Array) -> _Fit | None:
     if noises < _MIN_SIGMAS:
         return None
     p_value = significance.split_p_value(
-        float(deficits[best]), float(z[best]), split, n - split, independence(residuals)
+        float(deficits[best]), float(z[best]), split, n - split, estimate_sample_ratio(residuals)
     )
     chance = min(1.0, p_value * len(z))
     if chance > MAX_FALSE_POSITIVE_RATE:
@@ -233,7 +241,7 @@ def _fit_ramp(times: Array, values: Array) -> _Fit | None:
     noises = _to_sigmas(rise, residuals)
     if noises < 2 * _MIN_SIGMAS:
         return None
-    chance = min(1.0, significance.trend_p_value(values[index:], independence(residuals)) * len(indexes))
+    chance = min(1.0, significance.trend_p_value(values[index:], estimate_sample_ratio(residuals)) * len(indexes))
     if chance > MAX_FALSE_POSITIVE_RATE / _RAMP_STRICTNESS:
         return None
     near = [p for (e, *_), p in fits if e <= error * _FIT_TOLERANCE]
@@ -248,7 +256,7 @@ def _has_drifted(values: Array) -> bool:
     Noise is estimated from successive differences, which a ramp does not inflate. Any reportable ramp ends at least
     half its minimum size from the start.
     """
-    jitter = noise(np.diff(values)) / math.sqrt(2)
+    jitter = estimate_noise(np.diff(values)) / math.sqrt(2)
     return abs(median(values[-MIN_AFTER:]) - median(values[:MIN_BEFORE])) >= _MIN_DRIFT * jitter
 
 
@@ -284,7 +292,7 @@ def _hinge_residuals(times: Array, values: Array, index: int, level: float, slop
 
 def _to_sigmas(difference: float, residuals: Array) -> float:
     """Return the size of a difference in standard deviations of the residuals."""
-    scale = noise(residuals)
+    scale = estimate_noise(residuals)
     if scale == 0.0:
         return math.inf if difference else 0.0
     return abs(difference) / scale

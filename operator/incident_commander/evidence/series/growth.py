@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from incident_commander.evidence.series.samples import Array, Points, median, samples
-from incident_commander.evidence.series.significance import ranks
+from incident_commander.evidence.series.samples import Array, Points, median, to_arrays
+from incident_commander.evidence.series.significance import compute_ranks
 
 MIN_POINTS = 8
 """Minimum points needed to measure a trend."""
@@ -33,9 +33,9 @@ class Growth:
     seconds: float
 
 
-def growths(points: Points) -> tuple[Growth, ...]:
+def measure_growth(points: Points) -> tuple[Growth, ...]:
     """Split a series at resets and return the growth of each sufficiently long run, oldest first."""
-    times, values = samples(points)
+    times, values = to_arrays(points)
     cuts = np.flatnonzero(values[1:] < _RESET_RATIO * values[:-1]) + 1
     runs = zip(np.split(times, cuts), np.split(values, cuts), strict=True)
     return tuple(_measure_growth(t, v) for t, v in runs if len(v) >= MIN_POINTS)
@@ -59,7 +59,7 @@ def _measure_growth(times: Array, values: Array) -> Growth:
 
 def rank_correlation(values: Array | Sequence[float]) -> float:
     """Return Spearman's correlation of the values with their order, from -1 to 1; 0 for constant values."""
-    ranked, _ = ranks(np.asarray(values, dtype=np.float64))
+    ranked, _ = compute_ranks(np.asarray(values, dtype=np.float64))
     order = np.arange(1, len(ranked) + 1)
     middle = (len(ranked) + 1) / 2
     denominator = float(np.sqrt(np.sum((order - middle) ** 2) * np.sum((ranked - middle) ** 2)))

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 import numpy as np
 from numpy.typing import NDArray
 
-from incident_commander.evidence.series.samples import Array, Points, samples
+from incident_commander.evidence.series.samples import Array, Points, to_arrays
 
 BLOCKS = "▁▂▃▄▅▆▇█"
 PLAIN = "_.-~=+*#"
@@ -17,12 +17,12 @@ PLAIN = "_.-~=+*#"
 _GAP = " "
 
 
-def sparkline(points: Points, *, width: int = 60, ascii_only: bool = False) -> str:
+def render_sparkline(points: Points, *, width: int = 60, ascii_only: bool = False) -> str:
     """Render the maximum of each of ``width`` time buckets as one character.
 
     A bucket without samples is blank. An empty series gives an empty string.
     """
-    times, values = samples(points)
+    times, values = to_arrays(points)
     if not len(values):
         return ""
     marks = PLAIN if ascii_only else BLOCKS
@@ -41,8 +41,8 @@ def sparkline(points: Points, *, width: int = 60, ascii_only: bool = False) -> s
 
 def inline(points: Points, *, at: float | None = None, width: int = 24) -> str:
     """Render a bracketed sparkline for use in a sentence, with ``|`` marking the time ``at``."""
-    times, _ = samples(points)
-    line = sparkline(points, width=width).rstrip()
+    times, _ = to_arrays(points)
+    line = render_sparkline(points, width=width).rstrip()
     if not line or at is None or not times[0] <= at <= times[-1]:
         return f"[{line}]" if line else ""
     column = int(_columns(np.array([at]), float(times[0]), float(times[-1]), width)[0])
@@ -71,12 +71,12 @@ def plot(
     A third line marks any ``changed`` times in range with ``=``. Lines are at most ``width`` characters. An empty
     series gives no lines.
     """
-    times, values = samples(points)
+    times, values = to_arrays(points)
     if not len(values):
         return ()
     lowest, highest = f"{float(np.min(values)):.3g}", f"{float(np.max(values)):.3g} {unit}".rstrip()
     plot_width = max(20, min(width - len(lowest) - len(highest) - 2, _steps(times)))
-    line = sparkline(points, width=plot_width, ascii_only=ascii_only)
+    line = render_sparkline(points, width=plot_width, ascii_only=ascii_only)
     start, end = (datetime.fromtimestamp(float(moment), UTC).strftime("%H:%M:%SZ") for moment in (times[0], times[-1]))
     axis = [" "] * plot_width
     axis[: len(start)] = start

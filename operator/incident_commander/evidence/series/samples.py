@@ -35,7 +35,7 @@ class Window:
     end: float
 
 
-def samples(points: Points) -> tuple[Array, Array]:
+def to_arrays(points: Points) -> tuple[Array, Array]:
     """Return sorted time and value arrays, dropping invalid samples and all but the last in each millisecond."""
     if not points:
         return np.empty(0), np.empty(0)
@@ -50,9 +50,9 @@ def samples(points: Points) -> tuple[Array, Array]:
     return pairs[last, 0], pairs[last, 1]
 
 
-def rates(points: Points) -> list[tuple[float, float]]:
+def compute_rates(points: Points) -> list[tuple[float, float]]:
     """Return a counter's per-second rate at the end of each interval, skipping counter resets."""
-    times, values = samples(points)
+    times, values = to_arrays(points)
     rise, seconds = np.diff(values), np.diff(times)
     good = rise >= 0
     return list(zip(times[1:][good].tolist(), (rise[good] / seconds[good]).tolist(), strict=True))
@@ -63,7 +63,7 @@ def merge_restarts(lives: Iterable[Points]) -> list[tuple[float, float]]:
 
     Series arrive in arbitrary order and overlap because of Prometheus' lookback, so each is cut where the next starts.
     """
-    arrays = [samples(points) for points in lives]
+    arrays = [to_arrays(points) for points in lives]
     parts = sorted(((times, values) for times, values in arrays if len(times)), key=lambda part: float(part[0][0]))
     ends = [float(times[0]) for times, _ in parts[1:]] + [math.inf]
     return [
@@ -74,22 +74,22 @@ def merge_restarts(lives: Iterable[Points]) -> list[tuple[float, float]]:
     ]
 
 
-def latest(points: Points, now: float, most: int) -> float | None:
+def get_recent_median(points: Points, now: float, most: int) -> float | None:
     """Return the median of the last ``most`` values, or None if the series is stale at ``now`` (Unix seconds)."""
-    times, values = samples(points)
+    times, values = to_arrays(points)
     if not len(values) or now - float(times[-1]) > STALE_SECONDS:
         return None
     return float(np.median(values[-most:]))
 
 
-def noise(residuals: Array) -> float:
+def estimate_noise(residuals: Array) -> float:
     """Estimate the standard deviation of residuals, robustly against outliers."""
     return SIGMA * median(np.abs(residuals)) if len(residuals) else 0.0
 
 
-def independence(residuals: Array) -> float:
+def estimate_sample_ratio(residuals: Array) -> float:
     """Return the effective sample size ratio: 1 for white noise, approaching 0 as autocorrelation grows."""
-    scale = noise(residuals)
+    scale = estimate_noise(residuals)
     if len(residuals) < 4 or scale == 0.0:
         return 1.0
     cut = np.clip(residuals, -3 * scale, 3 * scale)

@@ -24,7 +24,7 @@ def _count_partitions() -> list[float]:
 _ARRANGEMENTS = _count_partitions()
 
 
-def ranks(values: Array) -> tuple[Array, Array]:
+def compute_ranks(values: Array) -> tuple[Array, Array]:
     """Return 1-based ranks, averaged over ties, and the size of each tie group."""
     order = np.argsort(values, kind="stable")
     ordered = values[order]
@@ -35,10 +35,10 @@ def ranks(values: Array) -> tuple[Array, Array]:
     return ranked, counts.astype(np.float64)
 
 
-def splits(values: Array, first: int, last: int) -> tuple[Array, Array]:
+def score_splits(values: Array, first: int, last: int) -> tuple[Array, Array]:
     """Return Mann-Whitney U (distance from perfect separation) and z for each split from ``first`` to ``last``."""
     n = len(values)
-    ranked, counts = ranks(values)
+    ranked, counts = compute_ranks(values)
     before = np.arange(first, last + 1)
     u = np.cumsum(ranked)[before - 1] - before * (before + 1) / 2
     pairs = before * (n - before)
@@ -58,7 +58,7 @@ def split_p_value(deficit: float, z: float, before: int, after: int, share: floa
     return min(normal, 2 * _ARRANGEMENTS[index] * math.exp(-ways))
 
 
-def likeliest(deficits: Array, z: Array, first: int, points: int) -> int:
+def find_best_split(deficits: Array, z: Array, first: int, points: int) -> int:
     """Return the index of the most significant split, where index 0 splits before point ``first``.
 
     Finds the smallest p-value for independent points without computing each one.

@@ -9,10 +9,10 @@ from datetime import datetime, timedelta
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.known import StoredIncident, known_incident
+from incident_commander.intake.known import StoredIncident, summarise_incident
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cache import TTLCache
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 _MAX_AGE = timedelta(seconds=15)
 """The longest time that a deleted Incident can keep repeated alerts from being stored again."""
@@ -48,8 +48,8 @@ class IncidentCache:
     async def load(self, lane: Lane) -> Reading:
         """List the lane's Incidents and cache them."""
         at = self._clock.now()
-        listed = pages(self._cluster, INCIDENT, f"{lane.selector},{NOT_ARCHIVED}", lane.namespace)
-        incidents = tuple([known_incident(obj) async for page in listed for obj in page])
+        listed = iter_pages(self._cluster, INCIDENT, f"{lane.selector},{NOT_ARCHIVED}", lane.namespace)
+        incidents = tuple([summarise_incident(obj) async for page in listed for obj in page])
         self._put(lane, Reading(at, _prune_terminal(incidents)))
         return Reading(at, incidents)
 

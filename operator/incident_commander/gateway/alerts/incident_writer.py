@@ -18,7 +18,7 @@ from incident_commander.gateway.alerts.incident_cache import IncidentCache, Read
 from incident_commander.gateway.metrics import GatewayMetrics
 from incident_commander.intake.correlate import Arrival, Create, Decision, Fate, Patch, decide
 from incident_commander.intake.correlation_key import Lane
-from incident_commander.intake.known import StoredIncident, home_of, known_incident
+from incident_commander.intake.known import StoredIncident, find_primary_incident, summarise_incident
 from incident_commander.intake.storm import StormControl
 from incident_commander.ports import Clock, Cluster, PatchType
 
@@ -136,7 +136,7 @@ class Committer:
             decision = await self._decide(reading, lane, batch, state)
         for index, (fate, incident) in decision.settled.items():
             batch.settle({index: fate}, incident)
-        home = home_of(reading.knowns, lane.hash)
+        home = find_primary_incident(reading.knowns, lane.hash)
         for patch in decision.patches:
             await self._patch(lane, patch, batch, home)
         if decision.create is not None:
@@ -174,7 +174,7 @@ class Committer:
             patch_type=PatchType.JSON,
             field_manager=FIELD_MANAGER_GATEWAY,
         )
-        known = known_incident(stored)
+        known = summarise_incident(stored)
         with trace_incident("add alerts", IncidentRef.from_object(stored), start_ns):
             request_log.log_updated(known.key, lane, batch.news(patch.fates), patch.fates.values())
         batch.settle(patch.fates, known.key)
@@ -186,7 +186,7 @@ class Committer:
         batch.written = True
         start_ns = time.time_ns()
         stored = await self._cluster.create(INCIDENT, lane.namespace, create.body, field_manager=FIELD_MANAGER_GATEWAY)
-        known = known_incident(stored)
+        known = summarise_incident(stored)
         with trace_incident("create incident", IncidentRef.from_object(stored), start_ns):
             request_log.log_created(known.key, lane, batch.news(create.fates), create.fates.values())
         batch.settle(create.fates, known.key)
@@ -196,7 +196,7 @@ class Committer:
     async def _get_by_name(self, lane: Lane, name: str) -> list[StoredIncident]:
         """Get an Incident by name, regardless of its labels. Return an empty list if it is missing."""
         try:
-            return [known_incident(await self._cluster.get(INCIDENT, lane.namespace, name))]
+            return [summarise_incident(await self._cluster.get(INCIDENT, lane.namespace, name))]
         except errors.NotFound:
             return []
 

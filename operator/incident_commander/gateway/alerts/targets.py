@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from functools import partial
 
 from incident_commander import errors
-from incident_commander.api.kinds import NAMESPACE, NODE, kind_named, kind_of
+from incident_commander.api.kinds import NAMESPACE, NODE, find_kind, find_kind_by_name
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, owners
 from incident_commander.gateway.settings import GatewaySettings
@@ -202,7 +202,7 @@ class TargetFinder:
             return await self._read(ref)
 
     async def _read(self, ref: TargetRef) -> _Lookup | None:
-        kind = kind_named(ref.kind)
+        kind = find_kind_by_name(ref.kind)
         if kind is None:
             return None
         try:
@@ -218,8 +218,8 @@ class TargetFinder:
 
 
 def _find_owner_link(ref: TargetRef, obj: Object) -> _OwnerLink | None:
-    owner = owners.controller(obj)
-    kind = kind_of(owner.api_version, owner.kind) if owner is not None else None
+    owner = owners.find_controller(obj)
+    kind = find_kind(owner.api_version, owner.kind) if owner is not None else None
     if owner is None or kind is None or not kind.namespaced:
         # A static pod is controlled by its Node: the pod is still what the alert is about.
         return None

@@ -19,7 +19,7 @@ from joserfc.jws import JWSRegistry
 from starlette.requests import Request
 from starlette.responses import RedirectResponse, Response
 
-from incident_commander.adapters.http_body import body_of
+from incident_commander.adapters.http_body import read_body
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.adapters.tls import ClientTls
 from incident_commander.errors import ConfigurationError
@@ -156,7 +156,7 @@ class OidcClient:
                 aiohttp.ClientSession(timeout=_REQUEST_TIMEOUT, proxy=environment_proxy(url)) as session,
                 session.request(method, url, ssl=self._tls, allow_redirects=False, **options) as response,
             ):
-                content = await body_of(response, _MAX_RESPONSE_BYTES)
+                content = await read_body(response, _MAX_RESPONSE_BYTES)
         except (aiohttp.ClientError, OSError) as error:
             raise _build_provider_error(f"{url} is unreachable ({str(error) or 'timeout'})") from None
         try:

@@ -11,8 +11,8 @@ from starlette.responses import Response
 from incident_commander.gateway.rest.models import ReportFormat
 from incident_commander.gateway.rest.problems import ApiError
 from incident_commander.history.reports.document import Document
-from incident_commander.history.reports.markdown import markdown
-from incident_commander.history.reports.page import page
+from incident_commander.history.reports.markdown import render_markdown
+from incident_commander.history.reports.page import render_page
 from incident_commander.views.document import DocumentView, build_document_view
 
 _FORMATS = {
@@ -37,11 +37,11 @@ def _render(document: Document, file_format: ReportFormat) -> str | bytes:
     if file_format == "json":
         return build_document_view(document).model_dump_json(by_alias=True)
     if file_format != "pdf":
-        return page(document) if file_format == "html" else markdown(document)
+        return render_page(document) if file_format == "html" else render_markdown(document)
     if find_spec("reportlab") is None:
         raise ApiError(
             406, "FormatUnavailable", "PDF support is not installed", "pip install 'incident-commander[pdf]'"
         )
-    from incident_commander.history.reports.pdf import pdf
+    from incident_commander.history.reports.pdf import render_pdf
 
-    return pdf(document)
+    return render_pdf(document)

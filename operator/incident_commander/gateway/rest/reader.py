@@ -24,18 +24,18 @@ from incident_commander.gateway.rest.problems import ApiError
 from incident_commander.guards.undone_changes import AttributedHistory
 from incident_commander.history.record import Record
 from incident_commander.history.recorded_memory import search_similar_incidents
-from incident_commander.history.records import month_of, months_until, read_records
+from incident_commander.history.records import format_month, months_until, read_records
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.month_data import Month, MonthData, read_month
 from incident_commander.history.reports.surroundings import (
     CHANGED_BEFORE,
     ReportContext,
-    changed_before,
+    read_preceding_changes,
     read_report_context,
 )
 from incident_commander.history.words.story import began_at
-from incident_commander.planning.policy import names_of, strictest_consensus
+from incident_commander.planning.policy import split_policy_names, strictest_consensus
 from incident_commander.ports import Cluster, Metrics, Query, Recalled, Series
 from incident_commander.views.evidence import (
     ChangeList,
@@ -107,7 +107,7 @@ class Reader:
         with record_gap(gaps, "the policy's quorum", VERIFIER_ROLE):
             policies = [
                 RemediationPolicy.model_validate(await self.cluster.get(kinds.REMEDIATION_POLICY, None, name))
-                for name in names_of(incident.status.policy)
+                for name in split_policy_names(incident.status.policy)
             ]
             policy = strictest_consensus(policies) if policies else None
         return build_vote_audit(incident, agents, policy, gaps)
@@ -118,7 +118,7 @@ class Reader:
         gaps: list[str] = []
         edits: list[ObjectChange] = []
         with record_gap(gaps, "changes", self._describe_role("changes-reader")):
-            edits = await changed_before(journal, incident)
+            edits = await read_preceding_changes(journal, incident)
             gaps += await journal.findings((began_at(incident) or self.now()) - CHANGED_BEFORE)
         return build_changes(incident, edits, gaps)
 
@@ -134,12 +134,14 @@ class Reader:
         """Return the post-incident report."""
         records: list[Record] = []
         with suppress(ClusterError):  # Records only add comparisons with past Incidents.
-            records, _ = await read_records(self.cluster, self.operator_namespace, months_until(month_of(self.now())))
+            records, _ = await read_records(
+                self.cluster, self.operator_namespace, months_until(format_month(self.now()))
+            )
         return incident_report(incident, await self._read_context(incident), self.now(), records)
 
     async def read_month(self, query: StatisticsQuery) -> MonthData:
         """Return a month's report and records. Raises ``ClusterError`` or ``ApiError``."""
-        scope = Month(query.month or month_of(self.now()), query.namespace, query.team, self.operator_namespace)
+        scope = Month(query.month or format_month(self.now()), query.namespace, query.team, self.operator_namespace)
         with require_role(self._describe_role("records-reader")):
             return await read_month(self.cluster, scope, self.now())
 

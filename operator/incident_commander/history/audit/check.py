@@ -14,7 +14,7 @@ from typing import Any
 
 from incident_commander.api.incident import AuditSinkStatus
 from incident_commander.evidence import fields
-from incident_commander.history.audit.event import RECORD, digest_of
+from incident_commander.history.audit.event import RECORD, compute_digest
 from incident_commander.ports import StoredEvent
 
 _SLOT_BYTES = 16
@@ -95,7 +95,7 @@ class Chains:
         """Verify the next audit event's identity, digest and position in the hash chain, and yield any problems."""
         self.events += 1
         event = read(kept.text)
-        uid, number = identity(event)
+        uid, number = get_identity(event)
         if kept.incident and (uid, number) != (kept.incident, kept.number):
             detail = f"identifies as event {number} of {uid}" if uid else "is not an audit event"
             yield self._mark_invalid(kept.incident, kept.number, f"{kept.place} holds another event: it {detail}")
@@ -212,7 +212,7 @@ def read(text: str) -> Mapping[str, Any]:
     return event if isinstance(event, dict) else {}
 
 
-def identity(event: Mapping[str, Any]) -> tuple[str, int]:
+def get_identity(event: Mapping[str, Any]) -> tuple[str, int]:
     """Return the event's Incident UID and number. The UID is empty if this is not an audit event."""
     uid, _, number = fields.text(event, "id").rpartition("/")
     declared = fields.integer(event, "number")
@@ -221,7 +221,7 @@ def identity(event: Mapping[str, Any]) -> tuple[str, int]:
 
 def _has_valid_digest(event: Mapping[str, Any]) -> bool:
     try:
-        return digest_of(event) == event.get("digest")
+        return compute_digest(event) == event.get("digest")
     except (ValueError, RecursionError):
         return False
 

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from incident_commander.api.names import LABEL_ARCHIVED
-from incident_commander.consensus.canonical import digest
+from incident_commander.consensus.canonical import compute_digest as digest
 from incident_commander.evidence import fields
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import AuditEvent, Object
@@ -22,7 +22,7 @@ _DELIVERY_FIELDS = frozenset({"delivered", "told", "recorded"})
 """Status fields that only track delivery, and are excluded from snapshots."""
 
 
-def snapshot(incident: Object) -> Object:
+def build_snapshot(incident: Object) -> Object:
     """Return the parts of a raw Incident that are needed to restore it, including the signed envelopes."""
     meta = fields.mapping(incident, "metadata")
     labels = {key: value for key, value in fields.strings(meta, "labels").items() if key != LABEL_ARCHIVED}
@@ -54,11 +54,11 @@ def build_audit_event(
         "number": number,
         **({"previousdigest": previous} if previous else {}),
     }
-    event_digest = digest_of({**event, "data": data})
+    event_digest = compute_digest({**event, "data": data})
     text = json.dumps({**event, "digest": event_digest, "data": data}, ensure_ascii=False, separators=(",", ":"))
     return AuditEvent(uid, number, event_digest, text)
 
 
-def digest_of(event: Mapping[str, Any]) -> str:
+def compute_digest(event: Mapping[str, Any]) -> str:
     """Compute the digest of all fields except ``digest``. Raises ``ValueError`` if they have no canonical form."""
     return digest({key: value for key, value in event.items() if key != "digest"})

@@ -13,7 +13,7 @@ from pydantic import ValidationError
 from incident_commander.api.incident import AuditSinkStatus, Phase
 from incident_commander.api.names import LABEL_ARCHIVED
 from incident_commander.evidence import fields
-from incident_commander.history.audit.event import ENTRY, RECORD, build_audit_event, snapshot
+from incident_commander.history.audit.event import ENTRY, RECORD, build_audit_event, build_snapshot
 from incident_commander.ports import AuditEvent, Object
 
 SNAPSHOT_DELAY = timedelta(seconds=10)
@@ -35,7 +35,7 @@ class Step:
     lost: int = 0
 
 
-def mark_of(incident: Object, sink: str) -> AuditSinkStatus:
+def get_cursor(incident: Object, sink: str) -> AuditSinkStatus:
     """Return a sink's delivery cursor from a raw Incident."""
     try:
         return AuditSinkStatus.model_validate(fields.mapping(incident, "status", "recorded", sink))
@@ -59,7 +59,7 @@ def next_audit_step(incident: Object, mark: AuditSinkStatus, source: str, now: d
         return None
     if due > now:
         return due - now
-    state = snapshot(incident)
+    state = build_snapshot(incident)
     ended = fields.text(incident, "status", "finishedAt")
     event = build_audit_event(RECORD, incident, number, mark.digest, ended, source, {"incident": state})
     update = {"number": number, "digest": event.digest, "state": _fingerprint(state), "at": now}
@@ -77,7 +77,7 @@ def list_pending_sinks(incident: Object, sinks: Collection[str], now: datetime) 
     ended = fields.moment(incident, "status", "finishedAt")
     if ended is None or now - ended > MAX_SINK_WAIT or LABEL_ARCHIVED in fields.strings(incident, "metadata", "labels"):
         return []
-    return [sink for sink in sinks if has_pending_events(incident, mark_of(incident, sink))]
+    return [sink for sink in sinks if has_pending_events(incident, get_cursor(incident, sink))]
 
 
 def _fingerprint(state: Object) -> str:
@@ -91,7 +91,7 @@ def _get_snapshot_due_time(incident: Object, mark: AuditSinkStatus) -> datetime 
     phase = fields.text(incident, "status", "phase")
     if ended is None or phase not in list(Phase) or not Phase(phase).terminal:
         return None
-    if mark.state and mark.state == _fingerprint(snapshot(incident)):
+    if mark.state and mark.state == _fingerprint(build_snapshot(incident)):
         return None
     # An undo or a recurrence invalidates the last snapshot, and the Incident cannot be restored until the next one.
     if mark.at is None or mark.at <= ended:

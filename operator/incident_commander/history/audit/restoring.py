@@ -14,10 +14,10 @@ from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.names import LABEL_ARCHIVED, LABEL_RESTORED
 from incident_commander.evidence import fields
-from incident_commander.history.audit.check import identity, read
+from incident_commander.history.audit.check import get_identity, read
 from incident_commander.history.audit.event import RECORD
 from incident_commander.history.record import Record, record_of
-from incident_commander.history.reports.verdicts import first_end, get_outage_end
+from incident_commander.history.reports.verdicts import get_original_end_time, get_outage_end
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import Object, StoredEvent
 
@@ -52,7 +52,7 @@ class Archive:
     def saw(self, kept: StoredEvent) -> None:
         """Process the next audit event, retaining the latest snapshot of each finished Incident."""
         event = read(kept.text)
-        uid, _ = identity(event)
+        uid, _ = get_identity(event)
         if not uid:
             return
         snapshot = fields.mapping(event, "data", "incident")
@@ -108,13 +108,13 @@ def rebuild_record(incident: Object) -> Record | None:
         parsed = Incident.model_validate(incident)
     except ValidationError:
         return None
-    began, until = began_at(parsed), get_outage_end(parsed) or first_end(parsed)
+    began, until = began_at(parsed), get_outage_end(parsed) or get_original_end_time(parsed)
     if began is None or until is None:
         return None
     cost = parsed.status.impact or Impact(since=began, until=max(began, until))
     return record_of(parsed, cost, None, followed=None)
 
 
-def oldest(now: datetime, days: int) -> datetime:
+def compute_cutoff(now: datetime, days: int) -> datetime:
     """Return the earliest end time to restore. Zero days means no limit."""
     return now - timedelta(days=days) if days else datetime.min.replace(tzinfo=now.tzinfo)

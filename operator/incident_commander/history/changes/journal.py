@@ -19,7 +19,7 @@ from incident_commander.api.kinds import CONFIG_MAP, SECRET, Kind
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import Edit, last_edit
 from incident_commander.evidence.bookkeeping import is_store
-from incident_commander.evidence.content import content, digest_of
+from incident_commander.evidence.content import compute_digest, get_content
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.ports import Object, Version
@@ -197,7 +197,7 @@ def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: da
         # Only the metadata of Secrets is watched, so only the writer and time are known.
         encoded = repr(edit).encode()
     else:
-        encoded = json.dumps(content(kind, obj), sort_keys=True, separators=(",", ":")).encode()
+        encoded = json.dumps(get_content(kind, obj), sort_keys=True, separators=(",", ":")).encode()
     seal = hashlib.blake2b(encoded, digest_size=16).digest()
     if before is not None and before.seal == seal and before.uid == uid:
         return before
@@ -215,7 +215,7 @@ def _build_version(key: Key, present: _ObjectState) -> Version:
     version = Version(*key, uid=present.uid, at=present.at, by=present.by, content=None, digest="")
     version = replace(version, created=present.created)
     if present.packed is None:
-        return replace(version, digest=digest_of({"at": present.at.isoformat(), "by": present.by}))
+        return replace(version, digest=compute_digest({"at": present.at.isoformat(), "by": present.by}))
     original: Object = json.loads(zlib.decompress(present.packed))
     redacted = redact_object(key.kind, original, Redactor())
-    return replace(version, content=redacted, digest=digest_of(redacted), redacted=redacted != original)
+    return replace(version, content=redacted, digest=compute_digest(redacted), redacted=redacted != original)

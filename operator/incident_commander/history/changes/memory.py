@@ -13,7 +13,7 @@ from incident_commander.api.role import Role
 from incident_commander.evidence.bookkeeping import is_store
 from incident_commander.history.changes.journal import Key
 from incident_commander.history.changes.packing import Named
-from incident_commander.history.changes.store import Part, key_of, read_parts
+from incident_commander.history.changes.store import Part, get_key, read_parts
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Cluster, Version
 from incident_commander.ports.freshness import may_reuse, stamp_read
@@ -52,7 +52,7 @@ class Memory:
         needs_baseline: set[Key] = set()
         """Objects whose last version before ``moment`` has not been reached yet."""
         for version in versions:
-            key = key_of(version)
+            key = get_key(version)
             if is_store(version.kind, version.name):
                 continue  # Earlier releases journaled the journal's own ConfigMaps.
             if version.at > moment:
@@ -141,7 +141,7 @@ def _group_by_object(versions: Sequence[Version]) -> dict[Key, list[Version]]:
     """Group versions by object, oldest first, dropping the copy of the previous state stored with each change."""
     grouped: dict[Key, list[Version]] = {}
     for version in sorted(versions, key=lambda version: version.at):
-        history = grouped.setdefault(key_of(version), [])
+        history = grouped.setdefault(get_key(version), [])
         if not history or (_get_signature(history[-1]), history[-1].at) != (_get_signature(version), version.at):
             history.append(version)
     return grouped

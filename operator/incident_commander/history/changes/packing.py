@@ -19,7 +19,7 @@ Named = tuple[str, str | None, str]
 """An object: ``Kind.resource``, namespace, name."""
 
 
-def everything(_: Named) -> bool:
+def match_all(_: Named) -> bool:
     """Match every object."""
     return True
 
@@ -33,7 +33,7 @@ def pack(versions: Sequence[Version]) -> bytes:
     return lzma.compress(lines.encode(), format=lzma.FORMAT_XZ, check=lzma.CHECK_CRC32, filters=_FILTERS)
 
 
-def unpack(packed: bytes, wanted: Callable[[Named], bool] = everything) -> Iterator[Version]:
+def unpack(packed: bytes, wanted: Callable[[Named], bool] = match_all) -> Iterator[Version]:
     """Yield the versions that match ``wanted``. Others are skipped unparsed, which is about 100 times faster.
 
     Raises ``ValueError`` for an invalid or oversized pack.
@@ -58,7 +58,7 @@ def unpack(packed: bytes, wanted: Callable[[Named], bool] = everything) -> Itera
             raise ValueError(f"invalid version: {error}") from error
 
 
-def packs(versions: Sequence[Version]) -> Iterable[tuple[Sequence[Version], bytes]]:
+def iter_packed_batches(versions: Sequence[Version]) -> Iterable[tuple[Sequence[Version], bytes]]:
     """Split versions into batches, and yield each batch with its compressed form."""
     for start in range(0, len(versions), MAX_VERSIONS_PER_PACK):
         part = versions[start : start + MAX_VERSIONS_PER_PACK]

@@ -19,7 +19,7 @@ from incident_commander.api.role import Role
 from incident_commander.errors import AlreadyExists, NotFound
 from incident_commander.evidence import fields
 from incident_commander.history.changes.journal import Key, Known
-from incident_commander.history.changes.packing import Named, everything, packs, unpack
+from incident_commander.history.changes.packing import Named, iter_packed_batches, match_all, unpack
 from incident_commander.history.changes.watched import LABEL, PARTS, store_names
 from incident_commander.ports import Cluster, Object, PatchType, Version
 
@@ -54,7 +54,7 @@ class Part:
             fields.moment(obj, "metadata", "annotations", COMPLETE_SINCE),
         )
 
-    def versions(self, wanted: Callable[[Named], bool] = everything) -> Iterator[Version]:
+    def versions(self, wanted: Callable[[Named], bool] = match_all) -> Iterator[Version]:
         """Yield versions in storage order, skipping corrupt packs."""
         for packed in self.packs.values():
             try:
@@ -101,7 +101,7 @@ class Store:
     async def append(self, versions: list[Version], now: datetime) -> int:
         """Store versions and return the number of writes. After a ``ClusterError``, some may already be stored."""
         writes = 0
-        for part, packed in packs(versions):
+        for part, packed in iter_packed_batches(versions):
             if self._sizes[self._active] + len(packed) > PART_BYTES:
                 await self._rotate(now)
                 writes += 1
@@ -125,7 +125,7 @@ class Store:
             old = Part()
         retained, lost = self._select_carry_over(old, now)
         fresh: list[bytes] = []
-        for part, packed in reversed(list(packs(retained))):
+        for part, packed in reversed(list(iter_packed_batches(retained))):
             if sum(map(len, fresh)) + len(packed) <= _MAX_CARRY_OVER_BYTES:
                 fresh.insert(0, packed)
                 continue
@@ -145,7 +145,7 @@ class Store:
         last: dict[Key, list[Version]] = {}
         lost: list[datetime] = []
         for version in old.versions():
-            pair = last.setdefault(key_of(version), [])
+            pair = last.setdefault(get_key(version), [])
             if not pair or _summarise_version(pair[-1]) != _summarise_version(version):
                 pair.append(version)
             if len(pair) > 2:
@@ -162,12 +162,12 @@ class Store:
 
     def _index_version(self, version: Version) -> None:
         """Record a version as the latest stored one of its object."""
-        self.known[key_of(version)] = _summarise_version(version)
+        self.known[get_key(version)] = _summarise_version(version)
 
     def _evict_version(self, version: Version) -> None:
         """Remove an object from the index if this is its latest stored version."""
-        if self.known.get(key_of(version)) == _summarise_version(version):
-            del self.known[key_of(version)]
+        if self.known.get(get_key(version)) == _summarise_version(version):
+            del self.known[get_key(version)]
 
     def _allocate_serial(self) -> str:
         self._next += 1
@@ -204,7 +204,7 @@ async def read_parts(cluster: Cluster, namespace: str, writer: Role) -> list[Par
     return parts
 
 
-def key_of(version: Version) -> Key:
+def get_key(version: Version) -> Key:
     """Return the key of the object that a version belongs to."""
     return Key(version.kind, version.namespace, version.name)
 

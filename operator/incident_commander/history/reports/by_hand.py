@@ -11,8 +11,8 @@ from statistics import median, quantiles
 from incident_commander.api.impact import ByHand
 from incident_commander.api.incident import Outcome
 from incident_commander.history.record import Record
-from incident_commander.history.records import month_of
-from incident_commander.history.words.text import span, split_camel_case
+from incident_commander.history.records import format_month
+from incident_commander.history.words.text import format_duration, split_camel_case
 
 MIN_BASELINE_SAMPLES = 5
 """Minimum number of Incidents for a meaningful median."""
@@ -51,7 +51,11 @@ class Avoided:
     @property
     def between(self) -> str:
         """The range of avoided downtime as text, or an empty string if unknown."""
-        return f"{span(self.low)} to {span(self.high)}" if self.low is not None and self.high is not None else ""
+        return (
+            f"{format_duration(self.low)} to {format_duration(self.high)}"
+            if self.low is not None and self.high is not None
+            else ""
+        )
 
 
 def find_manual_baseline(
@@ -70,7 +74,7 @@ def find_manual_baseline(
         times = list_recovery_times(sample)
         if len(times) >= MIN_BASELINE_SAMPLES:
             low, _, high = quantiles([time.total_seconds() for time in times], n=4, method="inclusive")
-            since = min(month_of(record.began) for record in sample)
+            since = min(format_month(record.began) for record in sample)
             basis = f"median of {len(times)} incidents{qualifier} in {namespace} fixed manually since {since}"
             return ManualBaseline(median_duration(times), basis, timedelta(seconds=low), timedelta(seconds=high))
     return ManualBaseline(timedelta(minutes=float(told.minutes)), told.basis) if told is not None else None

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 
 import numpy as np
 
-from incident_commander.evidence.series import samples
+from incident_commander.evidence.series import to_arrays
 from incident_commander.history.reports.document import Marker, Plot
 from incident_commander.history.reports.surroundings import Measured, ReportContext
 from incident_commander.history.words.text import split_camel_case
@@ -40,7 +40,7 @@ def _get_start(context: ReportContext, series: Sequence[Series]) -> datetime:
 
 def _select_varying(series: Sequence[Series]) -> list[Series]:
     """Return the series with the largest range of values."""
-    ranges = [(float(np.ptp(values)), line) for line in series if len(values := samples(line.points)[1]) > 1]
+    ranges = [(float(np.ptp(values)), line) for line in series if len(values := to_arrays(line.points)[1]) > 1]
     ranges.sort(key=lambda pair: -pair[0])
     return [line for spread, line in ranges[:_MAX_SERIES] if spread > 0]
 

@@ -11,7 +11,7 @@ import numpy as np
 
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.quantity import humanize_bytes
-from incident_commander.evidence.series import samples
+from incident_commander.evidence.series import to_arrays
 from incident_commander.evidence.series.samples import Array
 from incident_commander.history.reports.document import Marker, Plot
 
@@ -45,9 +45,9 @@ class Label:
     role: str = "axis"
 
 
-def drawing(plot: Plot, width: float, height: float) -> Iterator[Stroke | Label]:
+def lay_out_plot(plot: Plot, width: float, height: float) -> Iterator[Stroke | Label]:
     """Lay out a plot. The origin is the top left corner, as in SVG."""
-    lines = [samples(series.points) for _, series in plot.series]
+    lines = [to_arrays(series.points) for _, series in plot.series]
     low, high, ticks = _compute_y_axis(np.concatenate([values for _, values in lines]), plot.unit)
     marked, rows = _assign_marker_rows(plot, width)
     top, bottom = 6 + _ROW * rows, height - _BOTTOM

@@ -25,11 +25,11 @@ from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
 from incident_commander.api.stored_text import strip_rejected_plans
-from incident_commander.evidence.authors import tool
+from incident_commander.evidence.authors import get_tool_name
 from incident_commander.evidence.edited import ObjectChange
 from incident_commander.evidence.series import without_plot
 from incident_commander.history.audience import redact_for_audience
-from incident_commander.history.memory import pattern_of, similar
+from incident_commander.history.memory import build_pattern, rank_visible_incidents
 from incident_commander.history.record import Record
 from incident_commander.history.reports.by_hand import RECOVERED_OUTCOMES, find_manual_baseline
 from incident_commander.history.reports.curves import build_plots
@@ -46,7 +46,7 @@ from incident_commander.history.reports.document import (
     Table,
 )
 from incident_commander.history.reports.drafted import build_model_draft
-from incident_commander.history.reports.lessons import lessons
+from incident_commander.history.reports.lessons import list_action_items
 from incident_commander.history.reports.surroundings import ReportContext
 from incident_commander.history.reports.verdicts import (
     get_alerts_end,
@@ -54,23 +54,30 @@ from incident_commander.history.reports.verdicts import (
     get_outage_duration,
     get_outage_end,
     get_user_undo,
+    get_verdict,
     has_changes,
     involves_human,
     is_manual,
     is_recovery_confirmed,
     list_involved_users,
     needs_manual_action,
-    verdict,
 )
 from incident_commander.history.words.advice import format_advice
 from incident_commander.history.words.citations import describe_source
-from incident_commander.history.words.commands import commands
+from incident_commander.history.words.commands import list_commands
 from incident_commander.history.words.forecast import build_forecast_rows
 from incident_commander.history.words.members import list_members
 from incident_commander.history.words.plans import build_step_diff, describe_step, describe_votes
-from incident_commander.history.words.seen_before import seen_before
+from incident_commander.history.words.seen_before import iter_similar_rows
 from incident_commander.history.words.story import FIRED, RESOLVED, began_at, merge_timeline
-from incident_commander.history.words.text import clock, duration, moment, span, split_camel_case, when
+from incident_commander.history.words.text import (
+    format_age,
+    format_datetime,
+    format_duration,
+    format_time_of_day,
+    format_time_on_day,
+    split_camel_case,
+)
 from incident_commander.ports import Similar
 
 _MAX_CHANGES, _MAX_ENTRIES, _MAX_FIELDS = 12, 60, 40
@@ -90,14 +97,14 @@ def incident_report(
     ``records`` are finished Incidents for comparison. Reports get shared, so only the same namespace is used.
     """
     namespace_records = [record for record in records if record.namespace == incident.metadata.namespace]
-    pattern = pattern_of(incident)
-    past = similar(pattern, namespace_records) if pattern is not None else []
+    pattern = build_pattern(incident)
+    past = rank_visible_incidents(pattern, namespace_records) if pattern is not None else []
     status, ref = incident.status, incident.spec.target_ref
-    headline, tone = verdict(incident)
+    headline, tone = get_verdict(incident)
     subject = f"{ref.kind} {ref.name}" if ref is not None else status.alert or incident.metadata.name
     namespace = ref.namespace if ref is not None else incident.metadata.namespace
     location = f" in {namespace}" if namespace else ""
-    plots = build_plots(around, markers(incident, around))
+    plots = build_plots(around, list_markers(incident, around))
     sections = (
         Section("Symptoms", plots[:1]),
         Section("Impact", [*_build_impact(incident.status.impact, _build_avoided_row(incident, namespace_records))]),
@@ -107,7 +114,7 @@ def incident_report(
             _build_preceding_changes(around.changes, began_at(incident) or now, _name_start(incident)),
         ),
         Section("Remediation" if has_changes(incident) else "Proposed fix", [*_build_remediation(incident)]),
-        Section("Action items", _build_list(lessons(incident, around), to_do=True)),
+        Section("Action items", _build_list(list_action_items(incident, around), to_do=True)),
         Section(
             "Open questions", _build_list([Line(question) for question in _list_open_questions(incident)], to_do=True)
         ),
@@ -124,7 +131,7 @@ def incident_report(
         summary=[(label, text[:1].upper() + text[1:]) for label, text in _build_summary(incident, past)],
         figures=[*_build_figures(incident)],
         sections=[section for section in sections if section.blocks],
-        footer=f"Incident {incident.key}, severity {incident.spec.severity}, as of {moment(now)}. Times are UTC.",
+        footer=f"Incident {incident.key}, severity {incident.spec.severity}, as of {format_datetime(now)}. Times are UTC.",
     )
     return redact_for_audience(document, incident)
 
@@ -134,7 +141,7 @@ def _build_list(lines: Sequence[Line], *, to_do: bool = False) -> list[Block]:
     return [Items(lines, to_do)] if lines else []
 
 
-def markers(incident: Incident, around: ReportContext) -> list[Marker]:
+def list_markers(incident: Incident, around: ReportContext) -> list[Marker]:
     """Return the plot markers: changes, first alert, fixes, undos and the end."""
     target = str(incident.spec.target_ref)
     points = [
@@ -169,19 +176,19 @@ def _build_summary(incident: Incident, past: Sequence[Similar]) -> Iterator[tupl
         yield label, "; ".join(describe_step(step) for step in status.plan.steps)
     if status.phase is Phase.AWAITING_APPROVAL and status.approval is not None and status.approval.expires_at:
         command = f"kubectl incident approve {incident.metadata.name} -n {incident.metadata.namespace}"
-        until = moment(status.approval.expires_at)
+        until = format_datetime(status.approval.expires_at)
         yield "Awaiting approval", f"the plan expires at {until}. To decide: {command} (or reject)"
     if status.phase is Phase.ESCALATED:
         yield "Next step", _describe_next_step(incident)
     if past:
-        yield "Seen before", "; ".join(text for _, text in seen_before(past))
+        yield "Seen before", "; ".join(text for _, text in iter_similar_rows(past))
 
 
 def _describe_user_undo(incident: Incident) -> Iterator[tuple[str, str]]:
     """Yield who requested the undo, when and why, if a user did."""
     if (undo := get_user_undo(incident)) is not None:
         at = incident.status.execution.attempts[-1].finished_at
-        since = f" at {moment(at)}" if at is not None else ""
+        since = f" at {format_datetime(at)}" if at is not None else ""
         yield "Undone", f"by {undo.requester}{since}: {undo.reason or 'no reason was given'}"
 
 
@@ -218,15 +225,19 @@ def _describe_duration(incident: Incident) -> Iterator[Figure]:
     status, alerts = incident.status, incident.spec.alerts
     if began is not None and over is not None and time is not None and is_recovery_confirmed(incident):
         end = "recovery" if over == get_alerts_end(incident) else "the target was verified healthy"
-        yield Figure(span(time), f"from {_name_start(incident)} until {end}", f"{clock(began)} to {clock(over)}")
+        yield Figure(
+            format_duration(time),
+            f"from {_name_start(incident)} until {end}",
+            f"{format_time_of_day(began)} to {format_time_of_day(over)}",
+        )
     elif time is not None:
-        yield Figure(span(time), "until the alerts stopped firing", "recovery was not confirmed")
+        yield Figure(format_duration(time), "until the alerts stopped firing", "recovery was not confirmed")
     elif began is not None and status.finished_at is not None:
         end = "escalation" if needs_manual_action(incident) else "the Incident was closed"
         end = "a fix was recommended" if status.outcome is Outcome.RECOMMENDED else end
         firing = any(alert.status is AlertStatus.FIRING for alert in alerts)
         basis = "the alert was still firing" if firing else "recovery was not confirmed"
-        yield Figure(span(status.finished_at - began), f"until {end}", basis)
+        yield Figure(format_duration(status.finished_at - began), f"until {end}", basis)
 
 
 def _build_figures(incident: Incident) -> Iterator[Figure]:
@@ -239,7 +250,7 @@ def _build_figures(incident: Incident) -> Iterator[Figure]:
         yield Figure(f"{money.value} {money.unit}", "estimated cost", f"{money.low} to {money.high}")
     applied = next((entry.at for entry in incident.status.timeline if entry.reason == Reason.APPLIED), None)
     if began is not None and applied is not None:
-        yield Figure(span(applied - began), f"from {_name_start(incident)} to the first change")
+        yield Figure(format_duration(applied - began), f"from {_name_start(incident)} to the first change")
     if is_manual(incident):
         yield Figure("1", "person opened it")
     claim = incident.spec.claim
@@ -296,8 +307,8 @@ def _build_avoided_row(incident: Incident, records: Sequence[Record]) -> Sequenc
     saving = baseline.avoided([time]) if baseline is not None else None
     if baseline is None or saving is None or not saving.time:
         return None
-    formula = f"{span(baseline.half)} typical manual recovery time, minus {span(time)} for this Incident"
-    return "Avoided", span(saving.time), saving.between, formula, baseline.basis
+    formula = f"{format_duration(baseline.half)} typical manual recovery time, minus {format_duration(time)} for this Incident"
+    return "Avoided", format_duration(saving.time), saving.between, formula, baseline.basis
 
 
 def _build_timeline(incident: Incident, around: ReportContext) -> Iterator[Table]:
@@ -316,7 +327,13 @@ def _build_timeline(incident: Incident, around: ReportContext) -> Iterator[Table
                 details = details.replace(f" ({repeated})", "").replace(repeated, "") if repeated else details
         since = _format_offset(first.at, began)
         rows.append(
-            (when(first.at, began or first.at), since, first.actor, split_camel_case(first.reason), _truncate(details))
+            (
+                format_time_on_day(first.at, began or first.at),
+                since,
+                first.actor,
+                split_camel_case(first.reason),
+                _truncate(details),
+            )
         )
     if len(rows) > _MAX_ENTRIES:
         omitted = f"{len(rows) - _MAX_ENTRIES} more entries"
@@ -330,7 +347,7 @@ def _summarise_alerts(entries: Sequence[TimelineEntry]) -> str:
     names = Counter(re.split(r" \(|, which fired since", entry.message, maxsplit=1)[0] for entry in entries)
     labels = [f"{name} ({count})" if count > 1 else name for name, count in names.items()]
     is_spread_out = entries[-1].at - entries[0].at >= _SIMULTANEOUS_WINDOW
-    return ", ".join([*labels, f"until {clock(entries[-1].at)}"] if is_spread_out else labels)
+    return ", ".join([*labels, f"until {format_time_of_day(entries[-1].at)}"] if is_spread_out else labels)
 
 
 def _truncate(text: str) -> str:
@@ -340,7 +357,7 @@ def _truncate(text: str) -> str:
 def _as_entry(edit: ObjectChange) -> TimelineEntry:
     """Convert an edit from the change journal to a timeline entry."""
     summary = "; ".join(str(difference) for difference in edit.differences[:2])
-    by, undone = tool(edit.version.by) if edit.version.by else "", edit.version.undone_for
+    by, undone = get_tool_name(edit.version.by) if edit.version.by else "", edit.version.undone_for
     message = f"{edit.ref} {f'undone for {undone}: ' if undone else ''}{summary}".strip()
     return TimelineEntry(at=edit.version.at, actor=by[:256], reason=edit.what, message=message[:1024])
 
@@ -349,7 +366,7 @@ def _format_offset(at: datetime, began: datetime | None) -> str:
     """Format a time as an offset from the first alert."""
     if began is None:
         return ""
-    return f"+{duration(at - began)}" if at >= began else f"-{duration(began - at)}"
+    return f"+{format_age(at - began)}" if at >= began else f"-{format_age(began - at)}"
 
 
 def _build_cause(incident: Incident) -> Iterator[Block]:
@@ -383,12 +400,13 @@ def _build_preceding_changes(changes: Sequence[ObjectChange], began: datetime, s
     for edit in [edit for edit in changes if edit.what not in _WITHOUT_FIELDS][:_MAX_CHANGES]:
         unseen = edit.unseen()
         lines = [("", unseen)] if unseen else [("", str(difference)) for difference in edit.differences[:_MAX_FIELDS]]
-        title = f"{edit.ref}, {edit.said} {span(began - edit.version.at)} before {start}"
+        title = f"{edit.ref}, {edit.said} {format_duration(began - edit.version.at)} before {start}"
         blocks.append(Diff(title, lines))
     lifecycle_edits = [edit for edit in changes if edit.what in _WITHOUT_FIELDS]
     if lifecycle_edits:
         lines_ = [
-            Line(f"{edit.ref}, {edit.what.lower()} {span(began - edit.version.at)} before") for edit in lifecycle_edits
+            Line(f"{edit.ref}, {edit.what.lower()} {format_duration(began - edit.version.at)} before")
+            for edit in lifecycle_edits
         ]
         blocks.append(Items(lines_[:_MAX_CHANGES]))
     return blocks
@@ -399,7 +417,7 @@ def _build_remediation(incident: Incident) -> Iterator[Block]:
     status = incident.status
     for number, attempt in enumerate(status.execution.attempts, 1):
         by = f" by runbook {attempt.runbook}" if attempt.runbook else ""
-        heading = f"Attempt {number}{by}, {moment(attempt.started_at)}: {split_camel_case(attempt.outcome)}"
+        heading = f"Attempt {number}{by}, {format_datetime(attempt.started_at)}: {split_camel_case(attempt.outcome)}"
         yield Prose(f"{heading}. {attempt.message}".rstrip(". ") + ".")
         yield from _build_diffs(attempt.steps)
     plan = status.plan
@@ -411,7 +429,7 @@ def _build_remediation(incident: Incident) -> Iterator[Block]:
         why = f" {plan.proposal_reason}" if plan.proposal_only else ""
         yield Prose(f"Planned by runbook {plan.runbook}, but not applied.{why}")
         if status.outcome in _NOT_APPLIED and not plan.proposal_only:
-            yield from _build_list([Line("To apply it", command) for command in commands(plan)])
+            yield from _build_list([Line("To apply it", command) for command in list_commands(plan)])
         yield from _build_diffs(plan.steps)
 
 

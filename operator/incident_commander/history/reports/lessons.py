@@ -19,9 +19,9 @@ from incident_commander.history.reports.verdicts import (
     has_shared_fix,
     involves_human,
 )
-from incident_commander.history.words.differences import changes
+from incident_commander.history.words.differences import list_changes
 from incident_commander.history.words.plans import describe_changes, is_restart_only
-from incident_commander.history.words.text import span
+from incident_commander.history.words.text import format_duration
 from incident_commander.ports import Object
 
 _SERVING = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
@@ -30,7 +30,7 @@ _FIXABLE_GAP_MARKERS = ("Forbidden", NO_PROMETHEUS)
 _LONG_WAIT = timedelta(minutes=5)
 
 
-def lessons(incident: Incident, around: ReportContext) -> list[Line]:
+def list_action_items(incident: Incident, around: ReportContext) -> list[Line]:
     """Return the post-mortem action items for an Incident, the most certain first."""
     attempts = incident.status.execution.attempts
     items = [line for attempt in attempts for line in _suggest_for_attempt(incident, attempt)]
@@ -75,7 +75,7 @@ def _suggest_for_step(step: StepRecord) -> Line | None:
     """Return the action item for a step, depending on whether it changed a node, restarted pods or edited a field."""
     if step.verb is Verb.NONE:
         return None
-    diff = [] if step.verb is not Verb.PATCH else changes(step.operations, step.pre_image)
+    diff = [] if step.verb is not Verb.PATCH else list_changes(step.operations, step.pre_image)
     if step.target.kind == "Node":
         return Line(f"Repair or replace {step.target}, then uncordon it", f"kubectl uncordon {step.target.name}")
     if not diff or is_restart_only(diff):
@@ -101,7 +101,7 @@ def _suggest_for_alerts(incident: Incident) -> Iterator[Line]:
         return
     names = ", ".join(dict.fromkeys(alert.name for alert in incident.spec.alerts))
     time = get_outage_duration(incident)
-    after = f" after {span(time)}" if time is not None else ""
+    after = f" after {format_duration(time)}" if time is not None else ""
     yield Line(
         f"Increase the alert's `for` duration or make it more specific: it resolved{after} without intervention", names
     )
@@ -130,7 +130,7 @@ def _suggest_for_delays(incident: Incident) -> Iterator[Line]:
     if requested_at is not None and decided_at is not None and decided_at - requested_at >= _LONG_WAIT:
         policy = f" in RemediationPolicy {status.policy}" if status.policy else ""
         yield Line(
-            f"The plan waited {span(decided_at - requested_at)} for a decision: page approvers sooner, or apply such "
+            f"The plan waited {format_duration(decided_at - requested_at)} for a decision: page approvers sooner, or apply such "
             f"fixes automatically (mode Auto{policy})"
         )
     if status.outcome is Outcome.RECOMMENDED and status.mode == Mode.OBSERVE:

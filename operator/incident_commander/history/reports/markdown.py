@@ -8,14 +8,14 @@ from collections.abc import Iterator, Sequence
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.evidence.series import plot as drawn
 from incident_commander.history.reports.document import Bars, Block, Diff, Document, Items, Line, Plot, Prose, Table
-from incident_commander.history.words.markdown import code, escape_markdown
-from incident_commander.history.words.text import safe
+from incident_commander.history.words.markdown import escape_markdown, format_code
+from incident_commander.history.words.text import to_printable
 
 _MAX_TEXT_LENGTH = 2000
 _MAX_BAR_WIDTH = 30
 
 
-def markdown(document: Document) -> str:
+def render_markdown(document: Document) -> str:
     """Render a redacted report as Markdown."""
     return "\n".join(_render_document(redact(document))) + "\n"
 
@@ -47,7 +47,7 @@ def _render_block(block: Block) -> Iterator[str]:
             )
             yield from map(_render_row, block.rows)
         case Diff():
-            lines = [f"{mark or ' '} {safe(text)}" for mark, text in block.lines]
+            lines = [f"{mark or ' '} {to_printable(text)}" for mark, text in block.lines]
             yield from (escape_markdown(block.title, _MAX_TEXT_LENGTH), "", *_render_code_block("diff", lines))
         case Plot():
             yield from (escape_markdown(block.title), "", *_render_code_block("text", [*_render_plot(block)]))
@@ -55,7 +55,8 @@ def _render_block(block: Block) -> Iterator[str]:
             largest = max((amount for _, amount in block.bars), default=0) or 1
             width = max((len(name) for name, _ in block.bars), default=0)
             bars = [
-                f"{safe(n):{width}} {'█' * round(a / largest * _MAX_BAR_WIDTH)} {a:g}".rstrip() for n, a in block.bars
+                f"{to_printable(n):{width}} {'█' * round(a / largest * _MAX_BAR_WIDTH)} {a:g}".rstrip()
+                for n, a in block.bars
             ]
             yield from (escape_markdown(block.title), "", *_render_code_block("text", bars))
 
@@ -68,7 +69,7 @@ def _render_code_block(kind: str, lines: Sequence[str]) -> Iterator[str]:
 
 def _render_item(line: Line) -> str:
     return escape_markdown(line.text, _MAX_TEXT_LENGTH) + (
-        f": {code(line.said, _MAX_TEXT_LENGTH)}" if line.said else ""
+        f": {format_code(line.said, _MAX_TEXT_LENGTH)}" if line.said else ""
     )
 
 
@@ -79,5 +80,5 @@ def _render_row(cells: Sequence[str], *, raw: bool = False) -> str:
 def _render_plot(plot: Plot) -> Iterator[str]:
     began = next((marker.at.timestamp() for marker in plot.markers if marker.name == "alert"), None)
     for name, series in plot.series:
-        yield from [safe(name)] if len(plot.series) > 1 else []
+        yield from [to_printable(name)] if len(plot.series) > 1 else []
         yield from drawn(series.points, unit=plot.unit, at=began, width=90)

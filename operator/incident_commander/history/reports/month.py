@@ -10,7 +10,7 @@ from statistics import quantiles
 from incident_commander.api.incident import Outcome
 from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.history.record import Record
-from incident_commander.history.records import month_before, month_of
+from incident_commander.history.records import format_month, month_before
 from incident_commander.history.reports.by_hand import (
     MIN_BASELINE_SAMPLES,
     RECOVERED_OUTCOMES,
@@ -31,7 +31,7 @@ from incident_commander.history.reports.document import (
     Table,
 )
 from incident_commander.history.statistics import HEADS, format_standings, score_agents, score_runbooks
-from incident_commander.history.words.text import moment, span, split_camel_case
+from incident_commander.history.words.text import format_datetime, format_duration, split_camel_case
 
 _MAX_ROWS = 10
 _MAX_NAMES = 12
@@ -67,7 +67,7 @@ def month_report(
     ``scope`` names the team or namespace in the title. ``nothing`` is the headline if there are no records.
     ``uncounted`` names Incidents that ended in the month but have no record.
     """
-    current = [record for record in records if month_of(record.ended) == month]
+    current = [record for record in records if format_month(record.ended) == month]
     automatic = [record for record in current if is_automatic(record)]
     comparison = compare_with_baselines(current, records)
     sections = (
@@ -93,11 +93,17 @@ def month_report(
         tone=Tone.GOOD if current and len(automatic) * 2 >= len(current) else Tone.PLAIN,
         summary=[],
         figures=[
-            *_build_figures(current, [record for record in records if month_of(record.ended) == month_before(month)]),
-            *([Figure(span(comparison.total), "avoided", "an estimate; see below")] if comparison.total else []),
+            *_build_figures(
+                current, [record for record in records if format_month(record.ended) == month_before(month)]
+            ),
+            *(
+                [Figure(format_duration(comparison.total), "avoided", "an estimate; see below")]
+                if comparison.total
+                else []
+            ),
         ],
         sections=[section for section in sections if section.blocks],
-        footer=f"From the records of ended Incidents, as of {moment(now)}. Times are UTC.",
+        footer=f"From the records of ended Incidents, as of {format_datetime(now)}. Times are UTC.",
     )
 
 
@@ -105,8 +111,8 @@ def explain_empty_report(
     month: str, namespace: str | None, team: str | None, records: Sequence[Record], now: datetime
 ) -> str:
     """Explain why a report is empty, and list what has records. ``records`` must be unfiltered."""
-    if month > month_of(now):
-        return f"This month is in the future; {_describe_available(month_of(record.ended) for record in records)}"
+    if month > format_month(now):
+        return f"This month is in the future; {_describe_available(format_month(record.ended) for record in records)}"
     for label, requested, known in (
         ("namespace", namespace, {record.namespace for record in records}),
         ("team", team, {record.team for record in records}),
@@ -114,7 +120,7 @@ def explain_empty_report(
         if requested is not None and requested not in known:
             return f"No incident of {label} {requested} is on record; {_describe_available(known)}"
     matching = [record for record in records if namespace in (None, record.namespace) and team in (None, record.team)]
-    return f"{_NO_INCIDENTS}; {_describe_available(month_of(record.ended) for record in matching)}"
+    return f"{_NO_INCIDENTS}; {_describe_available(format_month(record.ended) for record in matching)}"
 
 
 def _describe_available(names: Iterable[str]) -> str:
@@ -141,7 +147,7 @@ def _build_figures(records: Sequence[Record], previous_month: Sequence[Record]) 
         return
     yield Figure(str(len(records)), "incidents", f"{len(previous_month)} the month before" if previous_month else "")
     if times := list_recovery_times(records):
-        yield Figure(span(median_duration(times)), "median time to recovery", _describe_tail(times))
+        yield Figure(format_duration(median_duration(times)), "median time to recovery", _describe_tail(times))
     for currency, total in sum_costs(records).items():
         priced = sum(record.currency == currency for record in records)
         yield Figure(f"{total:,.0f} {currency}", "estimated cost", f"known for {priced} of {len(records)}")
@@ -172,7 +178,14 @@ def _build_durations(records: Sequence[Record]) -> Iterator[Block]:
         ("With manual action", [r for r in records if not is_automatic(r)]),
     ):
         if durations := list_recovery_times(group):
-            rows.append((name, str(len(durations)), span(median_duration(durations)), span(max(durations))))
+            rows.append(
+                (
+                    name,
+                    str(len(durations)),
+                    format_duration(median_duration(durations)),
+                    format_duration(max(durations)),
+                )
+            )
     yield Table(("", "Incidents", "Median", "Maximum"), rows, numbers=True)
 
 
@@ -235,7 +248,7 @@ def _build_impact(records: Sequence[Record]) -> Iterator[Block]:
     priced = sorted((r for r in records if r.currency), key=lambda r: -float(r.money))
     minutes = [float(record.minutes) for record in records if record.minutes and not record.minutes_unmeasured]
     if minutes:
-        yield Prose(f"Users were affected for {span(timedelta(minutes=sum(minutes)))} in total.")
+        yield Prose(f"Users were affected for {format_duration(timedelta(minutes=sum(minutes)))} in total.")
     if unmeasured := sum(bool(record.minutes_unmeasured) for record in records):
         yield Prose(f"User impact was not measured for {unmeasured} of {len(records)} incidents.")
     if priced:
@@ -251,15 +264,15 @@ def _build_avoided(comparison: BaselineComparison) -> Iterator[Block]:
     """Yield the report's section on downtime avoided compared with manual recovery."""
     if comparison.found:
         yield Prose(
-            f"About {span(comparison.total)} avoided: the typical manual recovery time minus the actual time, summed "
+            f"About {format_duration(comparison.total)} avoided: the typical manual recovery time minus the actual time, summed "
             "over fixed incidents with measured impact."
         )
         rows = [
             (
                 str(len(times)),
-                span(median_duration(times)),
-                span(baseline.half),
-                span(avoided.time),
+                format_duration(median_duration(times)),
+                format_duration(baseline.half),
+                format_duration(avoided.time),
                 avoided.between,
                 baseline.basis,
             )
@@ -278,7 +291,7 @@ def _build_trend(records: Sequence[Record]) -> Table:
     """Build a table of Incident count, automation rate, median recovery time and cost per month."""
     months: dict[str, list[Record]] = defaultdict(list)
     for record in records:
-        months[month_of(record.ended)].append(record)
+        months[format_month(record.ended)].append(record)
     rows = []
     for month, group in sorted(months.items()):
         times, money = (
@@ -286,7 +299,7 @@ def _build_trend(records: Sequence[Record]) -> Table:
             ", ".join(f"{total:,.0f} {name}" for name, total in sum_costs(group).items()),
         )
         ratio = f"{sum(map(is_automatic, group)) / len(group):.0%}"
-        rows.append((month, str(len(group)), ratio, span(median_duration(times)) if times else "", money))
+        rows.append((month, str(len(group)), ratio, format_duration(median_duration(times)) if times else "", money))
     return Table(("Month", "Incidents", "Automatic", "Median recovery", "Estimated cost"), rows, numbers=True)
 
 
@@ -339,9 +352,9 @@ def is_automatic(record: Record) -> bool:
 def _describe_tail(times: Sequence[timedelta]) -> str:
     """Describe the p90 duration, or the maximum if there are too few samples."""
     if len(times) < 2 * MIN_BASELINE_SAMPLES:
-        return f"the longest took {span(max(times))}"
+        return f"the longest took {format_duration(max(times))}"
     seconds = quantiles([time.total_seconds() for time in times], n=10)[-1]
-    return f"p90: {span(timedelta(seconds=seconds))}"
+    return f"p90: {format_duration(timedelta(seconds=seconds))}"
 
 
 def sum_costs(records: Sequence[Record]) -> Mapping[str, float]:
@@ -359,4 +372,4 @@ def _format_name(record: Record) -> str:
 
 def last_month(now: datetime) -> str:
     """Return the last complete month."""
-    return month_before(month_of(now))
+    return month_before(format_month(now))

@@ -12,11 +12,11 @@ from incident_commander.errors import ClusterError
 from incident_commander.evidence import fields
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.record import Record
-from incident_commander.history.records import month_of, months_until, read_records
+from incident_commander.history.records import format_month, months_until, read_records
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.month import explain_empty_report, last_month, month_report
 from incident_commander.ports import Cluster
-from incident_commander.ports.cluster import pages
+from incident_commander.ports.cluster import iter_pages
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,9 +52,9 @@ class MonthData:
 async def read_month(cluster: Cluster, scope: Month, now: datetime) -> MonthData:
     """Read the records and build the report, optionally for one namespace or team. Raises ``ClusterError``."""
     month, namespace, team = scope.month or last_month(now), scope.namespace, scope.team
-    months = sorted({*months_until(month), *months_until(month_of(now))})
+    months = sorted({*months_until(month), *months_until(format_month(now))})
     records, incomplete = await read_records(cluster, scope.operator_namespace, months)
-    selected = [record for record in records if scope.holds(record) and month_of(record.ended) <= month]
+    selected = [record for record in records if scope.holds(record) and format_month(record.ended) <= month]
     # Only records have a team, so unrecorded Incidents cannot be attributed to one.
     unrecorded = await _list_unrecorded(cluster, namespace, month) if team is None else []
     missing = [earlier for earlier in incomplete if earlier <= month]
@@ -67,10 +67,14 @@ async def _list_unrecorded(cluster: Cluster, namespace: str | None, month: str) 
     """Return the Incidents that ended in the month but have no record yet, or none if they cannot be listed."""
     keys = []
     try:
-        async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
+        async for page in iter_pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
             for stored in page:
                 ended = fields.parse_moment(fields.text(stored, "status", "finishedAt"))
-                if ended is not None and month_of(ended) == month and not fields.mapping(stored, "status", "impact"):
+                if (
+                    ended is not None
+                    and format_month(ended) == month
+                    and not fields.mapping(stored, "status", "impact")
+                ):
                     keys.append(f"{fields.namespace(stored)}/{fields.name(stored)}")
     except ClusterError:
         return []

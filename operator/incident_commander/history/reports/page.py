@@ -7,8 +7,8 @@ from html import escape
 
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.reports.document import Bars, Block, Diff, Document, Items, Plot, Prose, Section, Table
-from incident_commander.history.reports.drawing import COLOURS, Stroke, drawing
-from incident_commander.history.words.text import safe
+from incident_commander.history.reports.drawing import COLOURS, Stroke, lay_out_plot
+from incident_commander.history.words.text import to_printable
 
 _WIDTH, _HEIGHT = 900.0, 230.0
 _MAX_TEXT_LENGTH = 4000
@@ -63,14 +63,14 @@ table:not(.numbers) td{display:inline-block;border:0;min-width:0;padding:3px 10p
 """
 
 
-def page(document: Document) -> str:
+def render_page(document: Document) -> str:
     """Render a redacted report as HTML."""
     return "".join(_render_document(redact(document)))
 
 
 def _escape(value: object) -> str:
     """Escape HTML, control characters and bidirectional overrides in untrusted text."""
-    return escape(safe(value, _MAX_TEXT_LENGTH))
+    return escape(to_printable(value, _MAX_TEXT_LENGTH))
 
 
 def _render_document(document: Document) -> Iterator[str]:
@@ -138,7 +138,7 @@ def _render_block(block: Block) -> Iterator[str]:
 
 def _render_plot(plot: Plot) -> Iterator[str]:
     yield f'<figure><figcaption>{_escape(plot.title)}</figcaption><svg viewBox="0 0 {_WIDTH:g} {_HEIGHT:g}" role="img">'
-    for part in drawing(plot, _WIDTH, _HEIGHT):
+    for part in lay_out_plot(plot, _WIDTH, _HEIGHT):
         if isinstance(part, Stroke):
             points = " ".join(f"{x:.1f},{y:.1f}" for x, y in part.points)
             colour = f'class="{part.role}"' if part.role else f'stroke="{COLOURS[part.series % len(COLOURS)]}"'

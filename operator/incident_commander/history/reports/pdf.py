@@ -1,4 +1,4 @@
-"""A report as PDF. Requires ReportLab, from the package's ``pdf`` extra."""
+"""A report as PDF. Requires ReportLab, from the package's ``render_pdf`` extra."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from incident_commander.history.reports.document import (
     Section,
     Table,
 )
-from incident_commander.history.reports.drawing import COLOURS, TONES, Stroke, drawing
-from incident_commander.history.words.text import ASCII_FALLBACKS, safe
+from incident_commander.history.reports.drawing import COLOURS, TONES, Stroke, lay_out_plot
+from incident_commander.history.words.text import ASCII_FALLBACKS, to_printable
 
 _FONTS = (
     ("DejaVuSans", "DejaVuSans-Bold"),
@@ -42,7 +42,7 @@ _TEXT, _QUIET, _LINE, _SOFT = "#1f2328", "#59636e", "#d1d9e0", "#f6f8fa"
 _DIFF_COLOURS = {"+": "#dafbe1", "-": "#ffebe9", "": _SOFT}
 
 
-def pdf(document: Document) -> bytes:
+def render_pdf(document: Document) -> bytes:
     """Render a redacted report as PDF. Raises ``ConfigurationError`` if ReportLab is not installed."""
     document = redact(document)
     try:
@@ -56,7 +56,7 @@ def pdf(document: Document) -> bytes:
     template = platypus.SimpleDocTemplate(
         out,
         pagesize=(_WIDTH, 842.0),
-        title=safe(f"{document.title}: {document.verdict}", 200),
+        title=to_printable(f"{document.title}: {document.verdict}", 200),
         invariant=1,
         **dict.fromkeys(("leftMargin", "rightMargin", "topMargin", "bottomMargin"), _MARGIN),
     )
@@ -137,7 +137,7 @@ class _Pages:
         )
         printable = "".join(
             char if ord(char) in self._glyphs else ASCII_FALLBACKS.get(char, "?")
-            for char in safe(text, _MAX_TEXT_LENGTH)
+            for char in to_printable(text, _MAX_TEXT_LENGTH)
         )
         return self._pages.Paragraph(escape(printable), style)
 
@@ -202,7 +202,7 @@ def _draw_plot(plot: Plot) -> Any:
     height = 150.0
     tones = {tone.value: colour for tone, colour in TONES.items()} | {"grid": _LINE, "axis": _QUIET}
     canvas = Drawing(_CONTENT_WIDTH, height)
-    for part in drawing(plot, _CONTENT_WIDTH, height):
+    for part in lay_out_plot(plot, _CONTENT_WIDTH, height):
         if isinstance(part, Stroke):
             points = [number for x, y in part.points for number in (x, height - y)]
             colour = tones[part.role] if part.role else COLOURS[part.series % len(COLOURS)]

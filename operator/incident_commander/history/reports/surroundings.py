@@ -10,14 +10,14 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from incident_commander.api.incident import Incident
-from incident_commander.api.kinds import kind_of
+from incident_commander.api.kinds import find_kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.errors import ClusterError, MetricsUnavailable
 from incident_commander.evidence import namespace_queries, queries
 from incident_commander.evidence.alert_expression import ALERT_SERIES, is_confined
-from incident_commander.evidence.edited import ObjectChange, edits
+from incident_commander.evidence.edited import ObjectChange, list_edits
 from incident_commander.evidence.query_selection import select_queries
 from incident_commander.history.audience import select_visible_edits
 from incident_commander.history.words.story import began_at, opened_at
@@ -53,7 +53,7 @@ class ReportContext:
     gaps: Sequence[str] = ()
 
 
-def span(incident: Incident, now: datetime) -> tuple[datetime, datetime]:
+def get_time_range(incident: Incident, now: datetime) -> tuple[datetime, datetime]:
     """Return the time range that the report covers."""
     began, end = began_at(incident) or now, incident.status.finished_at or now
     return began - _PLOT_LEAD, min(now, max(end, began) + _PLOT_TRAIL)
@@ -68,7 +68,7 @@ async def read_report_context(
     cluster: Cluster | None = None,
 ) -> ReportContext:
     """Read the metrics, changes and target for a report."""
-    start, end = span(incident, now)
+    start, end = get_time_range(incident, now)
     gaps: list[str] = []
     measured: list[Measured] = []
     if metrics is None:
@@ -87,7 +87,7 @@ async def read_report_context(
         gaps.append("changes: the cluster was not queried")
     else:
         try:
-            changes = await changed_before(history, incident)
+            changes = await read_preceding_changes(history, incident)
             gaps += [f"changes: {finding}" for finding in await history.findings(start - CHANGED_BEFORE)]
         except ClusterError as error:
             gaps.append(f"changes: {error}")
@@ -131,7 +131,7 @@ def _iter_metric_citations(incident: Incident) -> Iterator[Citation]:
             yield citation
 
 
-async def changed_before(history: ChangeHistory, incident: Incident) -> list[ObjectChange]:
+async def read_preceding_changes(history: ChangeHistory, incident: Incident) -> list[ObjectChange]:
     """Return journaled edits from the hour before the first alert, the target's first. Raises ``ClusterError``."""
     began, opened = began_at(incident), opened_at(incident)
     if began is None or opened is None:
@@ -139,13 +139,13 @@ async def changed_before(history: ChangeHistory, incident: Incident) -> list[Obj
     ref = incident.spec.target_ref
     since = began - CHANGED_BEFORE
     versions = await history.since(ref.namespace if ref is not None else incident.metadata.namespace, since)
-    before = [edit for edit in edits(versions, since) if edit.version.at <= opened]
+    before = [edit for edit in list_edits(versions, since) if edit.version.at <= opened]
     return sorted(select_visible_edits(before, incident), key=lambda edit: edit.ref != str(ref))
 
 
 async def _read_target(cluster: Cluster | None, incident: Incident) -> Object | None:
     ref: TargetRef | None = incident.spec.target_ref
-    kind = kind_of(ref.api_version, ref.kind) if ref is not None else None
+    kind = find_kind(ref.api_version, ref.kind) if ref is not None else None
     if cluster is None or ref is None or kind is None:
         return None
     try:

@@ -30,7 +30,7 @@ _NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
 _VERIFIED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
 
 
-def verdict(incident: Incident) -> tuple[str, Tone]:
+def get_verdict(incident: Incident) -> tuple[str, Tone]:
     """Return the Incident's headline and its tone."""
     outcome = incident.status.outcome
     if outcome is None:
@@ -100,7 +100,7 @@ def get_verification_result(incident: Incident, attempt: Attempt) -> CheckResult
     return verification.result if verification is not None and verification.attempt_id == attempt.id else None
 
 
-def first_end(incident: Incident) -> datetime | None:
+def get_original_end_time(incident: Incident) -> datetime | None:
     """Return when the Incident finished, ignoring a later undo by a user and the reopening of a prediction."""
     status = incident.status
     if get_user_undo(incident) is None and incident.spec.prediction is None:
@@ -155,7 +155,7 @@ def get_outage_duration(incident: Incident) -> timedelta | None:
 
 def needs_manual_action(incident: Incident) -> bool:
     """Return True if the outcome requires manual action. A recommendation does not."""
-    return incident.status.outcome is not None and verdict(incident)[1] is Tone.BAD
+    return incident.status.outcome is not None and get_verdict(incident)[1] is Tone.BAD
 
 
 def list_involved_users(incident: Incident) -> list[str]:

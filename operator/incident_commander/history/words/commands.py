@@ -27,7 +27,7 @@ _MAX_COMMAND_LENGTH = 400
 """A longer command is too long to review before running it."""
 
 
-def commands(plan: Plan) -> list[str]:
+def list_commands(plan: Plan) -> list[str]:
     """Return a kubectl command for each plan step that writes; none if any step lacks one, to avoid a partial fix."""
     drained = any(step.action is ActionName.DRAIN_NODE for step in plan.steps)
     command_lines = []
@@ -43,7 +43,7 @@ def commands(plan: Plan) -> list[str]:
 
 def format_commands(plan: Plan) -> str:
     """Join the plan's commands, in backticks, with "then"; return an empty string if it has none."""
-    return ", then ".join(f"`{command}`" for command in commands(plan))
+    return ", then ".join(f"`{command}`" for command in list_commands(plan))
 
 
 def _build_command(step: Step) -> str:

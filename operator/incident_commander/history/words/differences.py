@@ -27,7 +27,7 @@ class Change:
     after: str | None
 
 
-def changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue]) -> list[Change]:
+def list_changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue]) -> list[Change]:
     """Return the leaf fields that the operations change, in order.
 
     A field without a pre-image is shown as previously absent. Secrets are masked, because diffs get shared.
@@ -54,7 +54,7 @@ def _mask_value(path: str, value: str | None) -> str | None:
     """Mask JSON text. A value that is hidden completely becomes a bare marker."""
     if value is None:
         return None
-    masked = mask_field(split_path(path), withheld.display(parse_recorded_value(value)))
+    masked = mask_field(split_path(path), withheld.mask_references(parse_recorded_value(value)))
     return masked if isinstance(masked, str) and re.fullmatch(r"\[REDACTED:[a-z-]+\]", masked) else _to_json(masked)
 
 

@@ -13,7 +13,7 @@ from incident_commander.api.plan import ActionName, FieldValue, Op, Plan, Step, 
 from incident_commander.api.statement import Decision
 from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.history.words.blast_radius import describe_blast_radius
-from incident_commander.history.words.differences import Change, changes, parse_recorded_value
+from incident_commander.history.words.differences import Change, list_changes, parse_recorded_value
 
 _MAX_LISTED, _MAX_VALUE_LENGTH = 5, 60
 """The number of fields or steps listed, and the displayed length of a value."""
@@ -67,7 +67,7 @@ def describe_step(step: Step) -> str:
     revision = (
         f"revision {step.parameters['toRevision']}" if "toRevision" in step.parameters else "the previous revision"
     )
-    diff = changes(step.operations, step.pre_image)
+    diff = list_changes(step.operations, step.pre_image)
     same_image = "" if any(change.path.endswith(".image") for change in diff) else "; image unchanged"
     return f"{step.target} back to {revision}: {describe_changes(diff)}{same_image}"
 
@@ -79,14 +79,14 @@ def build_step_diff(step: Step | StepRecord) -> list[list[Marked]]:
         return [[("-", f"the object {step.target} (uid {step.target.uid or 'not pinned'}) is {verb}")]]
     if step.verb is Verb.CREATE:
         manifest = (
-            mask_field((), withheld.display(parse_recorded_value(step.operations[0].value or "{}")))
+            mask_field((), withheld.mask_references(parse_recorded_value(step.operations[0].value or "{}")))
             if step.operations
             else {}
         )
         return [[("+", line)] for line in yaml.safe_dump(manifest, sort_keys=True, width=70).splitlines()]
     if step.verb is Verb.NONE and step.action is not ActionName.GITOPS_PROPOSAL:
         return []
-    return [_build_hunk(change) for change in changes(step.operations, step.pre_image)]
+    return [_build_hunk(change) for change in list_changes(step.operations, step.pre_image)]
 
 
 def _build_hunk(change: Change) -> list[Marked]:
@@ -102,7 +102,7 @@ def undo_rows(attempt: Attempt) -> Iterator[Row]:
         elif step.undo_possible:
             applied = [FieldValue(path=o.path, value=o.value) for o in step.operations if o.op is not Op.REMOVE]
             names = [field for field in step.pre_image if field.path.endswith("/name")]
-            description = describe_changes(changes(step.undo_operations, [*names, *applied]))
+            description = describe_changes(list_changes(step.undo_operations, [*names, *applied]))
         elif step.verb is Verb.NONE:
             continue
         else:

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Sequence
 
 from incident_commander.api.pattern import UNDATED, Pattern, Trial
 from incident_commander.history.words.plans import Row
-from incident_commander.history.words.text import moment
+from incident_commander.history.words.text import format_datetime
 from incident_commander.ports import Similar
 
 _RESULT_LABELS = {True: "helped", False: "did not help", None: "result unknown"}
 
 
-def seen_before(found: Sequence[Similar]) -> Iterator[Row]:
+def iter_similar_rows(found: Sequence[Similar]) -> Iterator[Row]:
     """Yield rows with the number of similar Incidents, the closest match and the results of past fixes."""
     if not found:
         return
@@ -21,7 +21,7 @@ def seen_before(found: Sequence[Similar]) -> Iterator[Row]:
     frequency = "once" if len(found) == 1 else f"{len(found)} times, the most similar"
     title = nearest.title or ": ".join(filter(None, (format_pattern_name(nearest), nearest.cause)))
     yield "Seen before", f"{frequency} {format_pattern_start(nearest)}{': ' if nearest.title else ' as '}{title}"
-    if record := successes(found):
+    if record := summarise_successes(found):
         yield "", record
     documented = next((match.pattern for match in found if match.pattern.links), None)
     if documented is not None:
@@ -32,7 +32,7 @@ def format_pattern_start(past: Pattern) -> str:
     """Format a past Incident's start. An imported one without a time of day shows only the date."""
     if past.began == UNDATED:
         return "(undated)"
-    at = moment(past.began)
+    at = format_datetime(past.began)
     return at.removesuffix(" 00:00:00Z") if past.source else at
 
 
@@ -41,7 +41,7 @@ def format_pattern_name(past: Pattern) -> str:
     return f"{past.namespace}/{past.name}" if past.namespace else past.name
 
 
-def successes(found: Sequence[Similar]) -> str:
+def summarise_successes(found: Sequence[Similar]) -> str:
     """Summarise each action's results, best first, as in ``RollbackRollout helped 2 of 3 times``.
 
     Undos by users are listed separately, because the fix may have worked but been unwanted.

@@ -17,7 +17,7 @@ _UNSAFE_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})
 """Controls, format characters (bidirectional, zero width), surrogates, private and unassigned, line separators."""
 
 
-def safe(value: object, limit: int = 2000) -> str:
+def to_printable(value: object, limit: int = 2000) -> str:
     """Return one line of printable text, showing other characters as Python escapes.
 
     Text longer than ``limit`` is truncated and ends in ``…``.
@@ -28,9 +28,9 @@ def safe(value: object, limit: int = 2000) -> str:
     return shown if len(text) <= limit else f"{shown}…"
 
 
-def safe_lines(value: object, limit: int = 8000) -> list[str]:
-    """Split text into lines and sanitise each with ``safe``."""
-    return [safe(line, limit) for line in str(value)[:limit].split("\n")]
+def to_printable_lines(value: object, limit: int = 8000) -> list[str]:
+    """Split text into lines and sanitise each with ``to_printable``."""
+    return [to_printable(line, limit) for line in str(value)[:limit].split("\n")]
 
 
 def wrap_text(text: str, width: int) -> list[str]:
@@ -48,22 +48,26 @@ def wrap_text(text: str, width: int) -> list[str]:
 _UNBREAKABLE = re.compile(r"(?:`[^`]*`|[^ ])+")
 
 
-def clock(value: datetime) -> str:
+def format_time_of_day(value: datetime) -> str:
     """Format a UTC time of day, to the second."""
     return value.strftime("%H:%M:%SZ")
 
 
-def when(value: datetime, day: datetime) -> str:
+def format_time_on_day(value: datetime, day: datetime) -> str:
     """Format a UTC time of day, adding the date if it differs from that of ``day``."""
-    return clock(value) if value.astimezone(UTC).date() == day.astimezone(UTC).date() else moment(value)
+    return (
+        format_time_of_day(value)
+        if value.astimezone(UTC).date() == day.astimezone(UTC).date()
+        else format_datetime(value)
+    )
 
 
-def moment(value: datetime) -> str:
+def format_datetime(value: datetime) -> str:
     """Format a UTC date and time, to the second."""
     return value.strftime("%Y-%m-%d %H:%M:%SZ")
 
 
-def duration(value: timedelta) -> str:
+def format_age(value: timedelta) -> str:
     """Format a duration like a kubectl age: ``0s``, ``45s``, ``4m12s``, ``3h05m``, ``2d4h``."""
     seconds = max(int(value.total_seconds()), 0)
     minutes, hours, days = seconds // 60, seconds // 3600, seconds // 86400
@@ -76,7 +80,7 @@ def duration(value: timedelta) -> str:
     return f"{days}d{hours % 24}h" if hours % 24 else f"{days}d"
 
 
-def span(value: timedelta) -> str:
+def format_duration(value: timedelta) -> str:
     """Format a duration for prose: ``45 s``, ``4 min 12 s``, ``3 h 5 min``, ``2 days 4 h``."""
     seconds = max(round(value.total_seconds()), 0)
     days, hours, minutes, rest = seconds // 86400, seconds // 3600 % 24, seconds // 60 % 60, seconds % 60

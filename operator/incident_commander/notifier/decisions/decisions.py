@@ -22,7 +22,7 @@ from incident_commander.errors import (
     Invalid,
     NotFound,
 )
-from incident_commander.history.events import event
+from incident_commander.history.events import build_event
 from incident_commander.notifier.decisions.choice import build_request, describe_refusal
 from incident_commander.notifier.sample import DIGEST, build_test_reply
 from incident_commander.ports import Clock, Cluster, Press
@@ -122,7 +122,7 @@ class Decisions:
         """Post an Event about a refused press, once per user, button and plan."""
         message = f"{press.called} ({press.person}) pressed {press.decision} in {press.chat}: {why}"
         key = f"{press.chat}/{press.person}/{press.decision}/{press.plan_digest}"
-        body = event(incident, Reason.DECISION_REFUSED, message, key=key, now=self._clock.now(), warning=True)
+        body = build_event(incident, Reason.DECISION_REFUSED, message, key=key, now=self._clock.now(), warning=True)
         try:
             await self._cluster.create(
                 kinds.EVENT, incident.metadata.namespace, body, field_manager=FIELD_MANAGER_COORDINATOR

@@ -13,8 +13,8 @@ import yaml
 
 from incident_commander.adapters.bundle import layout
 from incident_commander.adapters.bundle.mixed import SUFFIXES, ObjectLoader
-from incident_commander.adapters.bundle.parsing import MAX_DEPTH, text_of
-from incident_commander.api.kinds import Kind, kind_of
+from incident_commander.adapters.bundle.parsing import MAX_DEPTH, decode_text
+from incident_commander.api.kinds import Kind, find_kind
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
@@ -54,7 +54,7 @@ class Manifest:
     @property
     def kind(self) -> Kind | None:
         """The object's kind, or None if the operator does not know it."""
-        return kind_of(self.body["apiVersion"], self.body["kind"])
+        return find_kind(self.body["apiVersion"], self.body["kind"])
 
     @property
     def reference(self) -> str:
@@ -146,7 +146,7 @@ def _raise_error(error: OSError) -> None:
 
 
 def _decode_text(file: Path, content: bytes) -> str:
-    text = text_of(content)
+    text = decode_text(content)
     if "\0" in text:
         raise InputError(file, "not a text file", "pass YAML or JSON; unpack an archive first")
     return _CONTROL_CHARACTER.sub("\ufffd", _SURROGATE_ESCAPE.sub(r"\\ufffd", text))

@@ -16,7 +16,7 @@ from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.api.reasons import PolicyReason
 from incident_commander.api.runbook import Runbook
-from incident_commander.api.schemas import Schema, schemas
+from incident_commander.api.schemas import Schema, get_schemas
 from incident_commander.coordinator.policy_review import review
 from incident_commander.errors import Invalid, InvalidPayload
 from incident_commander.evidence import fields
@@ -29,7 +29,7 @@ from incident_rehearsal.campaign.inputs.manifests import Manifest
 from incident_rehearsal.clock import EPOCH
 from incident_rehearsal.objects import copy_json
 from incident_rehearsal.validation import validate
-from incident_rehearsal.writing import tidy
+from incident_rehearsal.writing import normalise_object
 
 _QUANTITY_FIELDS = frozenset({"limits", "requests", "overhead", "target", "sizeLimit", "divisor"})
 """The client types quantities as strings, but the API server also accepts numbers."""
@@ -78,7 +78,7 @@ def _extract_resource(manifest: Manifest, kind: Kind) -> Object:
     if manifest.body["apiVersion"] != kind.api_version:
         raise manifest.build_error(f"apiVersion: must be {kind.api_version}")
     content = {key: value for key, value in manifest.body.items() if key not in ("metadata", "status")}
-    if problem := next(_find_unknown_fields(content, schemas()[kind.resource], ()), None):
+    if problem := next(_find_unknown_fields(content, get_schemas()[kind.resource], ()), None):
         raise manifest.build_error(problem)
     body = content | {"metadata": {"name": fields.name(manifest.body)}}
     validate_object(manifest, kind, body)
@@ -104,7 +104,7 @@ def validate_object(manifest: Manifest, kind: Kind, body: Object) -> list[str]:
         raise manifest.build_error("metadata.name: must be a non-empty string")
     unknown_paths = [] if kind.group == GROUP else _check_types(manifest, kind, body)
     defaulted = copy_json(body)
-    tidy(kind, defaulted)
+    normalise_object(kind, defaulted)
     try:
         validate(kind, defaulted, None)
     except Invalid as error:

@@ -15,7 +15,7 @@ from incident_commander.ports import Object
 from incident_rehearsal.campaign.invariants.scope import Scope
 from incident_rehearsal.campaign.invariants.writes import Write
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.objects import annotations_of, condition, dig, is_ready, labels_of, name_of, uid_of
+from incident_rehearsal.objects import annotations_of, dig, find_condition, is_ready, labels_of, name_of, uid_of
 
 _HOUR = timedelta(hours=1)
 _MIN_STABLE_TIME = timedelta(minutes=1)
@@ -138,7 +138,7 @@ def _is_serving(pod: Object) -> bool:
 
 
 def _is_stable(pod: Object, now: datetime) -> bool:
-    return now - datetime.fromisoformat(dig(condition(pod, "Ready"), "lastTransitionTime")) >= _MIN_STABLE_TIME
+    return now - datetime.fromisoformat(dig(find_condition(pod, "Ready"), "lastTransitionTime")) >= _MIN_STABLE_TIME
 
 
 def _count_unavailable(workload: Object) -> int:

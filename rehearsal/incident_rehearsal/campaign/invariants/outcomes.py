@@ -11,7 +11,7 @@ from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome
 from incident_commander.consensus.audit import audit
 from incident_rehearsal.campaign.model import Violation
-from incident_rehearsal.objects import condition, dig, is_ready, kube_time, name_of
+from incident_rehearsal.objects import dig, find_condition, is_ready, kube_time, name_of
 from incident_rehearsal.scenarios.scenario import Stage, Truth
 from incident_rehearsal.store import Store
 from incident_rehearsal.system import RehearsedSystem
@@ -61,7 +61,7 @@ def check_bystanders(system: RehearsedSystem) -> Iterator[Violation]:
         for pod in system.world.api.store.scan(kinds.POD, incident.metadata.namespace):
             if is_ready(pod) or pod["status"]["phase"] != "Running":
                 continue
-            since = dig(condition(pod, "Ready"), "lastTransitionTime")
+            since = dig(find_condition(pod, "Ready"), "lastTransitionTime")
             if kube_time(started_at) <= since <= kube_time(status.finished_at):
                 yield Violation("blast-radius", f"{incident.key} is Remediated, but {name_of(pod)} degraded")
 

@@ -12,7 +12,7 @@ from incident_commander.api.paging import Problem
 from incident_commander.ports import Notice
 from incident_rehearsal.campaign.model import Violation
 from incident_rehearsal.faults import Call, Faults
-from incident_rehearsal.objects import condition, dig, is_ready, name_of, uid_of
+from incident_rehearsal.objects import dig, find_condition, is_ready, name_of, uid_of
 from incident_rehearsal.scenarios import scenario
 from incident_rehearsal.system import COORDINATOR, RehearsedSystem
 
@@ -122,7 +122,7 @@ def measure_stale_pages(system: RehearsedSystem) -> Iterator[tuple[str, timedelt
         stage = scenario.Stage(world, kinds.DEPLOYMENT, target["namespace"], target["name"], None, "")
         is_alerting = any(alert["labels"].get("namespace") == stage.namespace for alert in world.alertmanager.active())
         if alerts and all(times) and not is_alerting and stage.healthy() and (pods := stage.pods()):
-            times += [dig(condition(pod, "Ready"), "lastTransitionTime") for pod in pods]
+            times += [dig(find_condition(pod, "Ready"), "lastTransitionTime") for pod in pods]
             yield f"{stage.namespace}/{name_of(stored)}", world.clock.now() - max(map(datetime.fromisoformat, times))
 
 

@@ -56,7 +56,7 @@ class Scope:
         return [owner, *self.list_owners(owner)] if owner else []
 
     def _find(self, kind_name: str, name: str) -> Object | None:
-        kind = kinds.kind_named(kind_name)
+        kind = kinds.find_kind_by_name(kind_name)
         return self.store.get(kind, self.namespace, name) if kind else None
 
     def _list_dependants(self) -> Iterator[Object]:

@@ -10,7 +10,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import PolicyMatch
 from incident_commander.api.statement import Severity
 from incident_commander.evidence.redaction.outbound import redact
-from incident_commander.planning.policy import names_of, select_policy
+from incident_commander.planning.policy import select_policy, split_policy_names
 from incident_commander.planning.runbooks import builtin_runbooks
 from incident_rehearsal.campaign.families import FAMILIES
 from incident_rehearsal.campaign.inputs.loading import LoadedInputs
@@ -134,7 +134,7 @@ def _locate_block(block: Block, loaded: LoadedInputs, actions: set[ActionName]) 
     policies = [
         policy.model_copy(update={"spec": policy.spec.model_copy(update={"match": PolicyMatch()})})
         for policy in loaded.inputs.policies
-        if policy.metadata.name in names_of(block.policy)
+        if policy.metadata.name in split_policy_names(block.policy)
     ]
     merged = select_policy(policies, namespace="", labels={}, severity=Severity.CRITICAL, target_kind="")
     if merged is None or not block.field:

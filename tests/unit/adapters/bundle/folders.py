@@ -36,7 +36,7 @@ def bundle(root: Path, *objects: Object, manifest: Any = MANIFEST, files: Mappin
         write(root, "bundle.json", manifest)
     sorted_: dict[str, list[Object]] = {}
     for obj in objects:
-        kind = kinds.kind_of(obj["apiVersion"], obj["kind"])
+        kind = kinds.find_kind(obj["apiVersion"], obj["kind"])
         assert kind is not None
         sorted_.setdefault(kind.resource, []).append(obj)
     for resource, found in sorted_.items():

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.adapters.bundle.capture_time import end_of, newest_fact
+from incident_commander.adapters.bundle.capture_time import find_log_end_time, find_newest_timestamp
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.ports import Object
 from tests.unit.adapters.bundle.folders import bundle
@@ -23,7 +23,7 @@ def made(**parts: Any) -> Object:
 
 
 def newest(*objects: Object, logs: tuple[datetime, ...] = (), written: datetime | None = None) -> datetime | None:
-    return newest_fact(objects, (), {}, logs, written)
+    return find_newest_timestamp(objects, (), {}, logs, written)
 
 
 @pytest.mark.parametrize(
@@ -80,7 +80,7 @@ class TestLogs:
         ],
     )
     def test_end_with_the_last_line_that_names_time_and_zone(self, text: str, end: datetime | None) -> None:
-        assert end_of(text) == end
+        assert find_log_end_time(text) == end
 
 
 def test_a_bundle_of_old_objects_is_as_old_as_its_logs(tmp_path: Path) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.commands import command_in
+from incident_commander.adapters.bundle.pasted.commands import parse_command
 from incident_commander.adapters.bundle.pasted.paste import build_bundle
 from tests.unit.adapters.bundle.pastes import NOW
 
@@ -19,7 +19,7 @@ from tests.unit.adapters.bundle.pastes import NOW
     ],
 )
 def test_prompts_and_what_stands_before_a_command_are_left_out(typed: str) -> None:
-    command = command_in(typed)
+    command = parse_command(typed)
     assert command is not None
     assert (command.verb, command.kind, command.namespace) == ("get", "po", "shop")
 
@@ -35,7 +35,7 @@ def test_prompts_and_what_stands_before_a_command_are_left_out(typed: str) -> No
     ],
 )
 def test_other_tools_are_asked_for_objects_too(line: str, asked: tuple[str, str, str, str]) -> None:
-    command = command_in(line)
+    command = parse_command(line)
     assert command is not None
     assert (command.verb, command.kind, command.name, command.namespace) == asked
 

@@ -2,14 +2,14 @@
 
 from datetime import UTC, datetime
 
-from incident_commander.adapters.bundle.pasted.tables import objects_of
+from incident_commander.adapters.bundle.pasted.tables import parse_table_objects
 from incident_commander.evidence import pods
 from incident_commander.ports import Object
 
 
 def listed(status: str) -> Object:
     lines = ["NAME   READY   STATUS         RESTARTS   AGE", f"db-0   0/1     {status:<15}0          2m"]
-    return objects_of(lines, None, "shop", datetime(2026, 12, 22, tzinfo=UTC))[1][0]
+    return parse_table_objects(lines, None, "shop", datetime(2026, 12, 22, tzinfo=UTC))[1][0]
 
 
 def test_a_pod_for_which_its_node_had_no_room_has_failed() -> None:
@@ -17,5 +17,5 @@ def test_a_pod_for_which_its_node_had_no_room_has_failed() -> None:
 
 
 def test_a_pod_that_is_called_terminating_is_being_deleted() -> None:
-    assert pods.terminating(listed("Terminating"))
-    assert not pods.terminating(listed("Running"))
+    assert pods.is_terminating(listed("Terminating"))
+    assert not pods.is_terminating(listed("Running"))

@@ -13,14 +13,14 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from rich.console import Console
 
-from incident_agents.diagnosis.report.document import document
+from incident_agents.diagnosis.report.document import build_document
 from incident_agents.diagnosis.report.report import Report, report_of
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.cli.diagnose.markdown import report_markdown
-from incident_commander.cli.diagnose.terminal import page, render_full_report
+from incident_commander.cli.diagnose.terminal import render_full_report, render_page
 from incident_commander.cli.diagnose.work import diagnose_bundle
-from incident_commander.cli.render.graph import dot, mermaid
-from incident_commander.evidence.graph import graph
+from incident_commander.cli.render.graph import render_dot, render_mermaid
+from incident_commander.evidence.graph import build_graph
 from incident_commander.evidence.redaction.objects import redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.scope import RECORDED_LIMITS
@@ -93,16 +93,16 @@ def told(root: Path) -> Report:
     workup = diagnose_bundle(root)
     report = report_of("bundle", workup)
     console = Console(width=80, record=True, file=Path("/dev/null").open("w"), markup=False)  # noqa: SIM115
-    console.print(page(report), render_full_report(report))
+    console.print(render_page(report), render_full_report(report))
     shown = console.export_text()
     console.file.close()
     assert not CONTROL.search(shown)
     assert len(shown) < 300_000
     assert not CONTROL.search(report_markdown(report))
-    assert json.dumps(document(report).to_json(), ensure_ascii=True, allow_nan=False).isascii()
-    found = graph(workup.case.evidence)
-    assert not CONTROL.search(mermaid(found))
-    assert not CONTROL.search(dot(found))
+    assert json.dumps(build_document(report).to_json(), ensure_ascii=True, allow_nan=False).isascii()
+    found = build_graph(workup.case.evidence)
+    assert not CONTROL.search(render_mermaid(found))
+    assert not CONTROL.search(render_dot(found))
     return report
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from incident_agents.diagnosis.engine import diagnose, work_up
+from incident_agents.diagnosis.engine import diagnose, run_diagnosis
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.replay import read_evidence
 from incident_commander.api import kinds
@@ -78,7 +78,7 @@ class TestAListThatIsCutOffBetweenTwoObjects:
 
     def test_is_not_called_healthy(self, root: Path) -> None:
         evidence = read_evidence(root)
-        assert work_up(evidence, None, evidence.captured_at).verdict is Verdict.INCONCLUSIVE
+        assert run_diagnosis(evidence, None, evidence.captured_at).verdict is Verdict.INCONCLUSIVE
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.networks import selector
+from incident_commander.adapters.bundle.pasted.networks import parse_selector
 from incident_commander.api import kinds
 from tests.unit.adapters.bundle.pastes import objects, only
 
@@ -91,7 +91,7 @@ Spec:
     ],
 )
 def test_a_selector_has_labels_and_expressions(text: str, expected: dict[str, object]) -> None:
-    assert selector(text).get("matchExpressions", [{}]) == [expected]
+    assert parse_selector(text).get("matchExpressions", [{}]) == [expected]
 
 
 def test_endpoints_that_are_not_ready_are_told_apart() -> None:

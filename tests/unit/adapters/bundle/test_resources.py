@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.resources import resource
+from incident_commander.adapters.bundle.pasted.resources import resolve_kind
 
 
 @pytest.mark.parametrize(
@@ -20,11 +20,11 @@ from incident_commander.adapters.bundle.pasted.resources import resource
     ],
 )
 def test_a_word_means_a_kind(word: str, found: str) -> None:
-    kind = resource(word)
+    kind = resolve_kind(word)
     assert kind is not None
     assert kind.resource == found
 
 
 @pytest.mark.parametrize("word", ["", "all", "po,svc", "cs"])
 def test_others_mean_none(word: str) -> None:
-    assert resource(word) is None
+    assert resolve_kind(word) is None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from incident_commander.adapters.bundle.pasted.resources import resource
+from incident_commander.adapters.bundle.pasted.resources import resolve_kind
 from incident_commander.api import kinds
 from incident_commander.ports import Object
 from tests.unit.adapters.bundle.pastes import objects, only
@@ -16,7 +16,7 @@ STATES = (
 
 
 def custom(text: str, word: str = "certificates") -> list[Object]:
-    kind = resource(word)
+    kind = resolve_kind(word)
     assert kind is not None
     return objects(text, kind)
 

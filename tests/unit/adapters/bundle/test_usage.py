@@ -9,7 +9,7 @@ import pytest
 
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.folder import BundleFileError
-from incident_commander.adapters.bundle.usage import memory_of
+from incident_commander.adapters.bundle.usage import parse_memory_usage
 
 POD = {
     "metadata": {"name": "web-1", "namespace": "shop"},
@@ -29,6 +29,6 @@ def test_it_stands_for_the_memory_that_prometheus_would_tell(tmp_path: Path) -> 
 
 def test_what_tells_no_time_or_amount_is_left_out_and_what_is_no_json_is_named() -> None:
     without = [{**POD, "timestamp": ""}, {**POD, "containers": [{"name": "web"}]}]
-    assert memory_of("x.json", json.dumps({"items": without}).encode()) == []
+    assert parse_memory_usage("x.json", json.dumps({"items": without}).encode()) == []
     with pytest.raises(BundleFileError, match=r"x\.json"):
-        memory_of("x.json", b"{")
+        parse_memory_usage("x.json", b"{")

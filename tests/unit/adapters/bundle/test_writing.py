@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose, work_up
+from incident_agents.diagnosis.engine import diagnose, run_diagnosis
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.recorder import RecordingCluster, RecordingMetrics
@@ -20,7 +20,7 @@ from incident_commander.adapters.bundle.writer import Record, build_record, writ
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import BundleError, Forbidden
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.scope import RECORDED
@@ -89,7 +89,7 @@ class TestARecording:
         again = await asyncio.to_thread(read_evidence, root)
         return diagnose(live, None, NOW), diagnose(again, None, again.captured_at)
 
-    @pytest.mark.parametrize("target", [None, target_of(WEB)])
+    @pytest.mark.parametrize("target", [None, build_target_ref(WEB)])
     async def test_replayed_it_gives_the_same_diagnosis(self, tmp_path: Path, target: TargetRef | None) -> None:
         live, again = await self.recorded(tmp_path / "b", target=target)
         first, second = (
@@ -202,10 +202,10 @@ async def test_healthy_stays_healthy(tmp_path: Path) -> None:
     well = deployment(ready=2)
     rs = replica_set(well, "6d4b75cb6d", ready=2)
     cluster = RecordingCluster(FakeCluster(well, rs, pod(rs, "a", running()), pod(rs, "b", running()), node()))
-    await gather(target_of(well), cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
-    about = {"captured_at": NOW, "namespaces": [NS], "source": "test", "target": target_of(well)}
+    await gather(build_target_ref(well), cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
+    about = {"captured_at": NOW, "namespaces": [NS], "source": "test", "target": build_target_ref(well)}
     write_bundle(tmp_path / "b", build_record(cluster, None, **about), Redactor())
-    assert work_up(await asyncio.to_thread(read_evidence, tmp_path / "b"), None, NOW).verdict is Verdict.HEALTHY
+    assert run_diagnosis(await asyncio.to_thread(read_evidence, tmp_path / "b"), None, NOW).verdict is Verdict.HEALTHY
 
 
 def test_a_list_that_was_incomplete_at_capture_is_partial_in_the_replay(tmp_path: Path) -> None:

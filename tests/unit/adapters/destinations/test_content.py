@@ -9,7 +9,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.adapters.destinations.content import MAX_LINES, Stage, Tone, classify_notice, content, line
+from incident_commander.adapters.destinations.content import (
+    MAX_LINES,
+    Stage,
+    Tone,
+    build_content,
+    classify_notice,
+    sanitise_line,
+)
 from tests.unit.adapters.destinations.test_destinations import NOTICE
 
 texts = st.text(max_size=60) | st.sampled_from(["", "x" * 900, "a\r\nBcc: b"])
@@ -21,7 +28,7 @@ def test_it_is_never_longer_than_a_screen(
     message: str, plan: str, wanted: str, evidence: tuple[str, ...], changes: tuple[str, ...], event: str
 ) -> None:
     notice = replace(NOTICE, event=event, message=message, plan=plan, wanted=wanted, evidence=evidence, changes=changes)
-    said = content(notice)
+    said = build_content(notice)
     lines = said.text().split("\n")
     assert len(lines) <= MAX_LINES
     assert all(one.isprintable() for one in lines)
@@ -33,19 +40,19 @@ def test_it_is_never_longer_than_a_screen(
 
 def test_each_kind_of_fact_has_its_line_before_one_has_two() -> None:
     notice = replace(NOTICE, evidence=("a", "b", "c", "d"), changes=("e", "f", "g"), wanted="Decide.")
-    said = content(notice)
+    said = build_content(notice)
     assert [name for name, _ in said.facts] == ["Plan", "Evidence", "Change", "Votes"]
     assert ("Evidence", "a (and 3 more)") in said.facts
 
 
 def test_a_plan_that_the_message_repeats_is_told_once() -> None:
-    said = content(replace(NOTICE, message=f"waiting for a person: {NOTICE.plan}"))
+    said = build_content(replace(NOTICE, message=f"waiting for a person: {NOTICE.plan}"))
     assert said.message == "Waiting for a person"
 
 
 def test_until_when_to_decide_is_said_where_nothing_else_is_wanted() -> None:
-    assert content(NOTICE).wanted == "Approve or reject by 12:15 UTC, or the plan expires."
-    assert content(replace(NOTICE, wanted="Look at it.")).wanted == "Look at it."
+    assert build_content(NOTICE).wanted == "Approve or reject by 12:15 UTC, or the plan expires."
+    assert build_content(replace(NOTICE, wanted="Look at it.")).wanted == "Look at it."
 
 
 @pytest.mark.parametrize(
@@ -57,18 +64,19 @@ def test_until_when_to_decide_is_said_where_nothing_else_is_wanted() -> None:
     ],
 )
 def test_what_can_be_decided_now_can_be_typed(changed: dict[str, Any], typed: list[str]) -> None:
-    assert [command.split()[2] for command in content(replace(NOTICE, **changed)).commands] == typed
+    assert [command.split()[2] for command in build_content(replace(NOTICE, **changed)).commands] == typed
 
 
 def test_where_no_cause_is_known_the_alert_says_what_is_wrong() -> None:
     assert (
-        content(replace(NOTICE, cause="Unknown")).verdict == "Approval needed: KubePodNotReady, Deployment/web in shop"
+        build_content(replace(NOTICE, cause="Unknown")).verdict
+        == "Approval needed: KubePodNotReady, Deployment/web in shop"
     )
 
 
 def test_links_lead_to_the_web_only() -> None:
     links = (("Runbook", "https://x.example/"), ("a", "javascript:alert(1)"), ("b", "//x"), ("c", "file:///etc/passwd"))
-    assert content(replace(NOTICE, links=links)).links == (("Runbook", "https://x.example/"),)
+    assert build_content(replace(NOTICE, links=links)).links == (("Runbook", "https://x.example/"),)
 
 
 @pytest.mark.parametrize(
@@ -101,8 +109,8 @@ def test_an_end_that_leaves_something_to_do_silences_no_pager(
     ],
 )
 def test_the_colour_says_how_much_people_are_needed(event: str, severity: str, tone: Tone) -> None:
-    assert content(replace(NOTICE, event=event, severity=severity)).tone is tone
+    assert build_content(replace(NOTICE, event=event, severity=severity)).tone is tone
 
 
 def test_a_line_is_cut_where_it_is_too_long() -> None:
-    assert line("one two three", 8) == "one two…"
+    assert sanitise_line("one two three", 8) == "one two…"

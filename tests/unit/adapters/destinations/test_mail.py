@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.destinations.mail import DRIVER, message, parse_sender_and_recipients
+from incident_commander.adapters.destinations.mail import DRIVER, build_message, parse_sender_and_recipients
 from incident_commander.errors import ConfigurationError, NotDelivered
 from tests.unit.adapters.destinations.products.mail import MailServer
 from tests.unit.adapters.destinations.test_destinations import KEY, NOTICE
@@ -84,7 +84,7 @@ def test_recipients_may_be_separated_by_semicolons() -> None:
 def test_wire_format_is_seven_bit_with_unencoded_ids() -> None:
     domain = f"{'d' * 50}.example.com"
     notice = replace(NOTICE, name="", plan="a → b", changes=(), links=())
-    raw = message(
+    raw = build_message(
         notice, KEY, *parse_sender_and_recipients({"from": f"ic@{domain}", "to": "ada@example.com"})
     ).as_bytes()
     assert raw.isascii()

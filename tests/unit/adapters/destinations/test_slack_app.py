@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from aiohttp import web
 
-from incident_commander.adapters.chat.slack import presses
+from incident_commander.adapters.chat.slack import iter_presses
 from incident_commander.adapters.destinations.slack_app import DRIVER, SlackApp
 from incident_commander.errors import NotDelivered
 from incident_commander.ports import File
@@ -143,5 +143,5 @@ async def test_press_identifies_the_incident_and_its_cluster(slack: Slack, tmp_p
     await app(slack, tmp_path, appTokenFile="unused").send(replace(NOTICE, cluster="cluster=arn:eks/east"), KEY)
     [block] = [block for block in next(iter(slack.messages.values())).blocks if isinstance(block, Actions)]
     action = block.elements[0].model_dump() | {"block_id": block.block_id}
-    [press] = presses({"type": "block_actions", "user": {"id": "U1", "team_id": "T1"}, "actions": [action]})
+    [press] = iter_presses({"type": "block_actions", "user": {"id": "U1", "team_id": "T1"}, "actions": [action]})
     assert (press.uid, press.cluster, press.plan_digest) == (NOTICE.uid, "cluster=arn:eks/east", NOTICE.plan_digest)

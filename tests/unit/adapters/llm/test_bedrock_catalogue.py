@@ -5,7 +5,12 @@ from decimal import Decimal
 import pytest
 
 from incident_commander.adapters.llm import DRIVERS
-from incident_commander.adapters.llm.bedrock_catalogue import family, foundation, order, price_of
+from incident_commander.adapters.llm.bedrock_catalogue import (
+    find_price,
+    get_default_models,
+    list_preferred_models,
+    strip_profile_prefix,
+)
 from incident_commander.errors import ConfigurationError
 
 TASKS = ("classify", "hypotheses", "explain", "summary", "translate")
@@ -22,33 +27,36 @@ TASKS = ("classify", "hypotheses", "explain", "summary", "translate")
     ],
 )
 def test_nothing_leaves_the_geography_of_a_region(region: str, small: str, claude: str | None) -> None:
-    found = family({"region": region})
+    found = get_default_models({"region": region})
     assert found["micro"]["model"] == small
     assert found.get("claude", {}).get("model") == claude
     for options in found.values():
-        assert price_of(options["model"]) == DRIVERS["bedrock"].make(options).price
+        assert find_price(options["model"]) == DRIVERS["bedrock"].make(options).price
 
 
 def test_what_is_easy_goes_to_the_cheapest() -> None:
-    costs = {name: price_of(one["model"]).of(1000, 100) for name, one in family({"region": "eu-west-1"}).items()}  # type: ignore[union-attr]
-    assert order("classify")[0] == min(costs, key=costs.__getitem__)
-    assert all(set(order(task)) <= costs.keys() for task in TASKS)
+    costs = {
+        name: find_price(one["model"]).of(1000, 100)
+        for name, one in get_default_models({"region": "eu-west-1"}).items()
+    }  # type: ignore[union-attr]
+    assert list_preferred_models("classify")[0] == min(costs, key=costs.__getitem__)
+    assert all(set(list_preferred_models(task)) <= costs.keys() for task in TASKS)
 
 
 def test_a_profile_costs_what_its_model_does_or_a_little_more() -> None:
-    assert foundation("eu.amazon.nova-pro-v1:0") == "amazon.nova-pro-v1:0"
-    assert price_of("eu.amazon.nova-pro-v1:0") == price_of("amazon.nova-pro-v1:0")
-    assert price_of("eu.anthropic.claude-haiku-5-5").input == Decimal("0.11")  # type: ignore[union-attr]
-    assert price_of("global.anthropic.claude-haiku-5-5").input == Decimal("0.10")  # type: ignore[union-attr]
-    assert price_of("somebody.else-v1:0") is None
+    assert strip_profile_prefix("eu.amazon.nova-pro-v1:0") == "amazon.nova-pro-v1:0"
+    assert find_price("eu.amazon.nova-pro-v1:0") == find_price("amazon.nova-pro-v1:0")
+    assert find_price("eu.anthropic.claude-haiku-5-5").input == Decimal("0.11")  # type: ignore[union-attr]
+    assert find_price("global.anthropic.claude-haiku-5-5").input == Decimal("0.10")  # type: ignore[union-attr]
+    assert find_price("somebody.else-v1:0") is None
 
 
 @pytest.mark.parametrize("region", ["ca-central-1", "sa-east-1", "il-central-1", "me-south-1", "eusc-de-east-1"])
 def test_region_without_default_models_is_rejected(region: str) -> None:
     with pytest.raises(ConfigurationError, match="set model"):
-        family({"region": region})
+        get_default_models({"region": region})
 
 
 def test_effort_applies_to_claude_only() -> None:
-    models = family({"region": "us-east-1", "effort": "low"})
+    models = get_default_models({"region": "us-east-1", "effort": "low"})
     assert [name for name, options in models.items() if "effort" in options] == ["claude"]

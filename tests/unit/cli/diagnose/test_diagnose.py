@@ -21,7 +21,7 @@ from incident_commander.cli.options import ConnectionOptions
 from incident_commander.cli.work.session import Connection, Session
 from incident_commander.errors import Forbidden
 from incident_commander.history.words.citations import describe_source
-from incident_commander.history.words.markdown import code, escape_markdown
+from incident_commander.history.words.markdown import escape_markdown, format_code
 from incident_commander.ports import Object
 from tests.unit.adapters.bundle.folders import MANIFEST, bundle, listed, write
 from tests.unit.diagnosis.builders import (
@@ -423,7 +423,7 @@ class TestHostileText:
 
     @pytest.mark.parametrize("text", ["a`b", "``", "`", "", " ", "x``y`z", "<b>", "1. one", "# h", "- l", "| t |"])
     def test_code_and_text_end_where_they_should(self, text: str) -> None:
-        fenced = code(text)
+        fenced = format_code(text)
         run_ = re.match("`+", fenced)
         assert run_ is not None
         assert fenced.endswith(run_.group())

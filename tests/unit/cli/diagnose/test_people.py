@@ -10,7 +10,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Hypothesis
-from incident_commander.planning.template import references
+from incident_commander.planning.template import list_references
 from tests.unit.diagnosis.builders import deployment, evidence
 
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
@@ -61,7 +61,7 @@ class TestWhoMendsIt:
 
 @pytest.mark.parametrize("cause", Cause)
 def test_it_names_only_facts_that_the_cause_has(cause: Cause) -> None:
-    named = references(cause.record.avoid + cause.record.advice.who)
+    named = list_references(cause.record.avoid + cause.record.advice.who)
     assert {name.removeprefix("facts.") for name in named if name.startswith("facts.")} <= KNOWN[cause]
 
 

@@ -7,14 +7,14 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from incident_agents.diagnosis.engine import work_up
-from incident_agents.diagnosis.report.document import document
+from incident_agents.diagnosis.engine import run_diagnosis
+from incident_agents.diagnosis.report.document import build_document
 from incident_agents.diagnosis.report.next_step import NextStep
 from incident_agents.diagnosis.report.report import Report, report_of
 from incident_agents.diagnosis.report.to_change import to_change
 from incident_commander.api.causes import Cause
 from incident_commander.cli.diagnose.markdown import report_markdown
-from incident_commander.cli.diagnose.terminal import page
+from incident_commander.cli.diagnose.terminal import render_page
 from incident_commander.ports import Object
 from tests.unit.cli.diagnose.test_people import case, found
 from tests.unit.diagnosis import builders
@@ -38,11 +38,11 @@ def crashing(line: str, *more: Object, volumes: tuple[Object, ...] = (), **given
     owner = builders.replica_set(web, "6d4b75cb6d", ready=0)
     sick = builders.pod(owner, "abcde", builders.crash_looping())
     read = builders.evidence(web, owner, sick, *more, logs=[log(sick, line, previous=True)])
-    return report_of("shop", work_up(read, None, NOW))
+    return report_of("shop", run_diagnosis(read, None, NOW))
 
 
 def of_shop(made: Shop) -> Report:
-    return report_of("shop", work_up(made.evidence(), builders.incident(), NOW))
+    return report_of("shop", run_diagnosis(made.evidence(), builders.incident(), NOW))
 
 
 def named(report: Report) -> str:
@@ -54,13 +54,13 @@ class TestAVariableThatTheProgramNames:
 
     def test_leads_to_its_secret_in_every_form_of_the_report(self) -> None:
         report = crashing(self.LINE, env=[taken("SMTP_RELAY", "mail", "relay"), taken("API_KEY", "api", "key")])
-        first = document(report).to_json()["hypotheses"][0]
+        first = build_document(report).to_json()["hypotheses"][0]
         secret = {"apiVersion": "v1", "kind": "Secret", "namespace": "shop", "name": "mail"}
         assert first["toChange"] == {"object": secret, "key": "relay", "readAs": "SMTP_RELAY"}
         assert first["object"]["kind"] == "Deployment"
         assert first["do"].startswith("The setting is in Secret mail, key relay (read as SMTP_RELAY). ")
         console = Console(width=200, record=True)
-        console.print(page(report))
+        console.print(render_page(report))
         assert "Change: Secret/shop/mail, key relay" in console.export_text()
         assert "Change: Secret/shop/mail, key relay" in report_markdown(report)
 
@@ -72,7 +72,7 @@ class TestAVariableThatTheProgramNames:
     def test_leads_nowhere_when_the_template_sets_it_itself(self) -> None:
         own, sources = [{"name": "SMTP_RELAY", "value": "y"}], [{"configMapRef": {"name": "mail"}}]
         report = crashing(self.LINE, held("ConfigMap", "mail", SMTP_RELAY="x"), envFrom=sources, env=own)
-        assert "toChange" not in document(report).to_json()["hypotheses"][0]
+        assert "toChange" not in build_document(report).to_json()["hypotheses"][0]
 
     def test_leads_nowhere_when_another_one_of_another_object_is_named_too(self) -> None:
         env = [taken("SMTP_RELAY", "mail", "relay"), taken("API_KEY", "api", "key")]

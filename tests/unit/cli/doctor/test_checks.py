@@ -16,12 +16,12 @@ from incident_commander.adapters.kubernetes.http_answer import ServiceResponse
 from incident_commander.api import kinds
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
-from incident_commander.api.schemas import schemas
+from incident_commander.api.schemas import get_schemas
 from incident_commander.cli.doctor import cluster_checks, install_checks, monitoring_checks, needs, scope
 from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Permission, Token, Unread
 from incident_commander.cli.doctor.finding import Finding, Verdict
-from incident_commander.cli.doctor.report import examine, healthy, report
-from incident_commander.cli.doctor.runbooks import runbooks
+from incident_commander.cli.doctor.report import is_healthy, report, run_checks
+from incident_commander.cli.doctor.runbooks import check_runbooks
 from incident_commander.cli.work import guarded
 from tests.unit.cli.stage import HOSTILE
 from tests.unit.consensus.council import NOW, Council
@@ -65,7 +65,7 @@ def agent_leases() -> list[dict[str, Any]]:
 def crds() -> list[dict[str, Any]]:
     return [
         {"metadata": {"name": name}, "spec": {"versions": [{"schema": {"openAPIV3Schema": schema}}]}}
-        for name, schema in schemas().items()
+        for name, schema in get_schemas().items()
     ]
 
 
@@ -79,7 +79,7 @@ def a_runbook(text: str) -> dict[str, Any]:
 def installation(**changes: Any) -> Facts:
     """All is well, but for what is changed. ``objects`` are merged."""
     rights = dict.fromkeys(needs.list_operator_permissions(NAMESPACE), True) | dict.fromkeys(
-        needs.forbidden(NAMESPACE), False
+        needs.list_forbidden_permissions(NAMESPACE), False
     )
     objects = {
         kinds.CUSTOM_RESOURCE_DEFINITION.resource: crds(),
@@ -100,7 +100,7 @@ def installation(**changes: Any) -> Facts:
         NOW,
         offered={kind.resource: True for kind in (kinds.INCIDENT, kinds.REMEDIATION_POLICY, kinds.RUNBOOK, kinds.AGENT)}
         | {kinds.VALIDATING_ADMISSION_POLICY_BINDING.resource: True, "pods/resize": True},
-        shipped=schemas(),
+        shipped=get_schemas(),
         rights=rights,
         gateway=ServiceResponse(200, b"ok", "directly"),
         token=Token("alertmanager", everywhere=True),
@@ -120,13 +120,13 @@ def the(check: str, findings: Iterable[Finding]) -> Finding:
 
 class TestAHealthyInstallation:
     def test_has_nothing_to_mend(self) -> None:
-        findings = examine(installation())
-        assert healthy(findings)
+        findings = run_checks(installation())
+        assert is_healthy(findings)
         assert {f.verdict for f in findings} <= {Verdict.OK, Verdict.WARN}
 
     def test_is_unhealthy_as_soon_as_one_thing_cannot_be_seen(self) -> None:
-        findings = examine(installation(objects={kinds.LEASE: Unread("403 Forbidden")}))
-        assert not healthy(findings)
+        findings = run_checks(installation(objects={kinds.LEASE: Unread("403 Forbidden")}))
+        assert not is_healthy(findings)
         assert the("Heartbeats", findings).verdict is Verdict.UNKNOWN
 
     def test_every_line_that_is_not_fine_says_what_to_do(self) -> None:
@@ -138,7 +138,7 @@ class TestAHealthyInstallation:
             installation(prometheus=None, alertmanager=None, token=None, rights={}),
         ]
         for facts in broken:
-            for finding in examine(facts):
+            for finding in run_checks(facts):
                 assert finding.advice or finding.verdict is Verdict.OK, finding
 
 
@@ -146,7 +146,7 @@ class TestTheCluster:
     @pytest.mark.parametrize(("seconds", "verdict"), [(0, "OK"), (2, "OK"), (5, "WARN"), (90, "FAIL"), (-90, "FAIL")])
     def test_clocks_that_differ_are_told(self, seconds: int, verdict: str) -> None:
         facts = installation(server_time=NOW - timedelta(seconds=seconds))
-        assert the("Clock", cluster_checks.clock(facts)).verdict == verdict
+        assert the("Clock", cluster_checks.check_clock(facts)).verdict == verdict
 
     def test_a_crd_without_a_field_of_this_version_is_told_with_the_field(self) -> None:
         old = crds()
@@ -155,7 +155,7 @@ class TestTheCluster:
         properties = {name: value for name, value in schema["properties"].items() if name != "status"}
         incident["spec"]["versions"][0]["schema"]["openAPIV3Schema"] = schema | {"properties": properties}
         finding = the(
-            "Resources", cluster_checks.resources(installation(objects={kinds.CUSTOM_RESOURCE_DEFINITION: old}))
+            "Resources", cluster_checks.check_resources(installation(objects={kinds.CUSTOM_RESOURCE_DEFINITION: old}))
         )
         assert finding.verdict is Verdict.FAIL
         assert "incidents.status" in finding.message
@@ -166,14 +166,14 @@ class TestTheCluster:
         left = needs.setup_hook_permissions(NAMESPACE)[0]
         facts = installation() if served else installation(offered={})
         facts = replace(facts, rights={**facts.rights, left: True})
-        finding = the("Setup hook", examine(facts))
+        finding = the("Setup hook", run_checks(facts))
         assert finding.verdict is Verdict.FAIL
         assert "can still create secrets" in finding.message
         assert "helm uninstall" in finding.advice
 
     def test_without_such_rights_nothing_is_said(self) -> None:
         ended = dict.fromkeys(needs.setup_hook_permissions(NAMESPACE), False)
-        assert not list(cluster_checks.setup_hook(installation(rights=ended)))
+        assert not list(cluster_checks.check_setup_hook(installation(rights=ended)))
 
     def test_before_an_installation_only_what_it_needs_is_asked(self) -> None:
         facts = installation(
@@ -195,15 +195,15 @@ class TestOnlyTheCrds:
         )
 
     def test_are_told_in_one_line_with_what_to_do(self) -> None:
-        findings = examine(self.facts())
+        findings = run_checks(self.facts())
         finding = the("Installation", findings)
         assert finding.message.startswith("the CRDs are installed but the chart is not")
         assert "helm install incident-commander" in finding.advice
         assert f"-n {NAMESPACE}" in finding.advice
-        assert healthy(findings)
+        assert is_healthy(findings)
 
     def test_nothing_is_said_of_what_only_an_installation_has(self) -> None:
-        findings = examine(self.facts())
+        findings = run_checks(self.facts())
         assert not {f.check for f in findings} & {"Heartbeats", "Quorum", "RBAC", "Admission", "Gateway", "Breaker"}
         assert the("Your permissions", findings).verdict is Verdict.OK
         assert the("Resources", findings).verdict is Verdict.OK
@@ -222,11 +222,11 @@ class TestOnlyTheCrds:
 
 
 def test_a_namespace_that_is_not_the_operators_is_told_as_such() -> None:
-    finding = the("Installation", examine(installation(objects={kinds.LEASE: []})))
+    finding = the("Installation", run_checks(installation(objects={kinds.LEASE: []})))
     assert finding.verdict is Verdict.FAIL
     assert f"has never run in namespace {NAMESPACE}" in finding.message
     assert "-n NAMESPACE" in finding.advice
-    assert not [f for f in examine(installation()) if f.check == "Installation"]
+    assert not [f for f in run_checks(installation()) if f.check == "Installation"]
 
 
 class TestSystemNamespaces:
@@ -263,7 +263,7 @@ class TestTheKeysThatAgentsSignWith:
     def test_one_that_its_agent_does_not_list_is_a_failure_that_names_the_agent(self) -> None:
         leases = agent_leases()
         leases[2]["metadata"]["annotations"][ANNOTATION_KEY_ID] = "ab" * 32
-        findings = examine(installation(objects={kinds.LEASE: leases}))
+        findings = run_checks(installation(objects={kinds.LEASE: leases}))
         finding = the("Keys", findings)
         name = Council(6).agents[2].metadata.name
         assert finding.verdict is Verdict.FAIL
@@ -283,7 +283,7 @@ class TestTheKeysThatAgentsSignWith:
         leases = agent_leases()
         for one in leases[:useless]:
             one["metadata"]["annotations"][ANNOTATION_KEY_ID] = "ab" * 32
-        finding = the("Quorum", install_checks.agents(installation(objects={kinds.LEASE: leases})))
+        finding = the("Quorum", install_checks.check_agents(installation(objects={kinds.LEASE: leases})))
         assert finding.verdict is verdict
         assert f"4 of 6 agents, and {6 - useless} can" in finding.message
         assert all(agent.metadata.name in finding.message for agent in Council(6).agents[:useless])
@@ -293,7 +293,7 @@ class TestTheKeysThatAgentsSignWith:
         agents[0]["status"] = {
             "quarantine": {"offence": "Equivocation", "incident": "shop/web", "since": format_time(NOW)}
         }
-        finding = the("Quorum", install_checks.agents(installation(objects={kinds.AGENT: agents})))
+        finding = the("Quorum", install_checks.check_agents(installation(objects={kinds.AGENT: agents})))
         assert finding.verdict is Verdict.WARN
         assert "4 of 6 agents, and 5 can" in finding.message
 
@@ -315,19 +315,23 @@ class TestTheInstallation:
     def test_a_silent_agent_is_named(self) -> None:
         leases = [lease("coordinator"), lease("executor"), *(lease(f"agent-{r}") for r in ROLES[1:])]
         leases.append(lease(f"agent-{ROLES[0]}", silent_for=600))
-        finding = the("Heartbeats", install_checks.processes(installation(objects={kinds.LEASE: leases})))
+        finding = the("Heartbeats", install_checks.check_processes(installation(objects={kinds.LEASE: leases})))
         assert finding.verdict is Verdict.FAIL
         assert f"agent-{ROLES[0]}" in finding.message
         assert f"agent-{ROLES[1]}" not in finding.message
 
     def test_three_agents_are_no_quorum(self) -> None:
         few = [agent.to_json() for agent in Council(6).agents[:3]]
-        finding = the("Quorum", install_checks.agents(installation(objects={kinds.AGENT: few})))
+        finding = the("Quorum", install_checks.check_agents(installation(objects={kinds.AGENT: few})))
         assert finding.verdict is Verdict.FAIL
 
     def test_a_coordinator_that_may_patch_workloads_is_a_failure(self) -> None:
         rights = dict(installation().rights)
-        wrong = next(r for r in needs.forbidden(NAMESPACE) if "coordinator" in r.user and "deployments" in r.resource)
+        wrong = next(
+            r
+            for r in needs.list_forbidden_permissions(NAMESPACE)
+            if "coordinator" in r.user and "deployments" in r.resource
+        )
         rights[wrong] = True
         finding = the("RBAC", install_checks.check_rbac(installation(rights=rights)))
         assert finding.verdict is Verdict.FAIL
@@ -337,12 +341,12 @@ class TestTheInstallation:
         name = f"{ADMISSION_POLICIES[0]}.incidentcommander.io"
         bindings = [{"spec": {"policyName": name, "validationActions": ["Warn"]}}]
         facts = installation(objects={kinds.VALIDATING_ADMISSION_POLICY_BINDING: bindings})
-        finding = the("Admission", install_checks.admission(facts))
+        finding = the("Admission", install_checks.check_admission(facts))
         assert ADMISSION_POLICIES[0] in finding.message
 
     def test_a_tripped_breaker_is_a_failure_with_its_reason(self) -> None:
         facts = installation(breaker={"state": "Tripped", "reason": "3 of 5 failed", "trippedAt": "now"})
-        finding = the("Breaker", install_checks.breaker(facts))
+        finding = the("Breaker", install_checks.check_breaker(facts))
         assert finding.verdict is Verdict.FAIL
         assert "3 of 5 failed" in finding.message
 
@@ -359,7 +363,7 @@ class TestTheInstallation:
 
 class TestAlertmanager:
     def one(self, **config: Any) -> Finding:
-        return the("Alertmanager", monitoring_checks.alertmanager(installation(alertmanager=ROUTES | config)))
+        return the("Alertmanager", monitoring_checks.check_alertmanager(installation(alertmanager=ROUTES | config)))
 
     def test_that_does_not_answer_is_told_with_what_was_tried_and_what_to_do(self) -> None:
         why, found = (
@@ -367,17 +371,17 @@ class TestAlertmanager:
             "http://10.1.2.3:9093, which Prometheus sends to",
         )
         facts = installation(alertmanager=why, alertmanager_found=found)
-        finding = the("Alertmanager", monitoring_checks.alertmanager(facts))
+        finding = the("Alertmanager", monitoring_checks.check_alertmanager(facts))
         assert finding.verdict is Verdict.UNKNOWN
         assert f"({found}): {why.why}" in finding.message
         assert "--alertmanager-url http://NAME.NAMESPACE.svc:9093" in finding.advice
         assert "port-forward" in finding.advice
 
     def test_that_nothing_names_is_told_with_where_it_was_looked_for(self) -> None:
-        finding = the("Alertmanager", monitoring_checks.alertmanager(installation(alertmanager=None)))
+        finding = the("Alertmanager", monitoring_checks.check_alertmanager(installation(alertmanager=None)))
         assert "http://prometheus:9090 has no active Alertmanager" in finding.message
         nowhere = installation(alertmanager=None, prometheus=None)
-        assert "no Prometheus" in the("Alertmanager", monitoring_checks.alertmanager(nowhere)).message
+        assert "no Prometheus" in the("Alertmanager", monitoring_checks.check_alertmanager(nowhere)).message
 
     def test_without_a_receiver_is_a_failure(self) -> None:
         assert self.one(receivers=[{"name": "people"}]).verdict is Verdict.FAIL
@@ -462,7 +466,7 @@ class TestAlertmanager:
         receivers = [ROUTES["receivers"][0], {"name": "ic", "webhook_configs": [hook]}]
         pod = {"spec": {"containers": [{"volumeMounts": [{"mountPath": mounted}]}]}}
         facts = installation(alertmanager=ROUTES | {"receivers": receivers}, alertmanager_pods=[pod])
-        found = [f for f in monitoring_checks.alertmanager(facts) if f.check == "Alertmanager login"]
+        found = [f for f in monitoring_checks.check_alertmanager(facts) if f.check == "Alertmanager login"]
         assert [f.verdict for f in found] == [Verdict.FAIL] * bool(said)
         assert all(said in f.message for f in found)
 
@@ -474,7 +478,7 @@ class TestAlertmanager:
 
 class TestRunbooks:
     def one(self, *items: dict[str, Any]) -> Finding:
-        return the("Runbooks", runbooks(installation(objects={kinds.RUNBOOK: list(items)})))
+        return the("Runbooks", check_runbooks(installation(objects={kinds.RUNBOOK: list(items)})))
 
     def test_that_can_be_planned_are_well(self) -> None:
         assert self.one(a_runbook("${facts.suggestedMemoryLimit}")).verdict is Verdict.OK
@@ -488,7 +492,7 @@ class TestRunbooks:
     def test_whose_action_does_not_take_a_parameter_or_lacks_one_fail(self) -> None:
         wrong = a_runbook("1Gi")
         wrong["spec"]["steps"][0]["parameters"] = {"zz": "1"}
-        unknown, missing = runbooks(installation(objects={kinds.RUNBOOK: [wrong]}))
+        unknown, missing = check_runbooks(installation(objects={kinds.RUNBOOK: [wrong]}))
         assert (unknown.verdict, missing.verdict) == (Verdict.FAIL, Verdict.FAIL)
         assert "SetResources has no parameter 'zz'" in unknown.message
         assert "SetResources needs one of memory" in missing.message
@@ -509,7 +513,7 @@ class TestTheReport:
     def printed(self, facts: Facts, *, wide: bool = False) -> str:
         console = Console(width=80, no_color=True, force_terminal=False, record=True, markup=False)
         with console.capture() as capture:
-            console.print(report(facts, examine(facts), wide=wide))
+            console.print(report(facts, run_checks(facts), wide=wide))
         return capture.get()
 
     def test_begins_with_the_verdict(self) -> None:

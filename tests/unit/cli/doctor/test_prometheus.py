@@ -36,7 +36,7 @@ class TestOneThatCannotBeAskedFromHere:
     )
     def test_is_judged_by_what_it_answered_the_operator(self, queries: Any, verdict: Verdict, said: str) -> None:
         facts = installation(metrics=AWAY, queries=queries)
-        finding = the("Prometheus", monitoring_checks.prometheus(facts))
+        finding = the("Prometheus", monitoring_checks.check_prometheus(facts))
         assert finding.verdict is verdict
         assert said in finding.message
 
@@ -62,7 +62,8 @@ OURS = {"podSelector": {"matchLabels": {"app.kubernetes.io/name": "incident-comm
 class TestNetworkPolicies:
     def test_that_let_in_chosen_pods_only_are_named_with_the_value_that_helps(self) -> None:
         finding = the(
-            "Network", monitoring_checks.prometheus(installation(around=PrometheusNetwork(PROMETHEUS, [OWN_ONLY])))
+            "Network",
+            monitoring_checks.check_prometheus(installation(around=PrometheusNetwork(PROMETHEUS, [OWN_ONLY]))),
         )
         assert finding.verdict is Verdict.WARN
         assert "monitoring/prometheus-k8s" in finding.message
@@ -70,7 +71,7 @@ class TestNetworkPolicies:
 
     def test_are_not_spoken_of_when_prometheus_answers_the_operator_all_the_same(self) -> None:
         facts = installation(around=PrometheusNetwork(PROMETHEUS, [OWN_ONLY]), queries=Queries(1, 0))
-        assert not [f for f in monitoring_checks.prometheus(facts) if f.check == "Network"]
+        assert not [f for f in monitoring_checks.check_prometheus(facts) if f.check == "Network"]
 
     @pytest.mark.parametrize(
         ("policies", "kept_out"),
@@ -172,13 +173,13 @@ class TestWhatIsRead:
         facts = Facts(NOW, NAMESPACE, "jane", objects={kinds.DEPLOYMENT.resource: [operator]})
         web = Pages(north='{"status": "success", "data": {"result": []}}', query=ANSWER)
         facts = await monitoring.add_monitoring_facts(facts, Stored(), web, DoctorOptions())  # type: ignore[arg-type]
-        finding = the("kube-state-metrics", monitoring_checks.prometheus(facts))
+        finding = the("kube-state-metrics", monitoring_checks.check_prometheus(facts))
         assert (finding.verdict, "cluster=north" in finding.message) == (verdict, verdict is Verdict.FAIL)
 
     async def test_an_answer_that_is_not_whole_proves_nothing_missing(self) -> None:
         web = Pages(count='{"status": "success", "isPartial": true, "data": {"result": []}}', query=ANSWER)
         facts = await looked(web, "http://thanos.example")
-        assert the("kube-state-metrics", monitoring_checks.prometheus(facts)).verdict is Verdict.UNKNOWN
+        assert the("kube-state-metrics", monitoring_checks.check_prometheus(facts)).verdict is Verdict.UNKNOWN
 
     async def test_the_ca_and_the_secret_headers_of_the_operator_are_used(self) -> None:
         operator = deployment("https://thanos.example")
@@ -188,7 +189,7 @@ class TestWhatIsRead:
             {"name": f"INCIDENT_COMMANDER_PROMETHEUS_{name}_FILE", "value": file} for name in ("CA", "HEADERS")
         ]
         secret = SECRET | {"data": {"more": base64.b64encode(b"X-Key: 7").decode()}}
-        found = await login.access(Stored(secrets=[secret]), [operator], NAMESPACE, secret=True)  # type: ignore[arg-type]
+        found = await login.read_prometheus_access(Stored(secrets=[secret]), [operator], NAMESPACE, secret=True)  # type: ignore[arg-type]
         assert (found.ca, found.headers["X-Key"]) == ("X-Key: 7", "7")
 
     async def test_who_runs_it_can_give_a_login_before_anything_is_installed(self) -> None:

@@ -11,7 +11,7 @@ from itertools import count
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs import Excerpt, ExcerptLimits, Skipped, excerpt, sample_lines
+from incident_commander.evidence.logs import Excerpt, ExcerptLimits, Skipped, build_excerpt, sample_lines
 
 ROOM = ExcerptLimits(lines=400, bytes=256 * 1024)
 CHATTER = b"2026-01-31T12:00:00Z INFO order %d placed in %d ms"
@@ -36,41 +36,41 @@ def numbered(found: Excerpt) -> dict[int, str]:
 
 class TestAShortLog:
     def test_is_kept_whole_with_its_numbers_and_without_empty_lines(self) -> None:
-        found = excerpt([b"start", b"", b"  \r", b"\x1b[31mready\x1b[0m\r"], ROOM)
+        found = build_excerpt([b"start", b"", b"  \r", b"\x1b[31mready\x1b[0m\r"], ROOM)
         assert numbered(found) == {1: "start", 4: "ready"}
         assert (found.total, found.left_out, found.skipped_bytes, found.binary, found.cut) == (4, 0, 0, 0, 0)
 
     def test_exactly_as_much_as_there_is_room_for_is_whole(self) -> None:
-        assert excerpt(chatter(ROOM.lines), ROOM).left_out == 0
-        assert excerpt(chatter(ROOM.lines + 101), ROOM).left_out == 1
+        assert build_excerpt(chatter(ROOM.lines), ROOM).left_out == 0
+        assert build_excerpt(chatter(ROOM.lines + 101), ROOM).left_out == 1
 
 
 class TestALongLog:
     def test_keeps_the_first_error_with_its_number(self) -> None:
-        found = excerpt(chatter(30_000, at_150=b"ERROR no schema version in shop"), ROOM)
+        found = build_excerpt(chatter(30_000, at_150=b"ERROR no schema version in shop"), ROOM)
         assert numbered(found)[150] == "ERROR no schema version in shop"
         assert found.total == 30_000
 
     def test_keeps_its_start_and_its_end(self) -> None:
-        kept = numbered(excerpt(chatter(3000), ROOM))
+        kept = numbered(build_excerpt(chatter(3000), ROOM))
         assert {*range(1, 101), *range(2601, 3001)} <= kept.keys()
         assert kept[2700].startswith("2026-01-31T12:00:00Z INFO order 2700 ")
 
     def test_keeps_a_stack_trace_together(self) -> None:
         places = {f"at_{200 + n}": line for n, line in enumerate(TRACE)}
-        kept = numbered(excerpt(chatter(3000, **places), ROOM))
+        kept = numbered(build_excerpt(chatter(3000, **places), ROOM))
         assert [kept[200 + n] for n in range(4)] == [line.decode().strip() for line in TRACE]
 
     def test_keeps_the_last_of_a_warning_that_ended(self) -> None:
         warned = {f"at_{n}": b"WARN pool %d exhausted" % n for n in range(500, 1500, 7)}
-        kept = numbered(excerpt(chatter(9000, **warned), ROOM))
+        kept = numbered(build_excerpt(chatter(9000, **warned), ROOM))
         assert kept[500] == "WARN pool 500 exhausted"
         assert kept[1494] == "WARN pool 1494 exhausted"
         assert 507 not in kept
 
     def test_keeps_the_first_failure_of_each_dependency_though_their_lines_are_alike(self) -> None:
         said = b"ERROR dial tcp: lookup %s on 10.96.0.10:53: no such host"
-        kept = numbered(excerpt(chatter(3000, at_200=said % b"stock", at_300=said % b"cart"), ROOM))
+        kept = numbered(build_excerpt(chatter(3000, at_200=said % b"stock", at_300=said % b"cart"), ROOM))
         assert "cart" in kept[300]
 
     def test_keeps_errors_when_the_lines_before_them_were_all_of_different_kinds(self) -> None:
@@ -81,15 +81,15 @@ class TestALongLog:
 
         lines = [odd() for _ in range(5000)]
         lines[4000] = b"FATAL disk is gone"
-        assert numbered(excerpt([*lines, *chatter(5000)], ROOM))[4001] == "FATAL disk is gone"
+        assert numbered(build_excerpt([*lines, *chatter(5000)], ROOM))[4001] == "FATAL disk is gone"
 
     def test_says_how_many_lines_were_only_counted(self) -> None:
-        found = excerpt(chatter(3000), ROOM)
+        found = build_excerpt(chatter(3000), ROOM)
         assert found.left_out == 3000 - len(found.lines)
 
     def test_numbers_end_where_something_was_not_read(self) -> None:
         lines: list[bytes | Skipped] = [*chatter(600), Skipped(10_000, "sampled"), *chatter(600)]
-        found = excerpt(lines, ROOM)
+        found = build_excerpt(lines, ROOM)
         assert found.skipped_bytes == 10_000
         assert found.numbers[0] == 1
         assert set(found.numbers[-ROOM.lines :]) == {0}
@@ -97,18 +97,18 @@ class TestALongLog:
 
 class TestWhatIsNoText:
     def test_is_counted_and_not_kept(self) -> None:
-        found = excerpt([b"start", bytes(range(32)) * 3, b"end"], ROOM)
+        found = build_excerpt([b"start", bytes(range(32)) * 3, b"end"], ROOM)
         assert found.lines == ("start", "end")
         assert found.binary == 1
 
     def test_random_bytes_are_none_and_single_letters_of_another_encoding_do_no_harm(self) -> None:
         noise = random.Random(4).randbytes(400).replace(b"\n", b"")
-        found = excerpt([noise, "ERROR ungültig".encode("latin-1")], ROOM)
+        found = build_excerpt([noise, "ERROR ungültig".encode("latin-1")], ROOM)
         assert found.lines == ("ERROR ung\ufffdltig",)
         assert found.binary == 1
 
     def test_a_line_whose_end_is_cut_off_is_counted(self) -> None:
-        found = excerpt([b"x" * 5000, b"fine"], ROOM)
+        found = build_excerpt([b"x" * 5000, b"fine"], ROOM)
         assert found.cut == 1
         assert found.lines[0].endswith("…")
 
@@ -117,7 +117,7 @@ class TestWhatIsNoText:
         lines = (b"ERROR " + chance.randbytes(4000).hex().encode() for _ in count())
         tracemalloc.start()
         try:
-            excerpt((line for line, _ in zip(lines, range(3000), strict=False)), ROOM)
+            build_excerpt((line for line, _ in zip(lines, range(3000), strict=False)), ROOM)
             _, peak = tracemalloc.get_traced_memory()
         finally:
             tracemalloc.stop()
@@ -133,7 +133,7 @@ class TestWhatIsNoText:
     st.integers(1, 400),
 )
 def test_every_kept_line_stands_where_its_number_says(lines: list[bytes], most: int, size: int) -> None:
-    found = excerpt(lines, ExcerptLimits(most, size))
+    found = build_excerpt(lines, ExcerptLimits(most, size))
     assert list(found.numbers) == sorted(set(found.numbers))
     for number, line in numbered(found).items():
         assert line == lines[number - 1].decode().strip()

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from incident_commander.evidence.logs import FailureKind, failure_in, summarise
+from incident_commander.evidence.logs import FailureKind, match_failure, summarise
 
 RECORDED: dict[str, dict[str, Any]] = json.loads((Path(__file__).parent / "recording/failures.json").read_text())
 KINDS = {
@@ -107,12 +107,12 @@ def test_each_failure_counts_once_a_record_and_keeps_its_addresses_apart() -> No
 
 
 def test_a_source_file_and_an_own_address_are_no_dependency() -> None:
-    assert failure_in("client.go:122: i/o timeout").dependency == ""  # type: ignore[union-attr]
-    assert failure_in("listen tcp 0.0.0.0:8080: bind: address already in use").dependency == ""  # type: ignore[union-attr]
+    assert match_failure("client.go:122: i/o timeout").dependency == ""  # type: ignore[union-attr]
+    assert match_failure("listen tcp 0.0.0.0:8080: bind: address already in use").dependency == ""  # type: ignore[union-attr]
 
 
 @pytest.mark.parametrize(
     "line", ["java.io.FileNotFoundException: settings.yaml", "no entry in SystemFile", "RemoteAccessError: 17"]
 )
 def test_names_of_errors_within_other_words_are_no_failure(line: str) -> None:
-    assert failure_in(f"2026-01-31 12:00:00,000 ERROR {line}") is None
+    assert match_failure(f"2026-01-31 12:00:00,000 ERROR {line}") is None

@@ -2,8 +2,9 @@
 
 import pytest
 
-from incident_commander.evidence.logs.heads import level_in
-from incident_commander.evidence.logs.levels import Level, level_of
+from incident_commander.evidence.logs.heads import get_level
+from incident_commander.evidence.logs.levels import Level
+from incident_commander.evidence.logs.levels import get_level as level_of
 
 
 @pytest.mark.parametrize(
@@ -24,4 +25,4 @@ def test_what_php_fpm_passes_on_as_a_notice_may_be_an_error(line: str, level: Le
     [('{"level":50,"msg":"no stock"}', Level.ERROR), ('{"@l":"Warning","@m":"ERROR page shown"}', Level.WARN)],
 )
 def test_a_line_in_json_has_the_level_of_its_field(time, record, level):
-    assert level_in(time + record) is level
+    assert get_level(time + record) is level

@@ -21,7 +21,7 @@ from incident_commander.evidence.logs.transcript import IndexedLog
 DEVELOPING = Path(__file__).parents[4] / "docs/developing.md"
 PHRASES = [
     (system, phrase)
-    for by_system in lexicon.entries().values()
+    for by_system in lexicon.get_entries().values()
     for system, told in by_system.items()
     for entry in told
     for phrase in entry
@@ -30,8 +30,8 @@ PHRASES = [
 
 
 def forget() -> None:
-    lexicon.files.cache_clear()
-    lexicon.entries.cache_clear()
+    lexicon.load_files.cache_clear()
+    lexicon.get_entries.cache_clear()
 
 
 @pytest.fixture
@@ -58,12 +58,12 @@ def test_each_meaning_has_a_reader() -> None:
     folders = (Path(package.__path__[0]) for package in (incident_agents, incident_commander))
     source = "\n".join(path.read_text(encoding="utf-8") for folder in folders for path in folder.rglob("*.py"))
     known = {entry.name for entry in known_errors.ALL}
-    assert [meaning for meaning in lexicon.entries() if f'"{meaning}"' not in source and meaning not in known] == []
+    assert [meaning for meaning in lexicon.get_entries() if f'"{meaning}"' not in source and meaning not in known] == []
 
 
 def test_a_meaning_that_no_phrase_has_is_refused_by_name() -> None:
     with pytest.raises(KeyError, match="unknown log pattern category ReadOnyl"):
-        lexicon.phrases("ReadOnyl")
+        lexicon.get_phrases("ReadOnyl")
 
 
 def test_the_line_of_toml_from_the_docs_makes_a_phrase_known(copied: Path) -> None:
@@ -71,10 +71,10 @@ def test_the_line_of_toml_from_the_docs_makes_a_phrase_known(copied: Path) -> No
     named = re.search(r"below `(?P<meaning>\w+)` in `(?P<file>[\w.]+)`:\s+```toml\n(?P<line>.+)\n```", text)
     assert named is not None
     log = Log("shop", "orders-1", "orders", False, (f"ERROR {named['line'].strip(' ,')[1:-1]}",))
-    assert IndexedLog(log).heard(lexicon.phrases(named["meaning"])) == []
+    assert IndexedLog(log).heard(lexicon.get_phrases(named["meaning"])) == []
 
     file = copied / named["file"]
     head = f"{named['meaning']} = [\n"
     file.write_text(file.read_text(encoding="utf-8").replace(head, f"{head}{named['line']}\n"), encoding="utf-8")
     forget()
-    assert len(IndexedLog(log).heard(lexicon.phrases(named["meaning"]))) == 1
+    assert len(IndexedLog(log).heard(lexicon.get_phrases(named["meaning"]))) == 1

@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from incident_commander.evidence.logs import Level, Limits, LogSummary, Skipped, lines_of, sample_lines, summarise
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs import Level, Limits, LogSummary, Skipped, iter_lines, sample_lines, summarise
+from incident_commander.evidence.logs.times import find_time
 
 JAVA = """2026-01-31 12:00:00,001 ERROR c.x.Pool - Failed to obtain JDBC Connection
 org.postgresql.util.PSQLException: Connection to orders-db:5432 refused.
@@ -157,7 +157,7 @@ def test_levels_are_read_as_libraries_write_them(line: str, level: Level) -> Non
     ],
 )
 def test_times_are_read_or_left_out(line: str, at: datetime | None) -> None:
-    assert time_in(line.encode()) == at
+    assert find_time(line.encode()) == at
 
 
 def test_templates_have_counts_and_lines_that_can_be_looked_up() -> None:
@@ -222,7 +222,7 @@ def test_of_a_file_that_is_too_large_a_sample_is_read_and_the_rest_is_accounted_
 @given(st.binary(max_size=400), st.integers(1, 40), st.integers(1, 30))
 def test_lines_are_what_split_says_but_bounded(text: bytes, chunk: int, most: int) -> None:
     chunks = [text[at : at + chunk] for at in range(0, len(text), chunk)]
-    read = list(lines_of(chunks, max_line=most))
+    read = list(iter_lines(chunks, max_line=most))
     lines = [line for line in read if isinstance(line, bytes)]
     expected = text.split(b"\n")
     if not expected[-1]:

@@ -7,7 +7,7 @@ import json
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api import kinds
 from incident_commander.evidence import citing
-from incident_commander.evidence.evidence import Evidence, Log, target_of
+from incident_commander.evidence.evidence import Evidence, Log, build_target_ref
 from tests.unit.diagnosis.builders import (
     NOW,
     NS,
@@ -35,7 +35,7 @@ def test_a_diagnosis_tells_no_password_that_a_log_or_an_event_told() -> None:
         kinds.POD.resource: (SICK,),
         kinds.EVENT.resource: (failed,),
     }
-    told = diagnose(Evidence(target_of(WEB), NOW, found, (log,)), None, NOW)
+    told = diagnose(Evidence(build_target_ref(WEB), NOW, found, (log,)), None, NOW)
     text = json.dumps(told.to_json())
     assert "@db:5432/x" in text
     assert "hunter2" not in text
@@ -44,8 +44,8 @@ def test_a_diagnosis_tells_no_password_that_a_log_or_an_event_told() -> None:
 def test_a_cited_variable_with_a_secret_name_is_hidden_and_claims_no_version() -> None:
     secret = container(env=[{"name": "DB_PASSWORD", "value": "hunter2"}, {"name": "DB_HOST", "value": "db"}])
     shown = merged(SICK, {"spec": {"containers": [secret]}})
-    hidden = citing.of_object(shown, "spec.containers[0].env[0].value")
+    hidden = citing.cite_object(shown, "spec.containers[0].env[0].value")
     assert hidden.value == "[REDACTED:named]"
     assert hidden.resource_version is None
-    plain = citing.of_object(shown, "spec.containers[0].env[1].value")
+    plain = citing.cite_object(shown, "spec.containers[0].env[1].value")
     assert (plain.value, plain.resource_version) == ("db", "4711")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from incident_commander.evidence.series import growths, inline, latest, merge_restarts
+from incident_commander.evidence.series import get_recent_median, inline, measure_growth, merge_restarts
 from incident_commander.evidence.series.growth import rank_correlation
 
 
@@ -11,7 +11,7 @@ def points(*values: float, step: float = 15) -> list[tuple[float, float]]:
 
 
 def test_a_leak_that_was_killed_twice_is_two_runs_of_steady_growth() -> None:
-    found = growths(points(*(100 + n for n in range(40)), *(20 + n for n in range(40))))
+    found = measure_growth(points(*(100 + n for n in range(40)), *(20 + n for n in range(40))))
     assert [run.peak for run in found] == [139, 59]
     assert [run.steadiness for run in found] == pytest.approx([1, 1])
     assert found[0].per_hour == pytest.approx(240)
@@ -19,18 +19,18 @@ def test_a_leak_that_was_killed_twice_is_two_runs_of_steady_growth() -> None:
 
 
 def test_a_run_with_few_points_has_no_shape() -> None:
-    assert growths(points(1, 2, 3)) == ()
-    assert growths([]) == ()
-    assert len(growths(points(9, 9, 1, 1, 1, 1, 1, 1, 1, 1))) == 1
+    assert measure_growth(points(1, 2, 3)) == ()
+    assert measure_growth([]) == ()
+    assert len(measure_growth(points(9, 9, 1, 1, 1, 1, 1, 1, 1, 1))) == 1
 
 
 def test_what_is_flat_is_neither_steady_nor_growing() -> None:
-    (run,) = growths(points(*[5.0] * 20))
+    (run,) = measure_growth(points(*[5.0] * 20))
     assert (run.growth, run.steadiness) == (0, 0)
 
 
 def test_points_that_are_no_numbers_are_left_out() -> None:
-    (run,) = growths([*points(*range(1, 20)), (30.0, float("nan")), (45.0, float("inf"))])
+    (run,) = measure_growth([*points(*range(1, 20)), (30.0, float("nan")), (45.0, float("inf"))])
     assert run.peak == 19
 
 
@@ -40,9 +40,9 @@ def test_rank_correlation_is_of_order_and_not_of_size(values: list[float], expec
 
 
 def test_the_latest_level_is_none_when_the_series_has_ended() -> None:
-    assert latest(points(1, 2, 9, 9, 9), 60, 3) == 9
-    assert latest(points(1, 2, 9), 30 + 601, 3) is None
-    assert latest([], 0, 3) is None
+    assert get_recent_median(points(1, 2, 9, 9, 9), 60, 3) == 9
+    assert get_recent_median(points(1, 2, 9), 30 + 601, 3) is None
+    assert get_recent_median([], 0, 3) is None
 
 
 def test_the_lives_of_a_container_are_one_line_whatever_their_order() -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from incident_commander.evidence.series import plot, sparkline
+from incident_commander.evidence.series import plot, render_sparkline
 
 
 def series(*values: float) -> list[tuple[float, float]]:
@@ -13,10 +13,13 @@ def series(*values: float) -> list[tuple[float, float]]:
 
 
 def test_a_sparkline_shows_height_and_leaves_gaps_blank() -> None:
-    line = sparkline([(0.0, 0.0), (10.0, 5.0), (90.0, 10.0), (100.0, 0.0)], width=10)
+    line = render_sparkline([(0.0, 0.0), (10.0, 5.0), (90.0, 10.0), (100.0, 0.0)], width=10)
     assert line == "▁▅       █"
-    assert sparkline([(0.0, 0.0), (10.0, 5.0), (90.0, 10.0), (100.0, 0.0)], width=10, ascii_only=True) == "_=       #"
-    assert sparkline([]) == ""
+    assert (
+        render_sparkline([(0.0, 0.0), (10.0, 5.0), (90.0, 10.0), (100.0, 0.0)], width=10, ascii_only=True)
+        == "_=       #"
+    )
+    assert render_sparkline([]) == ""
 
 
 def test_a_plot_has_its_bounds_times_and_a_mark() -> None:

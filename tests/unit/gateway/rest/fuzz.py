@@ -18,7 +18,7 @@ from incident_commander.log_level import LogLevel
 from incident_commander.runtime.log_setup import configure
 from incident_commander.views.summary import build_summary
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.unit.gateway.rest.harness import Identity
 
@@ -31,7 +31,7 @@ class TokenIdentity(Identity):
 async def main() -> int:
     configure(LogLevel.ERROR)
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
     SCENARIOS["crashing-release"].prepare(world)
     await system.engine.run(seconds=3600, until=lambda: any(item.status.outcome for item in system.incidents()))
     summary = build_summary(system.incidents()[0])

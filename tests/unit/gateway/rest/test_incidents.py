@@ -12,7 +12,7 @@ from structlog.testing import capture_logs
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.errors import Forbidden, Unavailable
-from incident_commander.evidence.promql import Matcher, selectors
+from incident_commander.evidence.promql import Matcher, parse_selectors
 from incident_commander.views.playback import build_playback
 from incident_commander.views.summary import build_summary
 from tests.unit.cli.stage import PLAN, applied, incident
@@ -133,7 +133,9 @@ async def test_plots_cannot_query_another_namespace() -> None:
     metrics = AsyncMock(**{"query_range.return_value": []})
     await fetch(connect(Identity(store(Incident.model_validate(stored))), metrics=metrics), f"{PATH}/evidence")
     (call,) = metrics.query_range.call_args_list
-    assert [Matcher("namespace", "=", "shop") in item.matchers for item in selectors(call.args[0].promql)] == [True] * 2
+    assert [Matcher("namespace", "=", "shop") in item.matchers for item in parse_selectors(call.args[0].promql)] == [
+        True
+    ] * 2
 
 
 async def test_playback_shows_a_quarantine_from_when_it_happened_and_reports_dropped_entries() -> None:

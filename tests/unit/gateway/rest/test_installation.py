@@ -15,10 +15,10 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.errors import ConfigurationError
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.history.record import Record
-from incident_commander.history.records import Records, month_of
+from incident_commander.history.records import Records, format_month
 from incident_commander.llm.budget import Amount, Limits, Period
 from incident_commander.llm.ledger import Ledger
-from incident_commander.notifier.links import links_of
+from incident_commander.notifier.links import expand_links
 from incident_commander.ports import Query, Series
 from incident_commander.settings import Settings
 from incident_rehearsal.world import World
@@ -48,7 +48,7 @@ async def test_statistics_equal_the_monthly_report_of_the_cli() -> None:
         )
         await Records(stage.cluster, OPERATOR_NAMESPACE).add(record)
     client = connect(Identity(stage.cluster))
-    printed = await asyncio.to_thread(stage.run, "report", "month", "--month", month_of(NOW), "-n", "shop")
+    printed = await asyncio.to_thread(stage.run, "report", "month", "--month", format_month(NOW), "-n", "shop")
     assert (await client.get("/api/v1/statistics/report?namespace=shop&format=markdown")).text == printed.out, (
         printed.err
     )
@@ -111,7 +111,9 @@ async def test_status_shows_cluster_wide_data_only_to_cluster_wide_readers() -> 
 
 def test_notifications_link_to_the_incident_page() -> None:
     settings = Settings.from_environment({"INCIDENT_COMMANDER_CONSOLE_URL": "https://ic.example/"})
-    assert links_of(incident(), settings.notify_links) == (("Console", "https://ic.example/incidents/shop/web-crash"),)
+    assert expand_links(incident(), settings.notify_links) == (
+        ("Console", "https://ic.example/incidents/shop/web-crash"),
+    )
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Phase
 from incident_commander.api.policy import Mode
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
-from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.system import RehearsedSystem, build_policy
 from incident_rehearsal.world import World
 from tests.unit.gateway.rest.harness import Identity, connect, fetch, read_problem
 
@@ -20,7 +20,7 @@ def list_enabled(detail: dict[str, Any]) -> list[str]:
 
 async def test_approve_verify_play_back_undo_and_trigger() -> None:
     world = World(3)
-    system = RehearsedSystem(world, policies=[policy(Mode.APPROVE)])
+    system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)])
     SCENARIOS["crashing-release"].prepare(world)
 
     async def run_until(phase: Phase) -> None:

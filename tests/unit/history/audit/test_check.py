@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from incident_commander.api.incident import AuditSinkStatus
 from incident_commander.history.audit.check import Chains, Finding
-from incident_commander.history.audit.event import digest_of
+from incident_commander.history.audit.event import compute_digest
 from incident_commander.ports import AuditEvent, StoredEvent
 from tests.unit.history.audit.stories import Story, kept
 
@@ -124,7 +124,7 @@ def test_a_change_with_a_new_digest_is_named_too(data: st.DataObject, found: lis
     was = events[place]
     body = json.loads(was.text)
     body["data"]["lie"] = "it was somebody else"
-    body["digest"] = digest_of(body)
+    body["digest"] = compute_digest(body)
     lines = [kept(one) for one in events]
     lines[place] = StoredEvent("line", json.dumps(body))
     named = findings(lines, marks(found))
@@ -157,7 +157,7 @@ def test_what_is_no_event_is_told_by_its_place(text: str) -> None:
 def test_a_number_that_no_event_can_have_costs_no_memory() -> None:
     (event,) = Story().tell().deliver().taken
     body = json.loads(event.text) | {"number": 10**15, "id": f"u-web/{10**15}"}
-    body["digest"] = digest_of(body)
+    body["digest"] = compute_digest(body)
     (one,) = findings([StoredEvent("line 1", json.dumps(body))])
     assert one.number == 10**15
 

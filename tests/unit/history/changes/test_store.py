@@ -2,7 +2,7 @@ from datetime import timedelta
 
 from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.role import Role
-from incident_commander.evidence.content import digest_of
+from incident_commander.evidence.content import compute_digest
 from incident_commander.history.changes import store as stores
 from incident_commander.history.changes.journal import Key
 from incident_commander.history.changes.memory import Memory, merge_journals
@@ -17,7 +17,7 @@ HERE = "incident-commander"
 
 def version(name="a", size=1, at=0, **rest):
     content = {"metadata": {}, "data": {"size": str(size)}}
-    about = {"uid": "1", "by": "kubectl-edit", "digest": digest_of(content), "content": content, **rest}
+    about = {"uid": "1", "by": "kubectl-edit", "digest": compute_digest(content), "content": content, **rest}
     return Version(CONFIG_MAP, "shop", name, at=NOON + timedelta(minutes=at), **about)
 
 

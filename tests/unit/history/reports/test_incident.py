@@ -25,9 +25,9 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.history.reports.document import Document, Items, Plot, Tone
 from incident_commander.history.reports.incident import incident_report
-from incident_commander.history.reports.markdown import markdown
-from incident_commander.history.reports.page import page
-from incident_commander.history.reports.pdf import pdf
+from incident_commander.history.reports.markdown import render_markdown
+from incident_commander.history.reports.page import render_page
+from incident_commander.history.reports.pdf import render_pdf
 from incident_commander.history.reports.surroundings import Measured, ReportContext
 from incident_commander.ports import Query, Series
 from tests.unit.cli.stage import PLAN, applied, incident
@@ -82,17 +82,17 @@ def test_text_of_others_is_markup_nowhere() -> None:
     series = Series({"pod": MARKUP}, [(NOW.timestamp() + n, float(n)) for n in range(5)])
     hostile = everywhere(ended(Outcome.ESCALATED, Phase.ESCALATED, execution=applied()), MARKUP)
     document = told(hostile, Measured(Query("x", MARKUP), [series, Series({"pod": "b"}, series.points)]))
-    shown, tags = page(document), _Tags()
+    shown, tags = render_page(document), _Tags()
     tags.feed(shown)
     assert not tags.seen & {"script", "img", "a", "iframe", "link"}
     assert not {name for name in tags.attributes if name.startswith("on") or name in ("href", "src")}
-    outside = re.sub(r"^(`{3,})\w*\n.*?^\1$", "", markdown(document), flags=re.DOTALL | re.MULTILINE)
+    outside = re.sub(r"^(`{3,})\w*\n.*?^\1$", "", render_markdown(document), flags=re.DOTALL | re.MULTILINE)
     written = re.sub(r"(?<!`)(`+)(?!`).*?(?<!`)\1(?!`)", "", outside)
     assert "<img" not in written
     assert "![a](" not in written
     for text in (shown, written):
         assert not re.search(r"[\x00-\x09\x0b-\x1f\x7f-\x9f\u202a-\u202e]", text)
-    assert pdf(document).startswith(b"%PDF")
+    assert render_pdf(document).startswith(b"%PDF")
 
 
 @pytest.mark.parametrize("outcome", list(Outcome))
@@ -100,13 +100,15 @@ def test_each_end_has_a_verdict_and_only_a_good_one_is_green(outcome: Outcome) -
     document = told(ended(outcome))
     good = outcome in (Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED)
     assert (document.tone is Tone.GOOD) == good
-    assert document.verdict in page(document)
+    assert document.verdict in render_page(document)
 
 
 def test_what_is_supposed_to_be_the_cause_is_told_once() -> None:
     unknown = Hypothesis(cause=Cause.UNKNOWN, confidence=45, summary="Deployment/shop/web: the evidence names no cause")
     message = f"Look first. The cause is not known well enough to act: {unknown.summary}"
-    text = markdown(told(ended(Outcome.ESCALATED, Phase.ESCALATED, hypotheses=[unknown], message=message, plan=None)))
+    text = render_markdown(
+        told(ended(Outcome.ESCALATED, Phase.ESCALATED, hypotheses=[unknown], message=message, plan=None))
+    )
     assert text.count("the evidence names no cause") == 1
     assert "The cause is not known well enough to act" in text
 
@@ -117,7 +119,7 @@ def test_a_plan_that_waits_for_a_person_says_until_when_and_how_to_decide() -> N
     said = dict(waits.summary)["Awaiting approval"]
     assert f"{NOW + timedelta(minutes=15):%H:%M:%S}Z" in said
     assert "kubectl incident approve web-crash -n shop" in said
-    assert "kubectl incident approve web-crash -n shop" in markdown(waits)
+    assert "kubectl incident approve web-crash -n shop" in render_markdown(waits)
 
 
 def test_only_who_claimed_an_incident_took_it_over() -> None:
@@ -136,13 +138,13 @@ def test_only_who_claimed_an_incident_took_it_over() -> None:
 
 def test_what_could_not_be_read_once_is_nobodys_task() -> None:
     once, always = "log of a/b: node n1 does not hand out its logs: EOF", "logs: Forbidden: user x may not get this"
-    shown = markdown(told(ended(Outcome.ESCALATED, Phase.ESCALATED, gaps=[once, always])))
+    shown = render_markdown(told(ended(Outcome.ESCALATED, Phase.ESCALATED, gaps=[once, always])))
     assert shown.count(once) == 1
     assert f"- [ ] Give the operator access to this data, or the next diagnosis will also lack it: `{always}`" in shown
 
 
 def test_after_a_rollback_the_task_names_the_cause_and_the_object() -> None:
-    shown = markdown(told(ended(Outcome.REMEDIATED, Phase.RESOLVED, execution=applied())))
+    shown = render_markdown(told(ended(Outcome.REMEDIATED, Phase.RESOLVED, execution=applied())))
     assert "- [ ] Fix the cause before Deployment/web is released again: the newest revision exits" in shown
 
 
@@ -150,7 +152,7 @@ def test_a_recommendation_is_held_against_nobody_and_has_its_command() -> None:
     back = PLAN.steps[0].model_copy(update={"parameters": {"toRevision": "3"}})
     only = told(ended(Outcome.RECOMMENDED, plan=plan(steps=[back]), approval=None))
     assert [figure.meaning for figure in only.figures] == ["until a fix was recommended"]
-    assert "To apply it: `kubectl rollout undo deployment/web -n shop --to-revision=3`" in markdown(only)
+    assert "To apply it: `kubectl rollout undo deployment/web -n shop --to-revision=3`" in render_markdown(only)
 
 
 def test_what_was_undone_is_not_told_as_done() -> None:
@@ -182,8 +184,8 @@ def test_what_a_person_took_back_is_told_with_their_reason_and_with_what_was_mea
     report = told(undone)
     assert report.verdict == said
     assert dict(report.summary)["Undone"] == "By ann: we want the new release"
-    assert to_do in markdown(report)
-    assert ("did not resolve" in markdown(report)) is (found is CheckResult.FAIL)
+    assert to_do in render_markdown(report)
+    assert ("did not resolve" in render_markdown(report)) is (found is CheckResult.FAIL)
 
 
 def test_an_alert_that_still_fires_has_no_end() -> None:
@@ -217,15 +219,15 @@ def test_a_plot_shows_what_moved_with_the_moments_that_matter() -> None:
 
 
 def test_what_could_not_be_seen_is_said() -> None:
-    assert "no cluster was asked" in markdown(told(ended(Outcome.REMEDIATED)))
+    assert "no cluster was asked" in render_markdown(told(ended(Outcome.REMEDIATED)))
 
 
 def test_what_was_avoided_stands_beside_the_cost_with_its_formula() -> None:
     fixed = ended(Outcome.REMEDIATED, Phase.RESOLVED, execution=applied())
     impact = Impact(since=START, until=END, by_hand=ByHand(minutes="60", basis="our pager, 2025"))
     of = fixed.model_copy(update={"status": fixed.status.model_copy(update={"impact": impact})})
-    shown = markdown(incident_report(of, ReportContext(START, END), END))
+    shown = render_markdown(incident_report(of, ReportContext(START, END), END))
     assert "54 min" in shown
     assert "1 h typical manual recovery time, minus 6 min for this Incident" in shown
     assert "our pager, 2025" in shown
-    assert "Avoided" not in markdown(incident_report(fixed, ReportContext(START, END), END)), "nothing is known"
+    assert "Avoided" not in render_markdown(incident_report(fixed, ReportContext(START, END), END)), "nothing is known"

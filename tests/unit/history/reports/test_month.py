@@ -9,7 +9,7 @@ from incident_commander.api.pattern import Trial
 from incident_commander.history.record import Record
 from incident_commander.history.records import months_until
 from incident_commander.history.reports.document import Document
-from incident_commander.history.reports.markdown import markdown
+from incident_commander.history.reports.markdown import render_markdown
 from incident_commander.history.reports.month import explain_empty_report, last_month, month_report
 
 NOW = datetime(2026, 12, 1, 8, tzinfo=UTC)
@@ -27,7 +27,7 @@ def told(*records: Record) -> Document:
 
 
 def text(*records: Record) -> str:
-    return markdown(told(*records))
+    return render_markdown(told(*records))
 
 
 def test_only_the_month_counts_and_those_before_are_its_trend() -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, FieldValue, Op, Operation, Verb
-from incident_commander.history.words.commands import commands
+from incident_commander.history.words.commands import list_commands
 from tests.unit.consensus.council import WEB, plan
 
 IMAGE = plan().steps[0]
@@ -24,7 +24,7 @@ ROLLOUT = TargetRef(api_version="argoproj.io/v1alpha1", kind="Rollout", namespac
 
 
 def said(*steps: dict[str, Any]) -> list[str]:
-    return commands(plan(steps=[IMAGE.model_copy(update=changes) for changes in steps]))
+    return list_commands(plan(steps=[IMAGE.model_copy(update=changes) for changes in steps]))
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 from incident_commander.api.pattern import Pattern
-from incident_commander.history.words.seen_before import seen_before
+from incident_commander.history.words.seen_before import iter_similar_rows
 from incident_commander.ports import Similar
 
 THEN = datetime(2026, 11, 1, tzinfo=UTC)
@@ -23,18 +23,18 @@ CRASH = Pattern(
 
 
 def test_the_most_alike_is_named_and_not_the_newest() -> None:
-    [(_, said), (_, link)] = seen_before([Similar(CACHE, 0.9, ()), Similar(CRASH, 0.5, ())])
+    [(_, said), (_, link)] = iter_similar_rows([Similar(CACHE, 0.9, ()), Similar(CRASH, 0.5, ())])
     assert said == "2 times, the most similar 2026-11-01: Cache of the web shop was broken"
     assert link == "https://wiki.example/cache"
 
 
 def test_an_incident_is_named_with_the_time_and_its_cause() -> None:
-    assert [*seen_before([Similar(CRASH, 0.9, ())])] == [
+    assert [*iter_similar_rows([Similar(CRASH, 0.9, ())])] == [
         ("Seen before", "once 2026-11-10 00:00:00Z as shop/crash: CrashLoop")
     ]
     exported = CRASH.model_copy(update={"source": "other clusters"})
-    assert next(seen_before([Similar(exported, 0.9, ())]))[1].endswith("as shop/crash: CrashLoop")
+    assert next(iter_similar_rows([Similar(exported, 0.9, ())]))[1].endswith("as shop/crash: CrashLoop")
 
 
 def test_nothing_is_said_of_what_is_new() -> None:
-    assert not [*seen_before([])]
+    assert not [*iter_similar_rows([])]

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.analysers.admission.commands import find_command_errors
-from incident_agents.diagnosis.analysers.admission.pod_refusals import Refusal, has_uncreated_pods, refusals
+from incident_agents.diagnosis.analysers.admission.pod_refusals import Refusal, has_uncreated_pods, iter_refusals
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.workload import Workload
@@ -67,7 +67,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failed command and each workload whose pods are rejected, except by a quota."""
     yield from find_command_errors(case)
     for workload in case.workloads:
-        rejections = list(refusals(case, workload))
+        rejections = list(iter_refusals(case, workload))
         for refusal in rejections:
             if failed_call(refusal.message) is not None:
                 break  # handled by the webhooks analyser
@@ -91,9 +91,9 @@ def _build_finding(case: Case, workload: Workload, citations: list[Citation], re
     """Build the finding for a workload whose pods the API server rejects."""
     evidence = list(citations)
     if reason.cause is Cause.SERVICE_ACCOUNT_MISSING and workload.kind != "Pod":
-        evidence.append(citing.of_object(workload.object, "spec.template.spec.serviceAccountName"))
+        evidence.append(citing.cite_object(workload.object, "spec.template.spec.serviceAccountName"))
     if workload.kind == "Deployment":
-        evidence.append(citing.of_object(workload.object, "status.readyReplicas"))
+        evidence.append(citing.cite_object(workload.object, "status.readyReplicas"))
     return build_workload_finding(
         reason.cause,
         workload,

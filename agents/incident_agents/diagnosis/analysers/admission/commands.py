@@ -16,8 +16,8 @@ from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.evidence import target_of
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.matcher import filter_lines_containing
 
 _COMMANDS = ("kubectl", "helm")
@@ -58,7 +58,7 @@ def find_command_errors(case: Case) -> Iterator[Finding]:
             cause=cause,
             object=target,
             confidence=_CONFIDENCE,
-            summary=f"{headline}: {gist(line, 300, about=match.said.re)}{match.meaning}",
+            summary=f"{headline}: {extract_message(line, 300, about=match.said.re)}{match.meaning}",
             evidence=(cite(line),),
             facts={fact: text for fact, text in match.advice.items() if fact in KNOWN[cause]},
             about=frozenset({str(target)} if target is not None else ()),
@@ -91,10 +91,10 @@ def _iter_saved_lines(case: Case) -> Iterator[tuple[str, Callable[[str], Citatio
     """Yield each line that belongs to no collected pod, with a function that cites it."""
     for note in case.evidence.notes:
         lines = note.lines if case.evidence.pasted else filter_lines_containing(note.lines, _KEYWORDS)
-        yield from ((line, partial(citing.of_note, note)) for line in lines)
+        yield from ((line, partial(citing.cite_note, note)) for line in lines)
     for log in case.evidence.logs if case.evidence.pasted else ():
         if case.find(kinds.POD, log.namespace, log.pod) is None:
-            yield from ((line, partial(citing.of_log, log)) for line in log.lines)
+            yield from ((line, partial(citing.cite_log, log)) for line in log.lines)
 
 
 def _find_pasted_object(case: Case, line: str) -> TargetRef | None:
@@ -104,7 +104,7 @@ def _find_pasted_object(case: Case, line: str) -> TargetRef | None:
     matches = [obj for obj in pasted if fields.name(obj) in quoted] or [
         obj for obj in pasted if fields.text(obj, "kind") in words
     ]
-    return target_of(matches[0]) if len(matches) == 1 else None
+    return build_target_ref(matches[0]) if len(matches) == 1 else None
 
 
 def _find_exhausted_budget(case: Case, namespace: str) -> TargetRef | None:
@@ -113,7 +113,7 @@ def _find_exhausted_budget(case: Case, namespace: str) -> TargetRef | None:
         budget for budget in case.evidence.of(kinds.POD_DISRUPTION_BUDGET) if fields.namespace(budget) == namespace
     )
     exhausted = [budget for budget in budgets if fields.integer(budget, "status", "disruptionsAllowed") == 0]
-    return target_of(exhausted[0]) if len(exhausted) == 1 else None
+    return build_target_ref(exhausted[0]) if len(exhausted) == 1 else None
 
 
 def _find_target(case: Case, match: KnownErrorMatch) -> TargetRef | None:
@@ -127,13 +127,13 @@ def _find_target(case: Case, match: KnownErrorMatch) -> TargetRef | None:
     ):
         return budget
     if groups.get("place"):
-        kind = kinds.kind_named(groups["it"]) if groups.get("name") else kinds.POD
+        kind = kinds.find_kind_by_name(groups["it"]) if groups.get("name") else kinds.POD
         if kind is None:
             return None
         name = groups.get("name") or groups["it"]
         return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=groups["place"], name=name)
     if (mention := _OBJECT_REFERENCE.search(match.said.string)) is not None and (
-        kind := kinds.kind_named(mention["kind"])
+        kind := kinds.find_kind_by_name(mention["kind"])
     ):
         return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=mention["place"], name=mention["name"])
     if (pasted := _find_pasted_object(case, match.said.string)) is not None:

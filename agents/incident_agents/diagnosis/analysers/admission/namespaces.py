@@ -69,8 +69,8 @@ def analyse(case: Case) -> Iterator[Finding]:
                 f"{reason or 'no condition reports what blocks the deletion'}{argo_note}"
             ),
             evidence=(
-                citing.of_object(namespace, "status.phase"),
-                *(citing.of_object(namespace, f"status.conditions[{n}].message") for n, _ in blocking[:3]),
+                citing.cite_object(namespace, "status.phase"),
+                *(citing.cite_object(namespace, f"status.conditions[{n}].message") for n, _ in blocking[:3]),
             ),
             facts={"reason": reason, **_advise_on_blocker(reason), **_advise_on_shared_namespace(name, application)}
             if reason

@@ -24,7 +24,7 @@ class Refusal:
     citation: Citation
 
 
-def refusals(case: Case, workload: Workload) -> Iterator[Refusal]:
+def iter_refusals(case: Case, workload: Workload) -> Iterator[Refusal]:
     """Yield rejections from the workload's logs and, if pods are missing, its controllers' conditions and events."""
     yield from _find_logged_rejections(case, workload)
     if not _may_lack_pods(workload):
@@ -33,14 +33,14 @@ def refusals(case: Case, workload: Workload) -> Iterator[Refusal]:
     for kind in (kinds.REPLICA_SET, kinds.JOB):
         creators += [o for o in case.topology.under(workload.object, kind) if o is not workload.object]
     for event in _find_replica_set_events(case, workload):
-        yield Refusal(fields.text(event, "message"), citing.of_event(event))
+        yield Refusal(fields.text(event, "message"), citing.cite_event(event))
     for creator in creators:
         for n, condition in enumerate(fields.items(creator, "status", "conditions")):
             if condition.get("type") == "ReplicaFailure" and condition.get("status") == "True":
-                cited = citing.of_object(creator, f"status.conditions[{n}].message")
+                cited = citing.cite_object(creator, f"status.conditions[{n}].message")
                 yield Refusal(fields.text(condition, "message"), cited)
         for event in case.events(creator, "FailedCreate"):
-            yield Refusal(fields.text(event, "message"), citing.of_event(event))
+            yield Refusal(fields.text(event, "message"), citing.cite_event(event))
 
 
 _POD_FORBIDDEN = re.compile(r'\bpods "[^"]{1,253}" is forbidden: (?!User)')
@@ -57,7 +57,7 @@ def _find_logged_rejections(case: Case, workload: Workload) -> Iterator[Refusal]
             refused = _POD_FORBIDDEN.search(message) or failed_call(message)
             ongoing = transcript.recency(entry.last) >= RECENCY_RECENT or "must specify" in message
             if refused is not None and ongoing:
-                yield Refusal(message, citing.of_log(transcript.log, entry.line))
+                yield Refusal(message, citing.cite_log(transcript.log, entry.line))
 
 
 def _find_replica_set_events(case: Case, workload: Workload) -> Iterator[Object]:
@@ -73,7 +73,7 @@ def _find_replica_set_events(case: Case, workload: Workload) -> Iterator[Object]
 def has_uncreated_pods(workload: Workload) -> bool:
     """Return True if fewer pods exist than desired, counting pending and failing pods."""
     desired = workload.health.desired
-    alive = [p for p in workload.pods if not pods.terminating(p) and not pods.finished(p)]
+    alive = [p for p in workload.pods if not pods.is_terminating(p) and not pods.is_finished(p)]
     if desired is not None and len(alive) < desired:
         return True
     newest = workload.revisions[0].source if workload.revisions else None

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 
 from incident_agents.diagnosis.absence import is_fully_listed
-from incident_agents.diagnosis.analysers.admission.pod_refusals import has_uncreated_pods, refusals
+from incident_agents.diagnosis.analysers.admission.pod_refusals import has_uncreated_pods, iter_refusals
 from incident_agents.diagnosis.analysers.scheduling import filters
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
@@ -23,7 +23,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import is_ip, parse_config_addresses
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -43,7 +43,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload blocked by a quota, and for each exhausted Service or storage quota."""
     yield from _check_object_quotas(case)
     for workload in case.workloads:
-        rejections = list(refusals(case, workload))
+        rejections = list(iter_refusals(case, workload))
         for refusal in rejections:
             if (finding := _build_finding(case, workload, refusal.message, refusal.citation)) is not None:
                 yield finding
@@ -124,7 +124,7 @@ def _format_usage(requested: str, used: str, hard: str) -> str:
 def _resolve_quota(case: Case, workload: Workload, name: str, quota: Object | None) -> TargetRef | None:
     """Return a reference to the quota, even if quotas were not collected, or None if it no longer exists."""
     if quota is not None:
-        return target_of(quota)
+        return build_target_ref(quota)
     if is_fully_listed(case.evidence, kinds.RESOURCE_QUOTA, workload.namespace):
         return None
     kind = kinds.RESOURCE_QUOTA
@@ -179,7 +179,7 @@ def _compute_pod_usage(template: Object, resource: str) -> Decimal:
 
 
 def _cite_quota(quota: Object | None) -> list[Citation]:
-    return [citing.of_object(quota, f"status.{part}") for part in ("hard", "used")] if quota is not None else []
+    return [citing.cite_object(quota, f"status.{part}") for part in ("hard", "used")] if quota is not None else []
 
 
 _CLAIM_RESOURCES = ("requests.storage", "persistentvolumeclaims", "count/persistentvolumeclaims")
@@ -231,7 +231,7 @@ def _find_missing_service(case: Case, quota: Object) -> _MissingObject:
                 declared_name = next((m[1] for m in map(_NAME.match, note.lines[n : n + 6]) if m is not None), "")
                 if declared_name and declared_name not in names:
                     description = f"the applied manifest has a Service {declared_name}, which does not exist"
-                    return _MissingObject(description, 90, evidence=[citing.of_note(note, line)])
+                    return _MissingObject(description, 90, evidence=[citing.cite_note(note, line)])
     return _MissingObject("no more Services can be created", 62)
 
 
@@ -263,8 +263,8 @@ def _find_missing_claim(case: Case, quota: Object) -> _MissingObject:
         for n, volume in enumerate(fields.items(pod, "spec", "volumes") if fields.namespace(pod) == namespace else ()):
             claim = fields.text(volume, "persistentVolumeClaim", "claimName")
             if claim and case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, claim) is None:
-                citations = [citing.of_object(pod, f"spec.volumes[{n}].persistentVolumeClaim.claimName")]
-                citations += [citing.of_event(e) for e in case.events(pod, "FailedScheduling")[:1]]
+                citations = [citing.cite_object(pod, f"spec.volumes[{n}].persistentVolumeClaim.claimName")]
+                citations += [citing.cite_event(e) for e in case.events(pod, "FailedScheduling")[:1]]
                 description = f"claim {claim}, which {reference(pod)} waits for, does not exist"
                 return _MissingObject(description, 84, [workload, pod], citations)
     return _MissingObject("no more PersistentVolumeClaims can be created", 40)

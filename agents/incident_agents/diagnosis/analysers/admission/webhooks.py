@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from incident_agents.diagnosis.analysers.admission.pod_refusals import refusals
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.admission.pod_refusals import iter_refusals
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.analysers.custom.status_problems import find_status_problems
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
@@ -60,14 +60,14 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _find_failed_calls(case: Case) -> Iterator[_FailedCall]:
     """Yield the failed admission webhook calls in pod rejections and custom resource statuses."""
     for workload in case.workloads:
-        for refusal in refusals(case, workload):
+        for refusal in iter_refusals(case, workload):
             if (failure := failed_call(refusal.message)) is not None:
                 service = failure["place"], failure["service"]
                 yield _FailedCall(failure["name"], service, failure["why"], workload, workload.ref, refusal.citation)
-    for ref, obj in resources(case).items():
+    for ref, obj in get_resources(case).items():
         for remark in find_status_problems(obj):
             if (failure := failed_call(remark.whole)) is not None:
-                cited = citing.of_object(obj, remark.path)
+                cited = citing.cite_object(obj, remark.path)
                 yield _FailedCall(
                     failure["name"], (failure["place"], failure["service"]), failure["why"], None, ref, cited
                 )
@@ -91,7 +91,7 @@ def _build_finding(
     ]
     deadlocked = _find_deadlocked_workload(refused, backend, unready_nodes)
     default_object = (
-        backend.object if backend is not None else refused[0].object if refused else resources(case)[refs[0]]
+        backend.object if backend is not None else refused[0].object if refused else get_resources(case)[refs[0]]
     )
     obj = configuration if configuration is not None and (deadlocked or backend is None) else default_object
     service = f"Service {call.service[1]} in namespace {call.service[0]}"
@@ -134,9 +134,9 @@ def _collect_citations(
 ) -> list[Citation]:
     citations = list(dict.fromkeys(call.cited for call in calls))[:3]
     if backend is not None and backend.kind != "Pod":
-        citations.append(citing.of_object(backend.object, "status.readyReplicas"))
+        citations.append(citing.cite_object(backend.object, "status.readyReplicas"))
     if configuration is not None:
-        citations.append(citing.of_object(configuration, "webhooks[0].failurePolicy"))
+        citations.append(citing.cite_object(configuration, "webhooks[0].failurePolicy"))
     return citations
 
 

@@ -6,8 +6,8 @@ from datetime import timedelta
 from typing import NamedTuple
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.symptoms.failure_rate import fails_since, failure_behind
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees
+from incident_agents.diagnosis.symptoms.failure_rate import fails_since, find_downstream_failure
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
@@ -27,12 +27,12 @@ class Aftermath(NamedTuple):
     advice: dict[str, str]
 
 
-def aftermath(case: Case, job: Object) -> Aftermath | None:
+def find_failure_after_job(case: Case, job: Object) -> Aftermath | None:
     """Return the failure of a workload in the Job's namespace that logged no errors before the Job started.
 
     Advice is included only if the two are known to share a dependency.
     """
-    started_at, call_graph = fields.moment(job, "status", "startTime"), calls(case)
+    started_at, call_graph = fields.moment(job, "status", "startTime"), build_call_graph(case)
     dependencies = call_graph.get(reference(job), frozenset())
     for workload in (
         candidate
@@ -46,7 +46,7 @@ def aftermath(case: Case, job: Object) -> Aftermath | None:
             or not fails_since(case, workload, started_at, _MAX_ONSET_DELAY)
         ):
             continue
-        if (failure := failure_behind(case, workload)) is not None:
+        if (failure := find_downstream_failure(case, workload)) is not None:
             suffix = f"; {workload.short} has been failing since the Job ran{failure.after(workload, 200)}"
             advice = {"remedy": _MANUAL_CLEANUP_REMEDY.format(case.by_ref[shared[0]].name)} if shared else {}
             return Aftermath(suffix, failure.cited, advice)

@@ -10,17 +10,17 @@ from incident_agents.diagnosis.analysers.batch.scaling_conflicts import find_sca
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_agents.diagnosis.topology.controllers import advise_on_missing_metrics
 from incident_agents.diagnosis.topology.custom_owners import find_replica_controllers
-from incident_agents.diagnosis.topology.injectors import annotation
+from incident_agents.diagnosis.topology.injectors import get_annotation
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, placement
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 
@@ -30,7 +30,7 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.HORIZONTAL_POD_AUTOSCALER, kinds.POD_DISRUPTION_BUDGET), events=True),
 )
 
-_EVICTION_REFUSED = phrases("EvictionRefused")
+_EVICTION_REFUSED = get_phrases("EvictionRefused")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -76,9 +76,9 @@ def _find_overlapping_budgets(case: Case) -> Iterator[Finding]:
         e for e in case.evidence.of(kinds.EVENT) if _MULTIPLE_BUDGETS in fields.text(e, "message") and case.is_fresh(e)
     )
     note_citations = (
-        citing.of_note(note, line) for note in case.evidence.notes for line in note.lines if _MULTIPLE_BUDGETS in line
+        citing.cite_note(note, line) for note in case.evidence.notes for line in note.lines if _MULTIPLE_BUDGETS in line
     )
-    citations = [*map(citing.of_event, events), *note_citations]
+    citations = [*map(citing.cite_event, events), *note_citations]
     for pod in case.evidence.of(kinds.POD) if citations else ():
         labels = fields.strings(pod, "metadata", "labels")
         budgets = [
@@ -94,7 +94,7 @@ def _find_overlapping_budgets(case: Case) -> Iterator[Finding]:
                 budgets[0],
                 confidence=90,
                 summary=f"PodDisruptionBudgets {names} both select pod {fields.name(pod)}, so it cannot be evicted",
-                evidence=(*citations[:2], *(citing.of_object(budget, "spec.selector") for budget in budgets[:2])),
+                evidence=(*citations[:2], *(citing.cite_object(budget, "spec.selector") for budget in budgets[:2])),
                 facts={
                     "podDisruptionBudget": fields.name(budgets[0]),
                     "remedy": f"Delete one of the budgets, or give them selectors that do not overlap: {names}.",
@@ -122,7 +122,7 @@ def _find_blocked_drain(case: Case, budget: Object) -> Iterator[Finding]:
     budget_denials = [e for e in denials if name in fields.text(e, "message")]
     names = {fields.name(p) for p in covered}
     citations = [
-        *map(citing.of_event, budget_denials),
+        *map(citing.cite_event, budget_denials),
         *(cited for pod_namespace, pod, cited in refused if pod_namespace == namespace and pod in names),
     ]
     if not remaining and not denials and not citations:
@@ -140,9 +140,9 @@ def _find_blocked_drain(case: Case, budget: Object) -> Iterator[Finding]:
         summary=f"PodDisruptionBudget {name} allows no evictions and is blocking a drain"
         + (f": {permanent_block[0]}" if permanent_block else ""),
         evidence=(
-            citing.of_object(budget, "status.disruptionsAllowed"),
-            *(citations or map(citing.of_event, denials[:2])),
-            *(citing.of_object(n, "spec.unschedulable") for n in nodes[:1]),
+            citing.cite_object(budget, "status.disruptionsAllowed"),
+            *(citations or map(citing.cite_event, denials[:2])),
+            *(citing.cite_object(n, "spec.unschedulable") for n in nodes[:1]),
         ),
         facts={"podDisruptionBudget": name}
         | ({"remedy": permanent_block[1]} if permanent_block else {})
@@ -166,7 +166,7 @@ def _parse_drain_errors(case: Case) -> Iterator[tuple[str, str, Citation]]:
             match = _DRAIN_ERROR.search(line) if "when evicting" in line else None
             if match is not None and (match["namespace"], match["pod"]) not in seen:
                 seen.add((match["namespace"], match["pod"]))
-                yield match["namespace"], match["pod"], citing.of_note(note, line)
+                yield match["namespace"], match["pod"], citing.cite_note(note, line)
 
 
 def _select_pods(case: Case, budget: Object, refused: Sequence[str]) -> list[Object]:
@@ -262,7 +262,7 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
     ):
         return _build_selector_overlap_finding(case, hpa, workload, other, no_request)
     annotation_key = (
-        annotation(no_request["container"], f"requests.{no_request['resource']}") if no_request is not None else ""
+        get_annotation(no_request["container"], f"requests.{no_request['resource']}") if no_request is not None else ""
     )
     if no_request is not None and workload is not None and workload.lacks(no_request["container"]):
         message = (
@@ -284,7 +284,9 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
             "measure one container (type ContainerResource).",
             target=scaled_ref,
         )
-    elif remedy := _advise_on_missing_metric(case, message) or metrics_remedy or advice_about(message).get("remedy"):
+    elif (
+        remedy := _advise_on_missing_metric(case, message) or metrics_remedy or advise_on_message(message).get("remedy")
+    ):
         facts["remedy"] = remedy
     elif "<unknown>" in message:
         facts["remedy"] = Remedy(
@@ -300,7 +302,7 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
         hpa,
         confidence=66,
         summary=f"HPA {fields.name(hpa)} cannot scale{f' ({reason})' if reason else ''}: {message}",
-        evidence=tuple(citing.of_object(hpa, f"status.conditions[{index}].{part}") for part in cited_fields),
+        evidence=tuple(citing.cite_object(hpa, f"status.conditions[{index}].{part}") for part in cited_fields),
         facts=facts,
         about=[scaled],
     )
@@ -355,8 +357,8 @@ def _build_selector_overlap_finding(
         summary=f"HPA {fields.name(hpa)} cannot scale {workload.ref}: its selector {labels} matches the pods of "
         f"{other.ref} as well, whose {problem}",
         evidence=(
-            *(citing.of_object(hpa, f"status.conditions[{n}].message") for n in _find_missing_request_condition(hpa)),
-            citing.of_object(workload.object, "spec.selector.matchLabels"),
+            *(citing.cite_object(hpa, f"status.conditions[{n}].message") for n in _find_missing_request_condition(hpa)),
+            citing.cite_object(workload.object, "spec.selector.matchLabels"),
         ),
         facts={
             "hpa": fields.name(hpa),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.infrastructure.removers import remedy_against, removals, source_of
+from incident_agents.diagnosis.analysers.infrastructure.removers import advise_on_remover, get_source, list_removals
 from incident_agents.diagnosis.case import Case
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
@@ -43,25 +43,25 @@ class Interruption:
     cited: tuple[Citation, ...]
 
 
-def interruption(case: Case, job: Object) -> Interruption | None:
+def find_interruption(case: Case, job: Object) -> Interruption | None:
     """Return how the Job was interrupted, or None if the application failed or the reason is unknown."""
     return _detect_from_events(case, job) or _detect_from_conditions(case, job)
 
 
 def _detect_from_events(case: Case, job: Object) -> Interruption | None:
     """Detect an interruption from eviction events, which outlive the evicted pods."""
-    events = removals(case, job)
+    events = list_removals(case, job)
     evicted = {fields.text(event, "involvedObject", "name") for event in events}
     failures = fields.integer(job, "status", "failed") or 0
     if not evicted or len(evicted) < _MIN_EVICTED_RATIO * failures or _has_application_failure(case, job):
         return None
     last = events[-1]
-    source, reason = source_of(last).rpartition("/")[2], clean_line(fields.text(last, "reason"))[:80]
+    source, reason = get_source(last).rpartition("/")[2], clean_line(fields.text(last, "reason"))[:80]
     message = clean_line(fields.text(last, "message"))[:160]
     return Interruption(
         f"{source} evicted {len(evicted)} of its pods ({reason}: {message}); the application did not fail",
-        remedy_against(f"{source} {reason}", fields.name(job)),
-        tuple(citing.of_event(event) for event in events[-2:]),
+        advise_on_remover(f"{source} {reason}", fields.name(job)),
+        tuple(citing.cite_event(event) for event in events[-2:]),
     )
 
 
@@ -83,7 +83,7 @@ def _detect_from_conditions(case: Case, job: Object) -> Interruption | None:
         if condition.get("type") == "DisruptionTarget"
     ]
     if all(_SHUTDOWN in fields.text(pod, "status", "message") for pod in failed):
-        cited = tuple(citing.of_object(pod, "status.message") for pod in failed[:2])
+        cited = tuple(citing.cite_object(pod, "status.message") for pod in failed[:2])
         return Interruption(
             "its pods were terminated by a node shutdown; the application did not fail", _SHUTDOWN_REMEDY, cited
         )
@@ -92,5 +92,5 @@ def _detect_from_conditions(case: Case, job: Object) -> Interruption | None:
     return Interruption(
         f"its pods were terminated externally{reason_list}; the application did not fail",
         next((_REMEDIES[reason] for reason in reasons if reason in _REMEDIES), _DEFAULT_REMEDY),
-        tuple(citing.of_object(pod, f"status.conditions[{n}].reason") for pod, n, _ in disruptions[:2]),
+        tuple(citing.cite_object(pod, f"status.conditions[{n}].reason") for pod, n, _ in disruptions[:2]),
     )

@@ -7,8 +7,8 @@ from datetime import timedelta
 from itertools import takewhile
 from typing import Any
 
-from incident_agents.diagnosis.analysers.batch.aftermath import aftermath
-from incident_agents.diagnosis.analysers.batch.interruptions import interruption
+from incident_agents.diagnosis.analysers.batch.aftermath import find_failure_after_job
+from incident_agents.diagnosis.analysers.batch.interruptions import find_interruption
 from incident_agents.diagnosis.analysers.batch.time_zones import check_time_zone
 from incident_agents.diagnosis.analysers.custom.relations import find_managers_and_services
 from incident_agents.diagnosis.case import Case
@@ -109,11 +109,11 @@ def _check_schedule(case: Case, cron_job: Object) -> Finding | None:
     remedy = Remedy(
         f"Raise startingDeadlineSeconds of CronJob {name} to 60 or more, or remove it.", target=f"CronJob/{name}"
     )
-    evidence = [citing.of_object(cron_job, "spec.startingDeadlineSeconds")]
+    evidence = [citing.cite_object(cron_job, "spec.startingDeadlineSeconds")]
     if event is not None:
         detail = clean_line(fields.text(event, "message"))[:300]
         remedy = _SCHEDULE_REMEDIES[fields.text(event, "reason")].format(name=name)
-        evidence = [citing.of_event(event)]
+        evidence = [citing.cite_event(event)]
     return build_object_finding(
         Cause.CRON_JOB_FAILING,
         cron_job,
@@ -146,7 +146,7 @@ def _check_overlapping_runs(case: Case, cron_job: Object) -> Finding | None:
             f"CronJob {name} has {len(active)} concurrent runs: each takes longer than the interval of its schedule "
             f"({fields.text(cron_job, 'spec', 'schedule')})"
         ),
-        evidence=[citing.of_object(cron_job, "status.active"), citing.of_object(cron_job, "spec.schedule")],
+        evidence=[citing.cite_object(cron_job, "status.active"), citing.cite_object(cron_job, "spec.schedule")],
         facts={
             "cronJob": name,
             "remedy": Remedy(
@@ -171,7 +171,7 @@ def _check_blocking_sidecar(case: Case, job: Object) -> Finding | None:
         job,
         confidence=72,
         summary=f"Job {fields.name(job)} does not complete: {detail}",
-        evidence=[citing.of_object(pod, "status.containerStatuses") for pod in case.topology.pods_of(job)[:1]],
+        evidence=[citing.cite_object(pod, "status.containerStatuses") for pod in case.topology.pods_of(job)[:1]],
         facts={"job": fields.name(job), "failure": detail, "remedy": _SIDECAR_REMEDY.format(sidecar=sidecars)},
         about=case.topology.pods_of(job),
     )
@@ -203,7 +203,7 @@ def _check_failed_runs(case: Case, cron_job: Object) -> Finding | None:
     last = finished[0][1] if failures else retrying[0]
     failure, evidence = _describe_failure(case, last)
     exit_message, advice = _explain_exit(case, last)
-    if (interrupted := interruption(case, last)) is not None:
+    if (interrupted := find_interruption(case, last)) is not None:
         advice = {"remedy": interrupted.remedy}
     name = fields.name(cron_job)
     outcome = f"{failures} Jobs failed, the latest is" if failures > 1 else "Job failed,"
@@ -260,9 +260,9 @@ def _check_hung_run(case: Case, cron_job: Object) -> Finding | None:
         confidence=76 if has_alert and missed else 68,
         summary=f"CronJob {name} starts no Jobs: {detail}{skipped_note}",
         evidence=(
-            *(citing.of_event(e) for e in skip_events),
-            citing.of_object(job, "status.startTime"),
-            citing.of_object(cron_job, "spec.concurrencyPolicy"),
+            *(citing.cite_event(e) for e in skip_events),
+            citing.cite_object(job, "status.startTime"),
+            citing.cite_object(cron_job, "spec.concurrencyPolicy"),
             *_cite_last_success(cron_job),
             *log_citations[:2],
         ),
@@ -291,7 +291,7 @@ def _find_running_sidecars(case: Case, job: Object) -> str:
 
 def _cite_last_success(cron_job: Object) -> list[Citation]:
     timestamp = fields.text(cron_job, "status", "lastSuccessfulTime")
-    return [citing.of_object(cron_job, "status.lastSuccessfulTime")] if timestamp else []
+    return [citing.cite_object(cron_job, "status.lastSuccessfulTime")] if timestamp else []
 
 
 def _check_failed_job(case: Case, job: Object) -> Finding | None:
@@ -302,7 +302,7 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
         return None
     failure, evidence = _describe_failure(case, job)
     facts = {"job": fields.name(job), "failure": failure}
-    interrupted = interruption(case, job)
+    interrupted = find_interruption(case, job)
     if interrupted is not None:
         facts["remedy"] = interrupted.remedy
         facts["avoid"] = "rolling back or debugging the application: it did not fail"
@@ -316,7 +316,7 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
     if (code := next(codes, None)) is not None:
         facts["exitCode"] = str(code)
     exit_message, advice = _explain_exit(case, job)
-    if interrupted is None and (impact := aftermath(case, job)) is not None:
+    if interrupted is None and (impact := find_failure_after_job(case, job)) is not None:
         exit_message, evidence, advice = exit_message + impact.words, [*evidence, impact.cited], impact.advice | advice
     detail = exit_message if exit_message and failure == _NO_REASON else f": {failure}{exit_message}"
     return build_object_finding(
@@ -393,15 +393,15 @@ def _describe_failure(case: Case, job: Object) -> tuple[str, list[Citation]]:
         if condition.get("type") == "Failed" and condition.get("status") == "True":
             reason = clean_line(fields.text(condition, "reason"))[:100]
             description = reason or description
-            evidence.append(citing.of_object(job, f"status.conditions[{n}].reason"))
-            evidence.append(citing.of_object(job, f"status.conditions[{n}].message"))
+            evidence.append(citing.cite_object(job, f"status.conditions[{n}].reason"))
+            evidence.append(citing.cite_object(job, f"status.conditions[{n}].message"))
     if fields.integer(job, "status", "failed") is not None:
-        evidence.append(citing.of_object(job, "status.failed"))
-    if (interrupted := interruption(case, job)) is not None:
+        evidence.append(citing.cite_object(job, "status.failed"))
+    if (interrupted := find_interruption(case, job)) is not None:
         description = f"{description}; {interrupted.words}" if description else interrupted.words
         evidence += interrupted.cited
     for pod in case.topology.pods_of(job)[:3]:
-        evidence += [citing.of_object(pod, f"{path}.exitCode") for _, path, _ in _iter_failed_containers(pod)]
+        evidence += [citing.cite_object(pod, f"{path}.exitCode") for _, path, _ in _iter_failed_containers(pod)]
         evidence += quote(case, pod)
-    evidence += [citing.of_event(e) for e in events]
+    evidence += [citing.cite_event(e) for e in events]
     return description or _NO_REASON, evidence[:9]

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.scalings import scalings
+from incident_agents.diagnosis.symptoms.scalings import list_scalings
 from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -51,7 +51,7 @@ def _detect_conflict(case: Case, hpa: Object, scaled: Object) -> _ScalingConflic
     """Detect a ReplicaSet that the HPA repeatedly scales up and another client scales back down."""
     hpa_events = case.events(hpa, "SuccessfulRescale")
     sizes = {int(m["size"]) for e in hpa_events if (m := _SIZE.search(fields.text(e, "message"))) is not None}
-    history = scalings(case, scaled)
+    history = list_scalings(case, scaled)
     ups = [scaling for scaling in history if scaling.up and scaling.after in sizes]
     downs = [scaling for scaling in history if not scaling.up and scaling.after not in {0, *sizes}]
     for up in ups:
@@ -84,9 +84,9 @@ def _build_reverted_finding(case: Case, hpa: Object, scaled: Object, conflict: _
             f"{conflict.reverted_to} each time"
         ),
         evidence=(
-            *map(citing.of_event, conflict.events),
-            citing.of_object(scaled, "spec.replicas"),
-            *([citing.of_object(application, "spec.syncPolicy")] if application is not None else []),
+            *map(citing.cite_event, conflict.events),
+            citing.cite_object(scaled, "spec.replicas"),
+            *([citing.cite_object(application, "spec.syncPolicy")] if application is not None else []),
         ),
         facts={
             "hpa": fields.name(hpa),
@@ -126,7 +126,7 @@ def _find_vpa_conflicts(case: Case, by_target: Mapping[str, Sequence[Object]]) -
                         f"VerticalPodAutoscaler {name} and HPA {fields.name(hpa)} both scale {ref} on "
                         f"{resource_names}: each reacts to the other's changes"
                     ),
-                    evidence=(citing.of_object(vpa, "spec"), citing.of_object(hpa, "spec.metrics")),
+                    evidence=(citing.cite_object(vpa, "spec"), citing.cite_object(hpa, "spec.metrics")),
                     facts={
                         "hpa": fields.name(hpa),
                         "vpa": name,
@@ -195,7 +195,7 @@ def _build_duplicate_hpa_finding(ref: str, hpas: Sequence[Object]) -> Finding:
         redundant,
         confidence=76,
         summary=f"HPAs {names} both scale {ref} and override each other",
-        evidence=[citing.of_object(hpa, "spec.scaleTargetRef") for hpa in hpas[:3]],
+        evidence=[citing.cite_object(hpa, "spec.scaleTargetRef") for hpa in hpas[:3]],
         facts={
             "hpa": fields.name(redundant),
             "reason": "AmbiguousSelector",

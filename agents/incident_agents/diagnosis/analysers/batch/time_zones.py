@@ -40,7 +40,7 @@ def check_time_zone(cron_job: Object) -> Finding | None:
             f"CronJob {name} evaluates {schedule} in the control plane's time zone (usually UTC), not in {zone}: the "
             "container's TZ variable does not affect the schedule"
         ),
-        evidence=[citing.of_object(cron_job, "spec.schedule")],
+        evidence=[citing.cite_object(cron_job, "spec.schedule")],
         facts={
             "reason": "TimeZone",
             "remedy": Remedy(

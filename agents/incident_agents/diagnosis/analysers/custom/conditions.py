@@ -17,10 +17,10 @@ from incident_agents.diagnosis.analysers.custom.reconcile_errors import (
 from incident_agents.diagnosis.analysers.custom.relations import (
     RUN,
     find_alert_for,
+    find_owner,
     find_relations,
-    owner,
+    get_resources,
     provisions_nodes,
-    resources,
 )
 from incident_agents.diagnosis.analysers.custom.retired_labels import find_retired_label_selectors
 from incident_agents.diagnosis.analysers.custom.status_problems import StatusProblem, find_status_problems, unwrap_error
@@ -36,7 +36,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import parse_config_addresses
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -76,11 +76,11 @@ def _build_log_only_finding(kind: str, namespace: str, name: str, errors: Sequen
     obj: Object = {**tools.get_type_meta(kind), "metadata": {"name": name, "namespace": namespace}}
     return Finding(
         Cause.CUSTOM_RESOURCE_FAILED,
-        target_of(obj),
+        build_target_ref(obj),
         _IMPACT_CONFIDENCE if len(errors) > 1 else _ISOLATED_CONFIDENCE,
         f"{kind} {name} failed to reconcile: {message}",
         tuple(error.cited for error in errors[:3]),
-        {"reason": message} | tools.remedy(obj, message, final=False),
+        {"reason": message} | tools.build_remedy_facts(obj, message, final=False),
         frozenset({reference(obj)}),
     )
 
@@ -90,7 +90,7 @@ def _find_failed_resources(case: Case) -> dict[str, Object]:
     """Return custom resources that report a problem, keyed by reference, excluding superseded runs and revisions."""
     candidates = (
         (ref, obj)
-        for ref, obj in resources(case).items()
+        for ref, obj in get_resources(case).items()
         if _collect_problems(case, obj) and not _has_later_run(case, obj)
     )
     return dict(
@@ -114,7 +114,7 @@ def _is_superseded_revision(case: Case, obj: Object) -> bool:
 def _index_ready_revisions(case: Case) -> dict[tuple[str, str], int]:
     """Return the highest ready Revision number for each namespace and base name."""
     newest: dict[tuple[str, str], int] = {}
-    for obj in resources(case).values():
+    for obj in get_resources(case).values():
         name, _, number = fields.name(obj).rpartition("-")
         if fields.text(obj, "kind") == "Revision" and number.isdecimal() and _is_ready(obj):
             series = fields.namespace(obj), name
@@ -148,7 +148,7 @@ def _collect_problems(case: Case, obj: Object) -> Sequence[tuple[StatusProblem, 
     warnings = [
         (
             StatusProblem(unwrap_error(fields.text(e, "message")), fields.text(e, "reason"), "", None, False),
-            citing.of_event(e),
+            citing.cite_event(e),
         )
         for e in [e for e in case.events(obj) if e.get("type") == "Warning"][:1]
     ]
@@ -156,7 +156,7 @@ def _collect_problems(case: Case, obj: Object) -> Sequence[tuple[StatusProblem, 
         return [
             *logged,
             *find_matching_log_line(case, obj, failures),
-            *((problem, citing.of_object(obj, problem.path)) for problem in failures),
+            *((problem, citing.cite_object(obj, problem.path)) for problem in failures),
             *warnings,
         ]
     if logged and any(problem.lately for problem in errors):
@@ -170,7 +170,7 @@ def _is_resource_only_case(case: Case) -> bool:
 
 
 def _find_failed_root(case: Case, obj: Object, failed: dict[str, Object]) -> str:
-    root = owner(case, obj)
+    root = find_owner(case, obj)
     return reference(root) if root is not None and reference(root) in failed else reference(obj)
 
 
@@ -196,7 +196,7 @@ class _RunSummary:
 def _summarise_runs(case: Case) -> dict[tuple[str, str, str], _RunSummary]:
     """Summarise every series of runs in a single pass, because there may be thousands of runs."""
     summaries = {}
-    for series, runs in group_by(resources(case).values(), _get_series_key).items():
+    for series, runs in group_by(get_resources(case).values(), _get_series_key).items():
         starts = [(at, fields.text(run, "status", "phase")) for run in runs if (at := fields.created(run)) is not None]
         finished = [at for at, phase in starts if phase not in ("Running", "Pending")]
         if starts:
@@ -238,7 +238,7 @@ def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: 
         + "; ".join(_format_problem(remark) for remark in distinct[:_MAX_SUMMARY_MESSAGES]),
         evidence=list(dict.fromkeys(cited for _, cited in problems))[:6],
         facts={"reason": distinct[0].words or distinct[0].reason}
-        | tools.remedy(root, combined_text, final=final, whole=full_text)
+        | tools.build_remedy_facts(root, combined_text, final=final, whole=full_text)
         | _get_host_fact(root),
         about=(
             *(workload for obj in affected for workload in find_relations(case, obj).workloads),
@@ -337,7 +337,7 @@ def _get_host_fact(obj: Object) -> dict[str, str]:
 
 def _score_confidence(case: Case, affected: Sequence[Object], problems: Sequence[StatusProblem]) -> int:
     """Score a custom resource's failure by its impact: alerts, affected workloads or none."""
-    owners = (owner(case, obj) for obj in affected)
+    owners = (find_owner(case, obj) for obj in affected)
     if any(obj is not None and find_alert_for(case, obj) is not None for obj in (*affected, *owners)):
         return _ALERTED_CONFIDENCE
     if any(is_affected(case, workload) for obj in affected for workload in find_relations(case, obj).workloads):

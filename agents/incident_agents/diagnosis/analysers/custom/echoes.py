@@ -11,7 +11,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.symptoms.known_errors import match_product_error
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
@@ -34,8 +34,8 @@ def find_matching_log_line(
                     transcript.recency(entry.last) >= RECENCY_RECENT
                     and (match := error.phrases.match(entry.line)) is not None
                 ):
-                    excerpt = gist(entry.line, _MAX_QUOTE_LENGTH, about=match.re)
-                    return [(StatusProblem(excerpt, "", "", None, False), citing.of_log(transcript.log, entry.line))]
+                    excerpt = extract_message(entry.line, _MAX_QUOTE_LENGTH, about=match.re)
+                    return [(StatusProblem(excerpt, "", "", None, False), citing.cite_log(transcript.log, entry.line))]
     return []
 
 

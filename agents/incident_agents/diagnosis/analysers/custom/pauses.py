@@ -12,7 +12,7 @@ from incident_agents.diagnosis.analysers.custom.relations import (
     find_alert_for,
     find_relations,
     get_controller_annotations,
-    resources,
+    get_resources,
 )
 from incident_agents.diagnosis.analysers.custom.suspended_jobs import find_suspended_cron_jobs
 from incident_agents.diagnosis.case import Case
@@ -21,7 +21,7 @@ from incident_agents.diagnosis.symptoms.impact import is_affected
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.authors import tool
+from incident_commander.evidence.authors import get_tool_name
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -48,7 +48,7 @@ class _Pause:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each paused resource that could explain an alert or an unhealthy workload."""
     yield from find_suspended_cron_jobs(case)
-    for obj in resources(case).values():
+    for obj in get_resources(case).values():
         pause = _detect_pause(obj)
         if pause is None:
             continue
@@ -67,7 +67,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             obj,
             confidence=92 if alert is not None else 84 if idle and (case.alerts or affected) else 70,
             summary=f"{kind} {name} is paused ({pause.description}){_describe_author(obj, pause)}{idle_note}",
-            evidence=(_cite_pause(obj, pause), *((citing.of_alert(alert),) if alert is not None else ())),
+            evidence=(_cite_pause(obj, pause), *((citing.cite_alert(alert),) if alert is not None else ())),
             facts={
                 "reason": pause.description,
                 "remedy": f"If the pause is no longer needed, run: {_build_resume_command(obj, pause)}",
@@ -95,7 +95,7 @@ def _detect_pause(obj: Object) -> _Pause | None:
 
 
 def _cite_pause(obj: Object, pause: _Pause) -> Citation:
-    return citing.of_object(obj, "metadata.annotations" if pause.annotation else pause.path)
+    return citing.cite_object(obj, "metadata.annotations" if pause.annotation else pause.path)
 
 
 def _build_resume_command(obj: Object, pause: _Pause) -> str:
@@ -114,5 +114,5 @@ def _describe_author(obj: Object, pause: _Pause) -> str:
     for entry in fields.items(obj, "metadata", "managedFields"):
         if field_key in fields.mapping(entry, "fieldsV1", *path):
             timestamp = fields.text(entry, "time")
-            return f" by {tool(fields.text(entry, 'manager'))}" + (f" since {timestamp}" if timestamp else "")
+            return f" by {get_tool_name(fields.text(entry, 'manager'))}" + (f" since {timestamp}" if timestamp else "")
     return ""

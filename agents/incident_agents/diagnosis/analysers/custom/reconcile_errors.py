@@ -17,14 +17,14 @@ from functools import cache
 from typing import Any
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.analysers.custom.relations import RUN, resources
+from incident_agents.diagnosis.analysers.custom.relations import RUN, get_resources
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.structured import record_of
 from incident_commander.ports import Object
@@ -66,7 +66,7 @@ class ReconcileError:
     @property
     def cited(self) -> Citation:
         """The citation, built on demand because redacting a long line takes milliseconds."""
-        return citing.of_log(self.log, self.line)
+        return citing.cite_log(self.log, self.line)
 
 
 def find_reconcile_errors(case: Case, obj: Object) -> list[ReconcileError]:
@@ -82,7 +82,7 @@ def find_errors_of_uncollected(case: Case) -> dict[tuple[str, str, str], list[Re
     for (namespace, name), errors in _index_errors(case).items():
         for error in errors:
             kind = _index_tool_kinds().get(error.kind, "")
-            if kind and (error.lately or RUN.search(name)) and f"{kind}/{namespace}/{name}" not in resources(case):
+            if kind and (error.lately or RUN.search(name)) and f"{kind}/{namespace}/{name}" not in get_resources(case):
                 by_resource.setdefault((kind, namespace, name), []).append(error)
     return by_resource
 
@@ -93,17 +93,17 @@ def _index_tool_kinds() -> Mapping[str, str]:
     names = (
         kind.partition(".")[0] for kind, entry in tools.load_tool_entries().items() if "group" in entry or "." in kind
     )
-    return {kind.lower(): kind for kind in names if kinds.kind_named(kind) is None}
+    return {kind.lower(): kind for kind in names if kinds.find_kind_by_name(kind) is None}
 
 
 @cached_per_case
 def _index_errors(case: Case) -> dict[tuple[str, str], list[ReconcileError]]:
     """Return the reconcile errors in all current logs, keyed by resource namespace and name."""
     errors: dict[tuple[str, str], list[ReconcileError]] = {}
-    custom_kinds = frozenset(ref.partition("/")[0].lower() for ref in resources(case))
+    custom_kinds = frozenset(ref.partition("/")[0].lower() for ref in get_resources(case))
     for transcript in (case.listen(log) for log in case.evidence.logs if not log.previous):
         for entry in reversed(list(transcript.holding(_KEYWORDS))):
-            if not any(key in entry.low for key in _ERROR_KEYS) or level_in(entry.line) < Level.ERROR:
+            if not any(key in entry.low for key in _ERROR_KEYS) or get_level(entry.line) < Level.ERROR:
                 continue
             if _TRANSIENT.search(entry.line):
                 continue
@@ -113,7 +113,7 @@ def _index_errors(case: Case) -> dict[tuple[str, str], list[ReconcileError]]:
     return errors
 
 
-def subject(line: str) -> Object | None:
+def build_logged_resource(line: str) -> Object | None:
     """Return a minimal object for the resource in a controller's log line, or None if its kind or name is unknown."""
     record = _parse_fields(line)
     kind, namespace, name = _identify_resource(record, ("pod",))

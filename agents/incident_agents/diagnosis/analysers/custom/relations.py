@@ -18,7 +18,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.ports import Object
 
 _BUILTIN_RESOURCES = frozenset(kind.resource for kind in kinds.ALL if kind is not kinds.API_SERVICE)
@@ -57,7 +57,7 @@ class Relations:
 
 
 @cached_per_case
-def resources(case: Case) -> dict[str, Object]:
+def get_resources(case: Case) -> dict[str, Object]:
     """Return all custom resources and APIServices, keyed by reference."""
     custom_objects = (
         o for resource, objects in case.evidence.objects.items() if resource not in _BUILTIN_RESOURCES for o in objects
@@ -66,14 +66,14 @@ def resources(case: Case) -> dict[str, Object]:
 
 
 @cached_per_case
-def owner(case: Case, obj: Object) -> Object | None:
+def find_owner(case: Case, obj: Object) -> Object | None:
     """Return the top-level custom resource in the object's owner chain, or None."""
     root: Object | None = None
     current = obj
     for _ in range(_MAX_DEPTH):
         refs = fields.items(current, "metadata", "ownerReferences")
         keys = ((fields.text(ref, "kind"), fields.namespace(current), fields.text(ref, "name")) for ref in refs)
-        owners = (resources(case).get("/".join(filter(None, parts))) for parts in keys)
+        owners = (get_resources(case).get("/".join(filter(None, parts))) for parts in keys)
         parent = next((o for o in owners if o is not None), None)
         if parent is None or parent is root:
             break
@@ -101,7 +101,7 @@ def find_relations(case: Case, obj: Object) -> Relations:
         dependents |= {w.ref: w for w, pod in case.sick if pods.phase(pod) == "Pending" and not _is_scheduled(pod)}
     pending_claims = _find_pending_claims(case, obj)
     for pod in case.evidence.of(kinds.POD) if pending_claims else ():
-        mounted = {f"PersistentVolumeClaim/{fields.namespace(pod)}/{claim}" for claim in claims_of(pod)}
+        mounted = {f"PersistentVolumeClaim/{fields.namespace(pod)}/{claim}" for claim in list_claims(pod)}
         if mounted & pending_claims and (user := case.workload_of(pod)) is not None:
             dependents[user.ref] = user
     return Relations(tuple(managed.values()), tuple(dependents.values()), referenced - {self_ref}, pending_claims)
@@ -238,7 +238,7 @@ def _iter_inventory(obj: Object) -> Iterator[str]:
 
 
 def _is_managed_by(case: Case, workload: Workload, obj: Object) -> bool:
-    root = owner(case, workload.object)
+    root = find_owner(case, workload.object)
     if root is not None and (root is obj or reference(root) == reference(obj)):
         return True
     group = fields.text(obj, "apiVersion").partition("/")[0]
@@ -252,10 +252,14 @@ def _is_managed_by(case: Case, workload: Workload, obj: Object) -> bool:
 
 def find_managing_resources(case: Case, obj: Object) -> list[Object]:
     """Return the custom resources that manage the object, by ownership or a label such as ``cnpg.io/cluster``."""
-    root = owner(case, obj)
+    root = find_owner(case, obj)
     labels = [(key, value) for key, value in fields.strings(obj, "metadata", "labels").items() if "/" in key]
     candidates = (
-        (resource for resource in resources(case).values() if fields.namespace(resource) in ("", fields.namespace(obj)))
+        (
+            resource
+            for resource in get_resources(case).values()
+            if fields.namespace(resource) in ("", fields.namespace(obj))
+        )
         if labels
         else ()
     )

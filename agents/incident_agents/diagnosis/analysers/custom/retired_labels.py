@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.analysers.scheduling.placement_remedies import RENAMED
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, build_object_finding
@@ -24,10 +24,10 @@ def find_retired_label_selectors(case: Case) -> Iterator[Finding]:
     removed = [old for old, new in RENAMED.items() if old not in labels and new in labels]
     if not removed:
         return
-    specs = {ref: json.dumps(fields.mapping(obj, "spec")) for ref, obj in resources(case).items()}
+    specs = {ref: json.dumps(fields.mapping(obj, "spec")) for ref, obj in get_resources(case).items()}
     usages = ((old, ref) for ref, spec in specs.items() for old in removed if old in spec)
     for old, group in group_by(usages, lambda usage: usage[0]).items():
-        affected = [resources(case)[ref] for _, ref in group]
+        affected = [get_resources(case)[ref] for _, ref in group]
         first = affected[0]
         names = ", ".join(f"{fields.text(resource, 'kind')} {fields.name(resource)}" for resource in affected[:3])
         yield build_object_finding(
@@ -37,7 +37,7 @@ def find_retired_label_selectors(case: Case) -> Iterator[Finding]:
             if any(find_affected_workloads(case, workload) for workload in case.workloads)
             else _NO_IMPACT_CONFIDENCE,
             summary=f"no node has the label {old} any more, but the node selector of {names} requires it",
-            evidence=[citing.of_object(first, "spec")],
+            evidence=[citing.cite_object(first, "spec")],
             facts={
                 "remedy": (
                     f"Change the selector to {RENAMED[old]}. As a quick workaround, restore the old label: kubectl "

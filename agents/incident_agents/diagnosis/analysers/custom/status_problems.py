@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_commander.evidence import fields
 from incident_commander.evidence.lines import clean_line
 from incident_commander.ports import Object
@@ -102,7 +102,7 @@ class StatusProblem:
     @property
     def known(self) -> bool:
         """Whether the message matches a known error, and so is not expected to clear by itself."""
-        return bool(advice_about(self.whole or self.words))
+        return bool(advise_on_message(self.whole or self.words))
 
 
 def find_status_problems(obj: Object) -> list[StatusProblem]:
@@ -179,7 +179,7 @@ def _parse_conditions(status: Object, base_path: str, generation: int | None) ->
             )
             yield StatusProblem(unwrap_error(message), reason or type_, path, since, in_progress, clean_line(message))
         elif (type_, value) == ("Ready", "unknown") and reason:
-            is_known_error = bool(advice_about(f"{reason}: {message}"))
+            is_known_error = bool(advise_on_message(f"{reason}: {message}"))
             if is_known_error or since is not None:
                 yield StatusProblem(
                     unwrap_error(message), reason, path, since, True, clean_line(message), not is_known_error
@@ -210,7 +210,7 @@ def _parse_states(status: Object) -> Iterator[StatusProblem]:
             if (
                 in_progress
                 and not is_warning
-                and not (_FAILURE.search(" ".join((message, *siblings))) or advice_about(message))
+                and not (_FAILURE.search(" ".join((message, *siblings))) or advise_on_message(message))
             ):
                 continue
             since = next((at for k in part if k.endswith(("Time", "At")) and (at := fields.moment(part, k))), None)

@@ -11,8 +11,8 @@ from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.matcher import Phrases
 
@@ -31,7 +31,7 @@ def find_suspended_cron_jobs(case: Case) -> Iterator[Finding]:
             for workload in case.workloads
             if workload.namespace == namespace and workload.name != name
             for log, line in find_recent_matches(case, workload, _STALE_DATA)
-            if level_in(line) >= Level.WARN
+            if get_level(line) >= Level.WARN
             and (
                 name in line
                 or (_tokenise(name) - _GENERIC_TOKENS - _tokenise(f"{namespace} {workload.name}")) & _tokenise(line)
@@ -44,8 +44,8 @@ def find_suspended_cron_jobs(case: Case) -> Iterator[Finding]:
                 Cause.RECONCILIATION_PAUSED,
                 cron_job,
                 confidence=_CONFIDENCE,
-                summary=f"CronJob {name} is suspended, which is probably why {workload.ref} logs: {gist(line, 160)}",
-                evidence=(citing.of_object(cron_job, "spec.suspend"), citing.of_log(log, line)),
+                summary=f"CronJob {name} is suspended, which is probably why {workload.ref} logs: {extract_message(line, 160)}",
+                evidence=(citing.cite_object(cron_job, "spec.suspend"), citing.cite_log(log, line)),
                 facts={
                     "reason": "spec.suspend: true",
                     "remedy": (

@@ -11,7 +11,7 @@ from typing import Any
 
 from incident_agents.diagnosis.finding import MAX_FACT_LENGTH
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
@@ -34,8 +34,8 @@ def get_type_meta(kind: str) -> Object:
     }
 
 
-def remedy(obj: Object, said: str, *, final: bool, whole: str = "") -> dict[str, str]:
-    """Return the ``remedy`` and ``avoid`` facts for a resource's error message, or {} if there is no advice.
+def build_remedy_facts(obj: Object, said: str, *, final: bool, whole: str = "") -> dict[str, str]:
+    """Return the ``build_remedy_facts`` and ``avoid`` facts for a resource's error message, or {} if there is no advice.
 
     ``said`` is the unwrapped message and ``whole`` the full one. ``final`` means the controller has stopped retrying.
     """
@@ -50,7 +50,7 @@ def remedy(obj: Object, said: str, *, final: bool, whole: str = "") -> dict[str,
     return {"remedy": _fill_placeholders(f"Check the details: {entry['look']}", obj)} if "look" in entry else {}
 
 
-def advice(entry: str, obj: Object, said: str) -> dict[str, str]:
+def build_advice_facts(entry: str, obj: Object, said: str) -> dict[str, str]:
     """Return advice facts for the error message of a built-in object, from the named ``tools.toml`` entry."""
     return _match_advice(load_tool_entries().get(entry, {}), obj, said)
 
@@ -74,7 +74,7 @@ _RATE_LIMITED = re.compile(r"rate.?limit|retry after|too many|quota", re.IGNOREC
 
 def _match_known_error(entry: Mapping[str, Any], obj: Object, message: str) -> dict[str, str]:
     """Return the advice for a known error, followed by the tool's retry command if that is safe and fits."""
-    facts = {fact: _insert_name(text, obj) for fact, text in advice_about(message).items()}
+    facts = {fact: _insert_name(text, obj) for fact, text in advise_on_message(message).items()}
     retry_command = (
         _fill_placeholders(entry["again"], obj)
         if facts and "again" in entry and not _RATE_LIMITED.search(message)

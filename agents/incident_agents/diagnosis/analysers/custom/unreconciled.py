@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.analysers.custom.relations import find_relations, resources
+from incident_agents.diagnosis.analysers.custom.relations import find_relations, get_resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.topology.controllers import find_resource_controllers
@@ -29,8 +29,8 @@ _WATCH_ARGUMENT = re.compile(r"--?(?:watch-?|target-?)?namespaces?=(?P<places>[\
 
 def find_unreconciled(case: Case) -> Iterator[Finding]:
     """Yield a finding for each custom resource that should have a status by now but has none."""
-    reconciled_types = {_get_type(obj) for obj in resources(case).values() if fields.mapping(obj, "status")}
-    for obj in resources(case).values():
+    reconciled_types = {_get_type(obj) for obj in get_resources(case).values() if fields.mapping(obj, "status")}
+    for obj in get_resources(case).values():
         created_at = fields.created(obj)
         if created_at is None or case.now - created_at <= _GRACE_PERIOD or fields.mapping(obj, "status"):
             continue
@@ -125,8 +125,8 @@ def _build_finding(
         confidence=confidence,
         summary=f"{kind} {name} has no status: it is not being reconciled; {reason}",
         evidence=[
-            citing.of_object(obj, "metadata.creationTimestamp"),
-            *([citing.of_object(controller.object, "spec.replicas")] if controller is not None else []),
+            citing.cite_object(obj, "metadata.creationTimestamp"),
+            *([citing.cite_object(controller.object, "spec.replicas")] if controller is not None else []),
         ],
         facts={"reason": reason, "remedy": remedy},
         about=find_relations(case, obj).workloads,

@@ -17,10 +17,10 @@ from incident_agents.diagnosis.analysers.infrastructure.systemd_units import fin
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
-from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.nodes import find_affected_refs, list_nodes, on_node
-from incident_agents.diagnosis.topology.sandbox_failures import sandbox_failure
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents.diagnosis.topology.calls import build_call_graph
+from incident_agents.diagnosis.topology.nodes import find_affected_refs, list_node_pods, list_nodes
+from incident_agents.diagnosis.topology.sandbox_failures import classify_sandbox_failure
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -28,9 +28,9 @@ from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import LoggedConnectionError
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import level_in
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
@@ -71,7 +71,7 @@ _DISPLAY_NAMES = {
     Cause.CONTROL_PLANE_DOWN: "a control plane component",
     Cause.NODE_CLOCK_SKEWED: "the clock",
 }
-_RUNTIME, _CNI = phrases("RuntimeDown"), phrases("PodNetworkDown")
+_RUNTIME, _CNI = get_phrases("RuntimeDown"), get_phrases("PodNetworkDown")
 _CLOCK_CONDITIONS = ("NTPProblem", "ClockSkew", "ClockUnsynchronised", "ClockNotSynchronised")
 _MAX_LEASE_LAG = timedelta(seconds=40)
 """Node leases are renewed every 10 s. A node is marked unreachable after 40 s (50 s since Kubernetes 1.32)."""
@@ -153,7 +153,7 @@ def _find_dependencies(case: Case, cause: Cause) -> frozenset[str]:
     workloads = (
         w for w in case.workloads if any(_CAUSE_BY_POD.get(_get_component_name(pod)) is cause for pod in w.living)
     )
-    return frozenset(ref for workload in workloads for ref in calls(case)[workload.ref])
+    return frozenset(ref for workload in workloads for ref in build_call_graph(case)[workload.ref])
 
 
 def _describe_old_kernel(case: Case, node: Object) -> str:
@@ -190,14 +190,14 @@ def _check_component_pods(case: Case) -> Iterator[_Signal]:
     """Yield a signal for each unhealthy component pod. A bundle may contain little beyond its name and node."""
     for pod in case.evidence.of(kinds.POD):
         cause = _CAUSE_BY_POD.get(_get_component_name(pod))
-        if cause is None or pods.terminating(pod) or not (problems := pods.find_container_problems(pod)):
+        if cause is None or pods.is_terminating(pod) or not (problems := pods.find_container_problems(pod)):
             continue
         node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
         if node is not None and not _is_status_unknown(node, problems):
-            state = citing.of_object(pod, "status.containerStatuses")
+            state = citing.cite_object(pod, "status.containerStatuses")
             error, remedy = _find_known_error(case, pod)
             node = _find_bgp_peer(case, error.value) or node if error is not None else node
-            detail = f"{fields.name(pod)}: {gist(error.value) if error is not None else problems[0].reason}"
+            detail = f"{fields.name(pod)}: {extract_message(error.value) if error is not None else problems[0].reason}"
             yield _Signal(
                 node, cause, 88, detail, (state, error) if error is not None else (state,), remedy, fields.name(pod)
             )
@@ -226,18 +226,20 @@ def _find_bgp_peer(case: Case, message: str) -> Object | None:
 
 def _find_known_error(case: Case, pod: Object) -> tuple[Citation | None, str]:
     """Return the citation and remedy of the first known error in the pod's Warning events or logs."""
-    citations = [citing.of_event(event) for event in case.events(pod) if event.get("type") == "Warning"]
+    citations = [citing.cite_event(event) for event in case.events(pod) if event.get("type") == "Warning"]
     for log in case.logs(pod):
         transcript = case.listen(log)
         citations += [
-            citing.of_log(log, entry.line) for entry in reversed(transcript.remarks) if _is_warning_or_worse(entry.line)
+            citing.cite_log(log, entry.line)
+            for entry in reversed(transcript.remarks)
+            if _is_warning_or_worse(entry.line)
         ]
-    candidates = ((citation, advice_about(citation.value).get("remedy", "")) for citation in citations)
+    candidates = ((citation, advise_on_message(citation.value).get("remedy", "")) for citation in citations)
     return next(((citation, remedy) for citation, remedy in candidates if remedy), (None, ""))
 
 
 def _is_warning_or_worse(line: str) -> bool:
-    return level_in(line) >= Level.WARN
+    return get_level(line) >= Level.WARN
 
 
 def _get_component_name(pod: Object) -> str:
@@ -271,7 +273,7 @@ def _check_missing_pods(case: Case) -> Iterator[_Signal]:
                 f"Delete the evicted pod so that it is recreated: kubectl delete pod {fields.name(pod)} -n "
                 f"{fields.namespace(pod)}. Set priorityClassName: system-node-critical to prevent eviction."
             )
-            yield _Signal(node, _CAUSE_BY_POD[name], 88, detail, (citing.of_object(pod, "status.reason"),), remedy)
+            yield _Signal(node, _CAUSE_BY_POD[name], 88, detail, (citing.cite_object(pod, "status.reason"),), remedy)
             nodes_by_component[name].add(node_name)
     for name, node_names in nodes_by_component.items():
         covered = node_names & systems.keys()
@@ -282,7 +284,7 @@ def _check_missing_pods(case: Case) -> Iterator[_Signal]:
         if len(covered) >= _MIN_PEER_NODES and len(uncovered) == 1 and _is_established(case, uncovered[0]):
             detail = f"the node has no {name} pod, unlike the {len(covered)} other nodes"
             yield _Signal(
-                uncovered[0], _CAUSE_BY_POD[name], 84, detail, (citing.of_object(uncovered[0], "metadata.labels"),)
+                uncovered[0], _CAUSE_BY_POD[name], 84, detail, (citing.cite_object(uncovered[0], "metadata.labels"),)
             )
 
 
@@ -299,21 +301,23 @@ def _check_kubelet_messages(case: Case) -> Iterator[_Signal]:
         conditions = fields.items(node, "status", "conditions")
         for n, condition in enumerate(conditions):
             if condition.get("type") in _CLOCK_CONDITIONS and condition.get("status") == "True":
-                cited = (citing.of_object(node, f"status.conditions[{n}].status"),)
+                cited = (citing.cite_object(node, f"status.conditions[{n}].status"),)
                 yield _Signal(node, Cause.NODE_CLOCK_SKEWED, 84, str(condition.get("type")), cited)
         ready = fields.condition(node, "Ready")
         not_ready = bool(ready) and ready.get("status") != "True"
-        messages = [(fields.text(e, "message"), citing.of_event(e)) for e in _iter_kubelet_warnings(case, node)]
+        messages = [(fields.text(e, "message"), citing.cite_event(e)) for e in _iter_kubelet_warnings(case, node)]
         if not_ready and fields.text(ready, "message"):
             index = conditions.index(ready)
             messages.insert(
-                0, (fields.text(ready, "message"), citing.of_object(node, f"status.conditions[{index}].message"))
+                0, (fields.text(ready, "message"), citing.cite_object(node, f"status.conditions[{index}].message"))
             )
         for cause, pattern in ((Cause.CONTAINER_RUNTIME_DOWN, _RUNTIME), (Cause.NETWORK_PLUGIN_DOWN, _CNI)):
             matches = [(text, cited) for text, cited in messages if pattern.search(text)]
             no_status = not ready and not conditions
             if matches and (not_ready or no_status or len(matches) > 1):
-                failure = next(filter(None, (sandbox_failure(text, fields.name(node)) for text, _ in matches)), None)
+                failure = next(
+                    filter(None, (classify_sandbox_failure(text, fields.name(node)) for text, _ in matches)), None
+                )
                 detail = failure.words if failure is not None else clean_line(matches[0][0])[:200]
                 remedy = failure.remedy if failure is not None else ""
                 plugin_error, plugin_remedy = (
@@ -323,7 +327,7 @@ def _check_kubelet_messages(case: Case) -> Iterator[_Signal]:
                     detail, remedy = f"{detail}; no network plugin runs in this cluster", _INSTALL_PLUGIN_REMEDY
                 if plugin_error is not None:
                     detail, remedy = (
-                        f"{detail}; the plugin's pod reports: {gist(plugin_error.value, 200)}",
+                        f"{detail}; the plugin's pod reports: {extract_message(plugin_error.value, 200)}",
                         plugin_remedy,
                     )
                 confidence = 92 if not_ready else 82 if no_status else 70
@@ -357,7 +361,7 @@ def _check_connectivity(case: Case) -> Iterator[_Signal]:
     ):
         return
     name = fields.name(node)
-    citations = tuple(citing.of_log(error.log, error.line) for _, error in [*failed.values()][:4])
+    citations = tuple(citing.cite_log(error.log, error.line) for _, error in [*failed.values()][:4])
     detail = "pod traffic fails between this node and the others, but not among the others"
     remedy = f"Take {name} out of service (kubectl cordon {name}, then delete its pods), and reboot or replace it."
     yield _Signal(node, Cause.NETWORK_PLUGIN_DOWN, 84, detail, citations, remedy)
@@ -396,8 +400,8 @@ def _iter_kubelet_warnings(case: Case, node: Object) -> Iterator[Object]:
     """Yield kubelet warnings about the node and its pending pods."""
     if fields.condition(node, "Ready").get("status") != "True":
         yield from case.events(node, "ContainerGCFailed", "ImageGCFailed", "KubeletNotReady")
-    for pod in on_node(case, node):
-        if pods.phase(pod) == "Pending" and not pods.terminating(pod):
+    for pod in list_node_pods(case, node):
+        if pods.phase(pod) == "Pending" and not pods.is_terminating(pod):
             yield from case.events(pod, "FailedCreatePodSandBox", "FailedKillPod")[:1]
 
 
@@ -418,4 +422,4 @@ def _check_leases(case: Case) -> Iterator[_Signal]:
             detail = (
                 f"its lease was last renewed {int((newest - renewal[0]).total_seconds())} s before those of other nodes"
             )
-            yield _Signal(node, Cause.KUBELET_DOWN, 70, detail, (citing.of_object(renewal[1], "spec.renewTime"),))
+            yield _Signal(node, Cause.KUBELET_DOWN, 70, detail, (citing.cite_object(renewal[1], "spec.renewTime"),))

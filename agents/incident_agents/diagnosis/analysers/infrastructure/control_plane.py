@@ -6,20 +6,20 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
-from incident_agents.diagnosis.analysers.infrastructure.heavy_readers import heavy_readers
+from incident_agents.diagnosis.analysers.infrastructure.heavy_readers import detect_heavy_readers
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, placement, pods
 from incident_commander.evidence.addresses import Address
-from incident_commander.evidence.evidence import Log, reference, target_of
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.evidence import Log, build_target_ref, reference
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.structured import get_message
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -29,7 +29,7 @@ QUESTION = Question(
 )
 
 _ADDRESS = r"(?:kubernetes\.default[\w.]*|10\.\d+\.0\.1)"
-_COMPONENTS = {"etcd": phrases("EtcdSlow"), "kube-apiserver": phrases("ApiServerGone")}
+_COMPONENTS = {"etcd": get_phrases("EtcdSlow"), "kube-apiserver": get_phrases("ApiServerGone")}
 
 _RECOVERED_CONFIDENCE = 44
 """The confidence cap once all clients have recovered. Controllers restart by design when they lose leadership."""
@@ -57,10 +57,10 @@ def _check_etcd_quota(case: Case, control_nodes: Sequence[Object]) -> Iterator[F
     )
     for ref, lines in by_store.items():
         if ref:
-            yield _build_application_etcd_finding(case.by_ref[ref], [citing.of_log(*line) for line in lines])
-    logs = (citing.of_log(*line) for line in by_store.get("", ()))
+            yield _build_application_etcd_finding(case.by_ref[ref], [citing.cite_log(*line) for line in lines])
+    logs = (citing.cite_log(*line) for line in by_store.get("", ()))
     notes = (
-        citing.of_note(note, line) for note in case.evidence.notes for line in note.lines if _ETCD_FULL.search(line)
+        citing.cite_note(note, line) for note in case.evidence.notes for line in note.lines if _ETCD_FULL.search(line)
     )
     citations = list(
         islice(dict.fromkeys((*islice(logs, _MAX_CITATIONS), *islice(notes, _MAX_CITATIONS))), _MAX_CITATIONS)
@@ -77,7 +77,7 @@ def _check_etcd_quota(case: Case, control_nodes: Sequence[Object]) -> Iterator[F
     )
     yield Finding(
         cause=Cause.CONTROL_PLANE_DOWN,
-        object=idle.target if idle is not None else target_of(control_nodes[0]) if control_nodes else None,
+        object=idle.target if idle is not None else build_target_ref(control_nodes[0]) if control_nodes else None,
         confidence=94,
         summary=(
             "etcd is rejecting writes: its database has reached its quota (NOSPACE), which is independent of disk "
@@ -105,7 +105,7 @@ def _find_application_etcd(case: Case, log: Log) -> Workload | None:
     """Return the application-level etcd, such as a gateway's, that the log refers to, or None for the cluster's."""
     pod = case.find(kinds.POD, log.namespace, log.pod)
     client = case.workload_of(pod) if pod is not None else None
-    dependencies = calls(case).get(client.ref, frozenset()) if client is not None else frozenset()
+    dependencies = build_call_graph(case).get(client.ref, frozenset()) if client is not None else frozenset()
     candidates = (w for w in case.workloads if "etcd" in f"{w.name} {w.image}" and w.kind != "Pod")
     return next((w for w in candidates if client is w or w.ref in dependencies or w.namespace == log.namespace), None)
 
@@ -137,7 +137,7 @@ def _find_stopped_controller(case: Case, resource: str) -> Workload | None:
 
 
 _MAX_IGNORED_TOKEN_LENGTH = 3
-_ETCD_FULL = phrases("EtcdFull")
+_ETCD_FULL = get_phrases("EtcdFull")
 _TAIL_LINES, _MAX_CITATIONS = 500, 3
 _STORAGE_OBJECTS = re.compile(
     r'apiserver_storage_objects\{.*?resource="(?P<what>[^"]{1,200})"[^}]*\} (?P<count>[\d.e+]+)'
@@ -149,7 +149,7 @@ _MIN_OBJECT_COUNT = 20_000
 def _find_largest_resource(case: Case) -> tuple[str, str, Citation] | None:
     """Return the name, count and citation of the resource that fills etcd, from saved API server metrics."""
     counts = [
-        (float(m["count"]), m["what"], citing.of_note(note, line))
+        (float(m["count"]), m["what"], citing.cite_note(note, line))
         for note in case.evidence.notes
         for line in note.lines
         if "apiserver_storage_objects" in line and (m := _STORAGE_OBJECTS.search(line)) is not None
@@ -160,7 +160,7 @@ def _find_largest_resource(case: Case) -> tuple[str, str, Citation] | None:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failing control plane component. Errors from several workloads raise confidence."""
-    yield from heavy_readers(case)
+    yield from detect_heavy_readers(case)
     errors: dict[str, dict[str, list[tuple[Log, str]]]] = {}
     for component, patterns in _COMPONENTS.items():
         for workload in case.workloads:
@@ -181,13 +181,13 @@ def analyse(case: Case) -> Iterator[Finding]:
             facts["node"] = fields.name(control_nodes[0])
         yield Finding(
             cause=Cause.CONTROL_PLANE_DOWN,
-            object=target_of(control_nodes[0]) if len(control_nodes) == 1 else None,
+            object=build_target_ref(control_nodes[0]) if len(control_nodes) == 1 else None,
             confidence=min(confidence, _RECOVERED_CONFIDENCE) if recovered else confidence,
             summary=(
                 f"{component} {'was' if recovered else 'is'} slow or unavailable according to "
-                f"{', '.join(by_workload)}: {message_of(lines[-1][1], 300)}{recovery_note}"
+                f"{', '.join(by_workload)}: {get_message(lines[-1][1], 300)}{recovery_note}"
             ),
-            evidence=tuple(citing.of_log(*entry) for entry in lines[:4]),
+            evidence=tuple(citing.cite_log(*entry) for entry in lines[:4]),
             facts=facts,
             about=frozenset({*by_workload, *(reference(n) for n in control_nodes[:1])}),
         )

@@ -11,7 +11,7 @@ from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import WORKLOAD_SECRET, Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advice_about, match_known_error, prefilter_known_errors
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message, match_known_error, prefilter_known_errors
 from incident_agents.diagnosis.topology.controllers import (
     AUTOSCALER,
     BALANCER,
@@ -24,13 +24,13 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.evidence import Log, reference, target_of
+from incident_commander.evidence.evidence import Log, build_target_ref, reference
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.mounts import iter_env_references, iter_volume_references
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.ports import Object
 
 _IMPACT_CONFIDENCE, _NEW_OBJECT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 93, 86, 70
@@ -106,7 +106,7 @@ def _find_volume_waits(case: Case, pending: Sequence[tuple[Workload, Object]]) -
     for workload, pod in pending:
         namespace = fields.namespace(pod)
         attached = not case.events(pod, "FailedAttachVolume")
-        for name in claims_of(pod):
+        for name in list_claims(pod):
             claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, name)
             if claim is None or (attached and fields.text(claim, "status", "phase") != "Pending"):
                 continue
@@ -144,15 +144,15 @@ def _find_controller_error(case: Case, workload: Workload, min_count: int) -> _C
                 or _IGNORED_ERRORS.search(entry.line)
             ):
                 continue
-            message = gist(entry.line, _MAX_MESSAGE_LENGTH)
+            message = extract_message(entry.line, _MAX_MESSAGE_LENGTH)
             match = match_known_error(prefilter_known_errors(message.lower()), message)
             if match is not None and match.error.asked:
                 continue
-            advice = advice_about(message)
-            if not advice and level_in(entry.line) < Level.WARN:
+            advice = advise_on_message(message)
+            if not advice and get_level(entry.line) < Level.WARN:
                 continue
             advice = advice or tools.advise_on_cloud_error(workload.object, message)
-            if advice := advice or tools.advice("Controller", workload.object, message):
+            if advice := advice or tools.build_advice_facts("Controller", workload.object, message):
                 return _ControllerError(transcript.log, entry.line, advice)
     return None
 
@@ -173,12 +173,12 @@ def _build_finding(case: Case, workload: Workload, error: _ControllerError, wait
         [pod],
         error.log.container,
         confidence=_score_confidence(waits),
-        summary=f"{_describe_waits(waits)} for {workload.ref}, which logs: {gist(error.line)}",
-        evidence=[citing.of_log(error.log, error.line)],
+        summary=f"{_describe_waits(waits)} for {workload.ref}, which logs: {extract_message(error.line)}",
+        evidence=[citing.cite_log(error.log, error.line)],
         facts={**error.advice, "remedy": remedy},
         about=_iter_affected_refs(waits),
     )
-    return finding if rejected is None else replace(finding, object=target_of(rejected))
+    return finding if rejected is None else replace(finding, object=build_target_ref(rejected))
 
 
 def _find_rejected_object(case: Case, waits: Sequence[_Wait], line: str) -> Object | None:
@@ -197,7 +197,7 @@ def _build_scaled_to_zero_finding(workload: Workload, waits: Sequence[_Wait]) ->
         workload,
         confidence=_score_confidence(waits),
         summary=f"{_describe_waits(waits)} for {workload.ref}, which is scaled to zero",
-        evidence=[citing.of_object(workload.object, "spec.replicas")],
+        evidence=[citing.cite_object(workload.object, "spec.replicas")],
         about=_iter_affected_refs(waits),
     )
 

@@ -60,14 +60,14 @@ def _explain_pod_removal(case: Case, workload: Workload, pod: Object) -> Finding
     name, host = fields.name(pod), fields.text(pod, "spec", "nodeName")
     node, reason = f"node {host}" if host else "node", fields.text(pod, "status", "reason")
     if events := case.events(pod, _SCALE_DOWN_REASON):
-        remover, reason, evidence = "cluster-autoscaler", _SCALE_DOWN_REASON, [citing.of_event(events[0])]
+        remover, reason, evidence = "cluster-autoscaler", _SCALE_DOWN_REASON, [citing.cite_event(events[0])]
         summary = f"the autoscaler evicted pod {name} to scale down its {node}"
         remedy = (
             "Wait for the replacement pod. To prevent a recurrence, run two replicas with a PodDisruptionBudget, or "
             'annotate the pods with cluster-autoscaler.kubernetes.io/safe-to-evict: "false".'
         )
     elif reason in _SHUTDOWN_REASONS and case.fresh(ended_at(pod) or fields.created(pod)):
-        remover, evidence = "kubelet", [citing.of_object(pod, f"status.{part}") for part in ("reason", "message")]
+        remover, evidence = "kubelet", [citing.cite_object(pod, f"status.{part}") for part in ("reason", "message")]
         summary = f"pod {name} was terminated because its {node} was shut down"
         replaced = (
             "No controller will replace this pod: delete and recreate it."

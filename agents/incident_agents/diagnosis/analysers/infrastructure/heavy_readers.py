@@ -27,7 +27,7 @@ _MIN_PODS = 3
 """The minimum number of pods for a workload to be a suspect."""
 
 
-def heavy_readers(case: Case) -> Iterator[Finding]:
+def detect_heavy_readers(case: Case) -> Iterator[Finding]:
     """Yield a finding if the API server is overloaded and exactly one recently deployed workload logs list calls."""
     new = [workload for workload in case.workloads if _is_new(workload)]
     overload = _cite_overload(case) if new else None
@@ -64,9 +64,9 @@ def _cite_overload(case: Case) -> Citation | None:
     """Cite an alert about the API servers or a log line showing that they throttle clients, or return None."""
     for alert in case.alerts:
         if _OVERLOAD_ALERTS.fullmatch(alert.labels.get("alertname", "")):
-            return citing.of_alert(alert)
+            return citing.cite_alert(alert)
     throttled = (
-        citing.of_log(transcript.log, entry.line)
+        citing.cite_log(transcript.log, entry.line)
         for workload in case.workloads
         for transcript in case.listen_to(workload)
         for entry in transcript.holding((_THROTTLED,))
@@ -86,5 +86,5 @@ def _cite_list_call(case: Case, workload: Workload) -> Citation | None:
     for transcript in case.listen_to(workload):
         for entry in transcript.holding(("list", "watch")):
             if _LISTS.search(entry.line):
-                return citing.of_log(transcript.log, entry.line)
+                return citing.cite_log(transcript.log, entry.line)
     return None

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.metrics.subjects import subjects_of
-from incident_agents.diagnosis.topology.nodes import on_node
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
+from incident_agents.diagnosis.topology.nodes import list_node_pods
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
@@ -66,7 +66,7 @@ def _parse_oom_reports(case: Case, node: Object) -> Iterator[tuple[float, str, C
         for line in note.lines:
             row = _ROW.search(line)
             if row is not None and int(row["adjusted"]) <= 0 and int(row["adjusted"]) not in _POD_OOM_SCORES:
-                yield int(row["pages"]) * _PAGE_BYTES, row["name"], citing.of_note(note, line)
+                yield int(row["pages"]) * _PAGE_BYTES, row["name"], citing.cite_note(note, line)
 
 
 def _estimate_from_metrics(case: Case, node: Object, capacity: float) -> HostMemoryUse | None:
@@ -74,9 +74,9 @@ def _estimate_from_metrics(case: Case, node: Object, capacity: float) -> HostMem
 
     Return None if metrics are incomplete or the result is below half of the capacity.
     """
-    subjects = subjects_of(case)
+    subjects = get_subject_resolver(case)
     free = [s for s in case.evidence.series.get(_AVAILABLE, ()) if _refers_to(subjects.of(s.labels), node) and s.points]
-    node_pods = {(fields.namespace(pod), fields.name(pod)) for pod in on_node(case, node)}
+    node_pods = {(fields.namespace(pod), fields.name(pod)) for pod in list_node_pods(case, node)}
     working_sets = [
         series
         for series in case.evidence.series.get(_WORKING_SET, ())
@@ -93,7 +93,7 @@ def _estimate_from_metrics(case: Case, node: Object, capacity: float) -> HostMem
         f"processes outside of Kubernetes ({_format_gib(host_bytes)})",
         f"Find the process on node {fields.name(node)} (ps aux --sort=-rss | head), and restart or limit it: host "
         "services have no memory limit by default.",
-        citing.of_series(_AVAILABLE, free[0], _format_gib(_get_latest_value(free[0]))),
+        citing.cite_series(_AVAILABLE, free[0], _format_gib(_get_latest_value(free[0]))),
     )
 
 

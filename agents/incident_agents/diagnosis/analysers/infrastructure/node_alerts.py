@@ -13,7 +13,7 @@ from incident_agents.diagnosis.analysers.infrastructure import node_signatures
 from incident_agents.diagnosis.analysers.infrastructure.node_errors import find_node_errors
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Question, build_object_finding
-from incident_agents.diagnosis.metrics.subjects import subjects_of
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms.alerts import is_firing
 from incident_agents.diagnosis.topology.nodes import find_affected_refs
 from incident_commander.api import kinds
@@ -80,7 +80,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each node fault reported by an alert or by the node itself."""
     yield from find_node_errors(case)
     seen: set[tuple[str, str]] = set()
-    subjects = subjects_of(case)
+    subjects = get_subject_resolver(case)
     for alert in case.alerts:
         fault = _match_fault(alert) if is_firing(case, alert) else None
         kind, _, name = subjects.of(alert.labels).partition("/")
@@ -112,7 +112,7 @@ def _build_finding(case: Case, node: Object, fault: _Fault, alert: Alert) -> Fin
         node,
         confidence=_EARLY_WARNING_CONFIDENCE if is_early_warning else _CONFIDENCE,
         summary=f"node {name} {'is close to the point where it ' if is_early_warning else ''}{fault.detail}",
-        evidence=(citing.of_alert(alert),),
+        evidence=(citing.cite_alert(alert),),
         facts={fact: value for fact, value in facts.items() if value and fact in allowed_facts},
         about=find_affected_refs(case, node),
     )

@@ -15,10 +15,10 @@ from incident_agents.diagnosis.analysers.infrastructure.host_processes import fi
 from incident_agents.diagnosis.analysers.infrastructure.node_metrics import find_metric_faults
 from incident_agents.diagnosis.analysers.infrastructure.node_notes import HEAD, with_nodes
 from incident_agents.diagnosis.analysers.infrastructure.node_signatures import (
+    format_node_remedy,
     get_node_error_patterns,
     load_node_errors,
     match_node_error,
-    remedy_on,
 )
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, build_object_finding, build_workload_finding
@@ -35,7 +35,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, placement, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.matcher import Phrases, filter_lines_containing
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT, IndexedLog
 from incident_commander.ports import Object
@@ -114,10 +114,10 @@ def _attribute_to_daemon_sets(
             confidence=max(finding.confidence for finding in effects),
             summary=(
                 f"{daemon.name} logs the same error on {len(nodes)} nodes: "
-                f"{gist(group[-1].cited.value, 2 * _MAX_QUOTE_LENGTH)}"
+                f"{extract_message(group[-1].cited.value, 2 * _MAX_QUOTE_LENGTH)}"
             ),
             evidence=[item.cited for item in group[-4:]],
-            facts={"remedy": remedy_on(error, "", otherwise="each node"), "avoid": error.avoid},
+            facts={"remedy": format_node_remedy(error, "", otherwise="each node"), "avoid": error.avoid},
         )
     yield from findings
 
@@ -153,7 +153,7 @@ _MAX_QUOTE_LENGTH = 200
 
 
 def _quote_first(citations: Mapping[tuple[str, str], Citation]) -> str:
-    return gist(next(iter(citations.values())).value, _MAX_QUOTE_LENGTH)
+    return extract_message(next(iter(citations.values())).value, _MAX_QUOTE_LENGTH)
 
 
 def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Citation]) -> Finding:
@@ -188,7 +188,7 @@ def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Cita
 
 def _build_facts(error: KnownError, node: str) -> dict[str, str]:
     """Return the facts for a node error. ``node`` is empty if the node is unknown."""
-    facts = {"node": node, "reason": error.name, "remedy": remedy_on(error, node)}
+    facts = {"node": node, "reason": error.name, "remedy": format_node_remedy(error, node)}
     return facts | {"resource": error.resource, "avoid": error.avoid, "condition": error.condition}
 
 
@@ -201,7 +201,7 @@ def _scan_node_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occu
     for node in nodes.values():
         for event in case.events(node):
             if (error := match_node_error(fields.text(event, "message"))) is not None:
-                yield _Occurrence(node, error, citing.of_event(event))
+                yield _Occurrence(node, error, citing.cite_event(event))
 
 
 def _scan_pod_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
@@ -210,7 +210,7 @@ def _scan_pod_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occur
         node = nodes.get(fields.text(pod, "spec", "nodeName"))
         for event in case.events(pod, "FailedCreatePodSandBox", "FailedKillPod", "Failed") if node is not None else ():
             if node is not None and (error := match_node_error(fields.text(event, "message"))) is not None:
-                yield _Occurrence(node, error, citing.of_event(event))
+                yield _Occurrence(node, error, citing.cite_event(event))
 
 
 _SANDBOX_CHURN = KnownError(
@@ -239,7 +239,7 @@ def _check_sandbox_churn(case: Case, nodes: Mapping[str, Object]) -> Iterator[Fi
             for event in case.events(pod, "SandboxChanged"):
                 if (fields.integer(event, "count") or 1) >= _MIN_SANDBOX_CHANGES:
                     by_workload = by_node.setdefault(fields.text(pod, "spec", "nodeName"), {})
-                    by_workload.setdefault(workload.ref, citing.of_event(event))
+                    by_workload.setdefault(workload.ref, citing.cite_event(event))
     (name, citations), *others = by_node.items() or [("", {})]
     if not others and len(citations) >= _MIN_WORKLOADS and name in nodes:
         yield _build_finding(case, nodes[name], _SANDBOX_CHURN, [*citations.values()])
@@ -255,7 +255,7 @@ def _check_conditions(case: Case, node: Object) -> Iterator[Finding]:
         error = match_node_error(message) or KnownError(
             type_, _REBOOT_REMEDY, Phrases(()), example="", unlike="", words=detail
         )
-        yield _build_finding(case, node, error, [citing.of_object(node, f"status.conditions[{n}].message")] * 2)
+        yield _build_finding(case, node, error, [citing.cite_object(node, f"status.conditions[{n}].message")] * 2)
 
 
 def _scan_daemon_logs(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
@@ -271,7 +271,7 @@ def _scan_daemon_logs(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occu
             for entry in transcript.holding(get_node_error_patterns().texts):
                 error = match_node_error(entry.line)
                 if error is not None and (error.for_good or transcript.recency(entry.last) >= RECENCY_RECENT):
-                    yield from [_Occurrence(node, error, citing.of_log(transcript.log, entry.line), workload)] * min(
+                    yield from [_Occurrence(node, error, citing.cite_log(transcript.log, entry.line), workload)] * min(
                         entry.count, 2
                     )
 
@@ -285,7 +285,7 @@ def _scan_notes(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence
         for node, line in with_nodes(note, nodes):
             error = match_node_error(line)
             if error is not None and _is_recent(line, case.now):
-                yield _Occurrence(node, error, citing.of_note(note, line))
+                yield _Occurrence(node, error, citing.cite_note(note, line))
 
 
 def _check_notes_without_nodes(case: Case) -> Iterator[Finding]:
@@ -303,7 +303,7 @@ def _check_notes_without_nodes(case: Case) -> Iterator[Finding]:
                 None,
                 _IMPACT_CONFIDENCE,
                 f"the node {error.words}",
-                (citing.of_note(note, line),),
+                (citing.cite_note(note, line),),
                 {fact: value for fact, value in _build_facts(error, "").items() if value and fact in KNOWN[cause]},
                 frozenset(reference(pod) for _, pod in case.sick) | {w.ref for w, _ in case.sick},
             )

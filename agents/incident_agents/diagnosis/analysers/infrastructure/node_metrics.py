@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.metrics.subjects import subjects_of
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
@@ -36,25 +36,25 @@ def find_metric_faults(case: Case) -> Iterator[tuple[Object, str, Citation]]:
         limits = {node: value for node, _, value in _iter_latest_values(case, limit)}
         for node, series, value in _iter_latest_values(case, used):
             if (capacity := limits.get(node)) and value >= _EXHAUSTED_RATIO * capacity:
-                yield _get_node(case, node), error, citing.of_series(used, series, f"{value:.0f} of {capacity:.0f}")
+                yield _get_node(case, node), error, citing.cite_series(used, series, f"{value:.0f} of {capacity:.0f}")
     for node, series, value in _iter_latest_values(case, "node_timex_sync_status"):
         if value == 0:
             yield (
                 _get_node(case, node),
                 CLOCK,
-                citing.of_series("node_timex_sync_status", series, "0: not synchronised"),
+                citing.cite_series("node_timex_sync_status", series, "0: not synchronised"),
             )
     for name in filter(_CLOCK_OFFSET_METRIC.search, case.evidence.series):
         offsets = list(_iter_latest_values(case, name))
         baseline = min((value for _, _, value in offsets), key=abs, default=0.0)
         for node, series, value in offsets:
             if abs(value - baseline) >= _MIN_SKEW_SECONDS:
-                yield _get_node(case, node), CLOCK, citing.of_series(name, series, f"{value:+.1f} s")
+                yield _get_node(case, node), CLOCK, citing.cite_series(name, series, f"{value:+.1f} s")
     yield from _infer_skew_from_logs(case)
 
 
 def _iter_latest_values(case: Case, name: str) -> Iterator[tuple[str, Series, float]]:
-    subjects = subjects_of(case)
+    subjects = get_subject_resolver(case)
     for series in case.evidence.series.get(name, ()):
         kind, _, node = subjects.of(series.labels).partition("/")
         if kind == "Node" and series.points and case.find(kinds.NODE, "", node) is not None:
@@ -76,8 +76,8 @@ def _infer_skew_from_logs(case: Case) -> Iterator[tuple[Object, str, Citation]]:
             checked_nodes.add(node)
             for entry in transcript.heard(_TOKEN_TIME_ERRORS):
                 if entry.count > 1 and transcript.recency(entry.last) >= RECENCY_RECENT:
-                    errors[node] = citing.of_log(transcript.log, entry.line)
+                    errors[node] = citing.cite_log(transcript.log, entry.line)
         suspect = _get_node(case, next(iter(errors), ""))
         if len(errors) == 1 and len(checked_nodes) > 1 and suspect:
             yield suspect, CLOCK, errors[fields.name(suspect)]
-            yield suspect, CLOCK, citing.of_object(suspect, "metadata.name")
+            yield suspect, CLOCK, citing.cite_object(suspect, "metadata.name")

@@ -31,6 +31,6 @@ def match_node_error(line: str) -> KnownError | None:
     return next((error for error in load_node_errors() if error.phrases.search(line)), None)
 
 
-def remedy_on(error: KnownError, node: str, *, otherwise: str = "that node") -> str:
+def format_node_remedy(error: KnownError, node: str, *, otherwise: str = "that node") -> str:
     """Return the remedy with the node name filled in. Without a name, text uses ``otherwise`` and commands NODE."""
     return error.remedy.replace("{node}", node or otherwise).replace("{NODE}", node or "NODE")

@@ -13,8 +13,8 @@ from incident_agents.diagnosis.topology.nodes import (
     find_affected_refs,
     find_pods_blocked_on_volumes,
     find_system_oom_events,
+    list_node_pods,
     list_nodes,
-    on_node,
     was_killed_by_node_oom,
 )
 from incident_agents.diagnosis.workload import Workload
@@ -26,8 +26,8 @@ from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.health import PRESSURES
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.series import samples
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.series import to_arrays
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -42,7 +42,7 @@ _OVERCOMMITTED_CONFIDENCE = 68
 """Below the threshold for cordoning or draining, because the pods would just fill the next node."""
 _MAX_EVENTS = 4
 _PULL_FAILED = re.compile(r"Failed to pull image\b")
-_DISK_FULL = phrases("DiskFull")
+_DISK_FULL = get_phrases("DiskFull")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -68,19 +68,19 @@ def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: st
     conditions = fields.items(node, "status", "conditions")
     index = next(n for n, c in enumerate(conditions) if c.get("type") == type_)
     name, reason = fields.name(node), clean_line(fields.text(conditions[index], "reason"))[:200]
-    node_pods = on_node(case, node)
-    unready_pods = [p for p in node_pods if not pods.ready(p) and pods.phase(p) != "Succeeded"]
+    node_pods = list_node_pods(case, node)
+    unready_pods = [p for p in node_pods if not pods.is_ready(p) and pods.phase(p) != "Succeeded"]
     evidence = [
-        citing.of_object(node, f"status.conditions[{index}].{field}") for field in ("status", "reason", "message")
+        citing.cite_object(node, f"status.conditions[{index}].{field}") for field in ("status", "reason", "message")
     ]
-    evidence += [citing.of_event(e) for e in case.events(node)[:2]]
+    evidence += [citing.cite_event(e) for e in case.events(node)[:2]]
     evicted = [p for p in node_pods if fields.text(p, "status", "reason") == "Evicted"]
-    evidence += [citing.of_object(p, "status.message") for p in evicted[:2]]
+    evidence += [citing.cite_object(p, "status.message") for p in evicted[:2]]
     waiting = find_pods_blocked_on_volumes(case, node)
-    evidence += [citing.of_event(event) for _, event in waiting[:2]]
+    evidence += [citing.cite_event(event) for _, event in waiting[:2]]
     suffix = f", and it holds a volume needed by {fields.name(waiting[0][0])}" if waiting else ""
     unreachable = cause is Cause.NODE_NOT_READY and (not reason or conditions[index].get("status") == "Unknown")
-    stuck = [p for p in node_pods if unreachable and pods.terminating(p)]
+    stuck = [p for p in node_pods if unreachable and pods.is_terminating(p)]
     if stuck:
         more = f" and {len(stuck) - 1} more stay" if len(stuck) > 1 else " stays"
         suffix = f"; pod {fields.name(stuck[0])}{more} Terminating{suffix}"
@@ -122,7 +122,7 @@ def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
     events = find_system_oom_events(case, fields.name(node))
     killed = [
         (pod, container, termination[0])
-        for pod in (on_node(case, node) if events else ())
+        for pod in (list_node_pods(case, node) if events else ())
         for container in pods.containers(pod)
         if (termination := container.termination()) is not None
         and fields.integer(termination[1], "exitCode") == _SIGKILL_EXIT_CODE
@@ -132,9 +132,9 @@ def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
     if not killed:
         return
     pod, container, path = killed[0]
-    evidence = [citing.of_event(events[0]), citing.of_object(pod, f"{path}.exitCode")]
+    evidence = [citing.cite_event(events[0]), citing.cite_object(pod, f"{path}.exitCode")]
     if fields.text(container.spec, "resources", "requests", "memory"):
-        evidence.append(citing.of_object(pod, f"{container.spec_path}.resources.requests.memory"))
+        evidence.append(citing.cite_object(pod, f"{container.spec_path}.resources.requests.memory"))
     name, host_use = fields.name(node), find_host_memory_use(case, node)
     if host_use is None and (consumer := _find_top_unlimited_container(case, node)) is not None:
         yield _build_unlimited_container_finding(
@@ -179,14 +179,14 @@ def _find_top_unlimited_container(
     """Return the container without a memory limit that has the highest peak usage, if that usage is significant."""
     capacity = float(fields.quantity(node, "status", "capacity", "memory") or 0)
     candidates = []
-    for pod in on_node(case, node):
+    for pod in list_node_pods(case, node):
         workload = case.workload_of(pod)
         for container in pods.containers(pod) if workload is not None else ():
             if workload is None or fields.quantity(container.spec, "resources", "limits", "memory"):
                 continue
             points, cite = working_set(case, workload, pod, container.name)
             if cite is not None and len(points):
-                used = float(samples(points)[1].max())
+                used = float(to_arrays(points)[1].max())
                 candidates.append(
                     (workload, pod, container, used, cite(f"{format_memory(int(used))} ({container.name})"))
                 )
@@ -237,9 +237,9 @@ def _check_image_disk_space(case: Case, node: Object) -> Iterator[Finding]:
     """Yield a finding if an image pull runs out of disk space before the kubelet reports DiskPressure."""
     waiting = [
         (pod, event)
-        for pod in on_node(case, node)
+        for pod in list_node_pods(case, node)
         for event in case.events(pod, "Failed")[:_MAX_EVENTS]
-        if not pods.ready(pod)
+        if not pods.is_ready(pod)
         and _PULL_FAILED.match(message := fields.text(event, "message"))
         and _DISK_FULL.search(message)
     ]
@@ -250,7 +250,7 @@ def _check_image_disk_space(case: Case, node: Object) -> Iterator[Finding]:
             node,
             confidence=_OVERCOMMITTED_CONFIDENCE,
             summary=f"node {name} has too little disk space for an image that {fields.name(pod)} needs",
-            evidence=(citing.of_event(event),),
+            evidence=(citing.cite_event(event),),
             facts={
                 "node": name,
                 "reason": "NoSpaceLeft",
@@ -268,6 +268,6 @@ def _build_cordoned_finding(node: Object) -> Finding:
         node,
         confidence=62,
         summary=f"node {name} is ready but cordoned: no new pods are scheduled on it",
-        evidence=(citing.of_object(node, "spec.unschedulable"),),
+        evidence=(citing.cite_object(node, "spec.unschedulable"),),
         facts={"node": name},
     )

@@ -10,16 +10,16 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.topology.nodes import find_affected_refs
-from incident_agents.diagnosis.topology.stores import find_service_backend, kind_of_service
+from incident_agents.diagnosis.topology.stores import detect_service_datastore, find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import Address, LoggedConnectionError, is_ip
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
@@ -29,10 +29,10 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.NODE, kinds.SERVICE), logs=True),
 )
 
-_CONNECTION_FAILED = phrases("ConnectionRefused", "NetworkUnreachable", "Timeout")
+_CONNECTION_FAILED = get_phrases("ConnectionRefused", "NetworkUnreachable", "Timeout")
 _LOOKUP = re.compile(r"\blookup |resol(?!ution delay)", re.IGNORECASE)
 """Distinguishes a DNS timeout from a timeout of the Service itself."""
-_CONNECT_TIMEOUT = phrases("ConnectExpired")
+_CONNECT_TIMEOUT = get_phrases("ConnectExpired")
 _MIN_ERRORS = 3
 
 
@@ -51,7 +51,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     for workload in case.workloads:
         addressed = ((case.service_at(c.address, workload.namespace), c) for c in case.complaints[workload.ref])
         for service, error in (*addressed, *_find_database_timeouts(case, workload)):
-            if service is not None and error.at >= RECENCY_CURRENT and endpoints.ready(case, service):
+            if service is not None and error.at >= RECENCY_CURRENT and endpoints.count_ready_endpoints(case, service):
                 for node_name in _get_node_names(workload):
                     _record_error(case, by_node.setdefault(node_name, _NodeFailures()), workload, service, error)
     if len(by_node) != 1:
@@ -65,7 +65,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _find_database_timeouts(case: Case, workload: Workload) -> Iterator[tuple[Object, LoggedConnectionError]]:
     """Yield driver timeouts that omit the address, attributed to the workload's only database Service."""
-    databases = [s for s in known_services(case, workload).values() if kind_of_service(case, s)]
+    databases = [s for s in known_services(case, workload).values() if detect_service_datastore(case, s)]
     if len(databases) != 1:
         return
     address = Address(fields.name(databases[0]), None)
@@ -100,7 +100,7 @@ def _is_reachable_elsewhere(case: Case, service: Object, node_names: set[str]) -
     """Return True if a client on another node calls the Service without errors, which rules out the Service."""
     backend = find_service_backend(case, service)
     failing = {w.ref for w, c in case.complaints_about.get(reference(service), ()) if c.at >= RECENCY_CURRENT}
-    call_graph = calls(case) if backend is not None else {}
+    call_graph = build_call_graph(case) if backend is not None else {}
     callers = [ref for ref, callees in call_graph.items() if backend is not None and backend.ref in callees]
     return any(ref not in failing and _get_node_names(case.by_ref[ref]) - node_names for ref in callers)
 
@@ -141,7 +141,7 @@ def _build_finding(case: Case, node: Object, failures: _NodeFailures, confidence
         node,
         confidence=confidence,
         summary=f"healthy Services {', '.join(services[:4])} are unreachable for {callers}, only on node {name}",
-        evidence=(*(citing.of_log(c.log, c.line) for c in errors), citing.of_object(node, "metadata.name")),
+        evidence=(*(citing.cite_log(c.log, c.line) for c in errors), citing.cite_object(node, "metadata.name")),
         facts={"node": name, "reason": "Services are unreachable from this node only"},
         about=find_affected_refs(case, node) | failures.callers.keys(),
     )

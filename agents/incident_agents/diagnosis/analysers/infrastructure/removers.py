@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.topology.endpoints import ready
+from incident_agents.diagnosis.topology.endpoints import count_ready_endpoints
 from incident_agents.diagnosis.topology.ingresses import find_ingresses_for
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -23,7 +23,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
@@ -96,7 +96,7 @@ def _find_repeated_evictions(case: Case) -> Iterator[Finding]:
         count = sum(fields.integer(event, "count") or 1 for event in pod_events)
         if count < _MIN_EVICTIONS or count <= (workload.health.desired or len(workload.living)):
             continue
-        remover, message = source_of(pod_events[-1]), clean_line(fields.text(pod_events[-1], "message"))
+        remover, message = get_source(pod_events[-1]), clean_line(fields.text(pod_events[-1], "message"))
         reason = fields.text(pod_events[-1], "reason")
         controller = _find_source_workload(case, remover)
         yield build_workload_finding(
@@ -106,11 +106,11 @@ def _find_repeated_evictions(case: Case) -> Iterator[Finding]:
             summary=(
                 f"{remover} evicted pods of {workload.ref} {count} times within an hour ({reason}: {message[:200]})"
             ),
-            evidence=[citing.of_event(event) for event in pod_events[-3:]],
+            evidence=[citing.cite_event(event) for event in pod_events[-3:]],
             facts={
                 "remover": remover,
                 "reason": reason,
-                "remedy": remedy_against(f"{remover} {reason}", workload.name),
+                "remedy": advise_on_remover(f"{remover} {reason}", workload.name),
             },
             about=[controller],
         )
@@ -132,7 +132,7 @@ def _is_pod_name_of(workload: str, pod: str) -> bool:
     return re.fullmatch(rf"{re.escape(workload)}-([a-z0-9]{{1,10}}-)?[a-z0-9]{{1,10}}", pod) is not None
 
 
-def removals(case: Case, owner: Object) -> list[Object]:
+def list_removals(case: Case, owner: Object) -> list[Object]:
     """Return the events in which third-party controllers removed the owner's pods since its creation, oldest first."""
     namespace, name = fields.namespace(owner), fields.name(owner)
     created_at = fields.text(owner, "metadata", "creationTimestamp")
@@ -149,12 +149,12 @@ def removals(case: Case, owner: Object) -> list[Object]:
 
 
 def _is_third_party_removal(event: Object) -> bool:
-    source = source_of(event)
+    source = get_source(event)
     text = f"{fields.text(event, 'reason')} {fields.text(event, 'message')[:300]}"
     return bool(source) and _IGNORED_SOURCES.fullmatch(source) is None and _REMOVAL_EVENT.search(text) is not None
 
 
-def source_of(event: Object) -> str:
+def get_source(event: Object) -> str:
     """Return the component that reported the event.
 
     kubectl tables omit the source, but Karpenter can be recognised by its message.
@@ -183,7 +183,7 @@ def _find_deleted_workloads(case: Case) -> Iterator[Finding]:
     """Yield a finding for each Service without backends whose workload was evidently deleted."""
     for service in case.evidence.of(kinds.SERVICE):
         selector = fields.strings(service, "spec", "selector")
-        if not selector or ready(case, service) or _has_backend(case, service):
+        if not selector or count_ready_endpoints(case, service) or _has_backend(case, service):
             continue
         names = list(dict.fromkeys((fields.name(service), *selector.values())))
         if (deletion := _find_deletion(case, fields.namespace(service), names)) is not None:
@@ -194,7 +194,7 @@ def _has_backend(case: Case, service: Object) -> bool:
     """Return True if the Service selects an active pod or matches an existing workload."""
     selector, namespace = fields.strings(service, "spec", "selector"), fields.namespace(service)
     workloads = (w for w in case.workloads if w.namespace == namespace)
-    return any(not pods.finished(p) for p in case.topology.pods_of(service)) or any(
+    return any(not pods.is_finished(p) for p in case.topology.pods_of(service)) or any(
         selector.items() <= w.labels.items() or w.name == fields.name(service) for w in workloads
     )
 
@@ -216,7 +216,11 @@ def _search_events(case: Case, namespace: str, names: Sequence[str]) -> _Deletio
                 continue
             if (name := fields.text(involved, "name")) in names and case.is_fresh(event):
                 return _Deletion(
-                    kind, name, source_of(event), clean_line(fields.text(event, "message")), (citing.of_event(event),)
+                    kind,
+                    name,
+                    get_source(event),
+                    clean_line(fields.text(event, "message")),
+                    (citing.cite_event(event),),
                 )
     return None
 
@@ -236,7 +240,9 @@ def _search_logs(case: Case, namespace: str, names: Sequence[str]) -> _Deletion 
                 remover = next(
                     (w.name for w in case.workloads if any(fields.name(p) == log.pod for p in w.pods)), log.pod
                 )
-                return _Deletion(kind, match["name"], remover, gist(entry.line), (citing.of_log(log, entry.line),))
+                return _Deletion(
+                    kind, match["name"], remover, extract_message(entry.line), (citing.cite_log(log, entry.line),)
+                )
     return None
 
 
@@ -260,7 +266,7 @@ def _infer_from_killed_pods(case: Case, namespace: str, names: Sequence[str]) ->
             and "Stopping container" in fields.text(event, "message")
         ):
             return _Deletion(
-                "Deployment", name, "", "its pods were terminated and not replaced", (citing.of_event(event),)
+                "Deployment", name, "", "its pods were terminated and not replaced", (citing.cite_event(event),)
             )
     return None
 
@@ -272,7 +278,7 @@ def _build_deletion_finding(case: Case, service: Object, deletion: _Deletion) ->
     action = f"was deleted by {deletion.remover}" if deletion.remover else "was deleted"
     controller = _find_source_workload(case, deletion.remover)
     remedy = (
-        remedy_against(deletion.remover, name)
+        advise_on_remover(deletion.remover, name)
         if deletion.remover
         else f"Deploy {name} again, and find out who deleted it."
     )
@@ -287,7 +293,7 @@ def _build_deletion_finding(case: Case, service: Object, deletion: _Deletion) ->
         ref,
         _KNOWN_REMOVER_CONFIDENCE if deletion.remover else _UNKNOWN_REMOVER_CONFIDENCE,
         f"{deletion.kind} {name} {action}, and Service {fields.name(service)} still selects it: {deletion.reason}",
-        (*deletion.cited, citing.of_object(service, "spec.selector")),
+        (*deletion.cited, citing.cite_object(service, "spec.selector")),
         {"remover": deletion.remover or "an unknown client", "reason": deletion.reason, "remedy": remedy},
         frozenset(about),
     )
@@ -299,7 +305,7 @@ def _find_source_workload(case: Case, source: str) -> Workload | None:
     return next((w for w in case.workloads if name and name in (w.name, *w.labels.values())), None)
 
 
-def remedy_against(remover: str, name: str) -> str:
+def advise_on_remover(remover: str, name: str) -> str:
     """Return advice for stopping the given controller from removing the named workload or its pods."""
     matches = (remedy for pattern, remedy in _REMEDIES if re.search(pattern, remover, re.IGNORECASE))
     return next(matches, _DEFAULT_REMEDY.format(remover=remover, name=name))

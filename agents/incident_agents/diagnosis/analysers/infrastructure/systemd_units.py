@@ -49,12 +49,12 @@ def _parse_status(note: Note, nodes: dict[str, Object]) -> Unit | None:
             return None
         if unit is None and (match := _UNIT.search(line)) is not None:
             unit = match["unit"]
-            cited.append(citing.of_note(note, line))
+            cited.append(citing.cite_note(note, line))
         if node is None and (match := _NODE.search(line)) is not None:
             node = nodes.get(match["node"])
         if state is None and (match := _ACTIVE.search(line)) is not None:
             state = match["state"]
-            cited.append(citing.of_note(note, line))
+            cited.append(citing.cite_note(note, line))
     if node is None:
         # Fall back to the file name, which has the form PREFIX.NODE.UNIT.
         node = next((n for name, n in nodes.items() if f".{name}." in f".{note.name}."), None)

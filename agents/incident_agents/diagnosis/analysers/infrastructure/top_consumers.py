@@ -19,7 +19,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.evidence.logs.matcher import filter_lines_containing
 from incident_commander.ports import Object
 
@@ -97,7 +97,7 @@ def _reattribute(case: Case, finding: Finding, name: str, affected_count: int) -
     facts = {**(workload.facts() if workload is not None else {"node": name}), "resource": resource}
     return replace(
         finding,
-        object=workload.target if workload is not None else target_of(node),
+        object=workload.target if workload is not None else build_target_ref(node),
         confidence=min(finding.confidence + _CONFIDENCE_BONUS, 94),
         summary=f"node {name} {detail}: {finding.summary}",
         evidence=(*finding.evidence[:2], *(consumer.cited if consumer is not None else ()), *finding.evidence[2:]),
@@ -146,7 +146,7 @@ def _find_top_consumer(case: Case, node: str, resource: str, zombies: _Consumer 
             continue
         workload = case.workload_of(pod)
         detail = f"{_EXHAUSTED_TEXT[resource]}: pod {fields.name(pod)} has {peak:.0f}"
-        cited = (citing.of_series(metric, series, f"{peak:.0f}"), *(zombies.cited if zombies is not None else ()))
+        cited = (citing.cite_series(metric, series, f"{peak:.0f}"), *(zombies.cited if zombies is not None else ()))
         return _Consumer(detail + (f" ({zombies.short})" if zombies is not None else ""), workload, cited)
     return None
 
@@ -168,7 +168,7 @@ def _find_zombies(case: Case, node: Object) -> _Consumer | None:
             if row is not None:
                 name = row["many"] or row["one"]
                 counts[name] += int(row["count"] or 1)
-                cited[name] = citing.of_note(note, line)
+                cited[name] = citing.cite_note(note, line)
     name, count = next(iter(counts.most_common(1)), ("", 0))
     detail = f"{_EXHAUSTED_TEXT['threads']}: {count} zombie processes of {name} have not been reaped"
     return (

@@ -12,7 +12,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.presumed_callers import find_callers_by_log
-from incident_agents.diagnosis.topology.calls import calls, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -20,7 +20,7 @@ from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import custom_owner
 from incident_commander.evidence.trim import event_time
-from incident_commander.evidence.versions import versions_of
+from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -46,7 +46,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _find_scale_down_event(case: Case, hpa: Object, max_replicas: int, current: int) -> Object | None:
     """Return the rescale event caused by lowering maxReplicas or, according to the change journal, minReplicas."""
     events = case.events(hpa, "SuccessfulRescale")
-    versions = versions_of(
+    versions = list_versions(
         case.evidence.versions, kinds.HORIZONTAL_POD_AUTOSCALER, fields.namespace(hpa), fields.name(hpa)
     )
     if len(versions) > 1 and case.fresh(versions[0].at) and current < _min_replicas(versions[1].content or {}):
@@ -75,9 +75,9 @@ def _check_lowered_bounds(case: Case, hpa: Object, max_replicas: int, current: i
     if event is None or scaled is None:
         return
     ref, lowered_at = reference(scaled), fields.parse_moment(event_time(event))
-    callees = (case.by_ref[callee] for callee in calls(case).get(ref, ()) if callee in case.by_ref)
+    callees = (case.by_ref[callee] for callee in build_call_graph(case).get(ref, ()) if callee in case.by_ref)
     related = {
-        *transitive_callers(calls(case), ref),
+        *transitive_callers(build_call_graph(case), ref),
         *(w.ref for w in callees if lowered_at is not None and _was_healthy_until(case, w, lowered_at)),
     }
     related |= {w.ref for w in find_callers_by_log(case, case.by_ref[ref], lowered_at)} if ref in case.by_ref else set()
@@ -91,7 +91,7 @@ def _check_lowered_bounds(case: Case, hpa: Object, max_replicas: int, current: i
                 f"{reference(hpa)} runs {current} of at most {max_replicas} replicas since its bounds were lowered, "
                 f"and {waiting[0].ref} is waiting for the scaled workload"
             ),
-            evidence=(citing.of_event(event), citing.of_object(hpa, "spec.maxReplicas")),
+            evidence=(citing.cite_event(event), citing.cite_object(hpa, "spec.maxReplicas")),
             facts={"hpa": fields.name(hpa), "currentReplicas": str(current), "maxReplicas": str(max_replicas)},
             about=[scaled, *waiting],
         )
@@ -113,8 +113,8 @@ def _build_finding(case: Case, hpa: Object, max_replicas: int, current: int) -> 
     pinned = fields.integer(hpa, "spec", "minReplicas") == max_replicas
     confidence = {True: 84, None: 40 if pinned else 72, False: 40}[above_target]
     scaled = case.topology.scale_target(hpa)
-    members = [p for p in case.topology.pods_of(hpa) if not pods.terminating(p)]
-    ready = sum(pods.ready(p) for p in members)
+    members = [p for p in case.topology.pods_of(hpa) if not pods.is_terminating(p)]
+    ready = sum(pods.is_ready(p) for p in members)
     if members and ready < len(members) / 2:
         confidence -= 30  # unready replicas, not load, are driving the metrics
     condition_index = next(
@@ -129,7 +129,7 @@ def _build_finding(case: Case, hpa: Object, max_replicas: int, current: int) -> 
         hpa,
         confidence=confidence,
         summary=f"{reference(hpa)} runs {current} of at most {max_replicas} replicas and its metrics require more",
-        evidence=tuple(citing.of_object(hpa, path) for path in cited_paths),
+        evidence=tuple(citing.cite_object(hpa, path) for path in cited_paths),
         facts={
             "hpa": fields.name(hpa),
             "currentReplicas": str(current),

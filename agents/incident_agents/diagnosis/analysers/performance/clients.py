@@ -12,19 +12,19 @@ from typing import NamedTuple
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.failure_rate import fails_since, find_failure_origin, measure_failures
 from incident_agents.diagnosis.symptoms.last_change import MAX_ALERT_LAG
 from incident_agents.diagnosis.symptoms.scalings import list_scale_ups
-from incident_agents.diagnosis.topology.calls import calls, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.owners import selects
 from incident_commander.evidence.trim import event_time
 
@@ -61,7 +61,7 @@ class _RateIncrease(NamedTuple):
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each traffic increase that can be attributed to a single client."""
-    request_rates = [rate for rate in movements(case) if rate.measure is Measure.REQUESTS]
+    request_rates = [rate for rate in list_metric_changes(case) if rate.measure is Measure.REQUESTS]
     for movement in request_rates:
         workload = case.by_ref.get(movement.subject)
         if workload is not None and movement.before is not None and movement.rose >= _MIN_SURGE_FACTOR:
@@ -84,7 +84,7 @@ def _check_scaled_up_clients(case: Case) -> Iterator[Finding]:
     if (first := find_failure_origin(case)) is None:
         return
     workload, failures = first
-    for client in (case.by_ref[ref] for ref in sorted(transitive_callers(calls(case), workload.ref))):
+    for client in (case.by_ref[ref] for ref in sorted(transitive_callers(build_call_graph(case), workload.ref))):
         scale_ups = list_scale_ups(case, client)
         scaled_at = fields.parse_moment(event_time(scale_ups[-1].event)) if scale_ups else None
         if (
@@ -100,8 +100,8 @@ def _check_scaled_up_clients(case: Case) -> Iterator[Finding]:
                 confidence=CONFIDENCE_THRESHOLD,
                 summary=f"{workload.ref} has been failing since {client.ref} was scaled from "
                 f"{scale_ups[-1].before} to {scale_ups[0].after} "
-                f"pods: {gist(failures.said[0].value, 200)}",
-                evidence=[failures.said[0], citing.of_event(scale_ups[0].event)],
+                f"pods: {extract_message(failures.said[0].value, 200)}",
+                evidence=[failures.said[0], citing.cite_event(scale_ups[0].event)],
                 facts={"client": client.ref},
             )
             yield replace(finding, coincides=True)
@@ -190,7 +190,7 @@ def _count_requests(
                 if address:
                     counts[address] += 1
                     if counts[address] <= 3:
-                        cited.setdefault(address, []).append(citing.of_log(log, line))
+                        cited.setdefault(address, []).append(citing.cite_log(log, line))
     return counts, cited
 
 

@@ -14,15 +14,15 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.containers import read_container_metric
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.symptoms.failure_rate import find_failure_path
-from incident_agents.diagnosis.topology.calls import calls, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import format_cpu
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.series import Points, changes, inline, latest
+from incident_commander.evidence.series import Points, detect_change, get_recent_median, inline
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -57,11 +57,11 @@ def analyse(case: Case) -> Iterator[Finding]:
         fields.name(p): p for w in serving if untargeted or w.ref in find_failure_path(case) for p in w.living
     }
     target_pods = {fields.name(p): p for p in case.target_pods}
-    slow_refs = find_slow_throttled_workloads(movements(case))
+    slow_refs = find_slow_throttled_workloads(list_metric_changes(case))
     slow_dependencies = {
         ref
         for ref in slow_refs
-        if untargeted or transitive_callers(calls(case), ref) & (case.target_refs | case.near_refs)
+        if untargeted or transitive_callers(build_call_graph(case), ref) & (case.target_refs | case.near_refs)
     }
     slow_pods = {
         fields.name(p): p for ref in sorted(slow_dependencies & case.by_ref.keys()) for p in case.by_ref[ref].living
@@ -71,7 +71,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     worst: tuple[float, Object, str, Points] | None = None
     for series in throttling.series:
         pod = by_name.get(series.labels.get("pod", ""))
-        ratio = latest(series.points, case.now.timestamp(), _RECENT_POINTS)
+        ratio = get_recent_median(series.points, case.now.timestamp(), _RECENT_POINTS)
         if pod is None or ratio is None or len(series.points) < 3:
             continue
         starved = ratio >= _SEVERE_THROTTLED_RATIO and _is_near_limit(case, pod, series.labels.get("container", ""))
@@ -101,14 +101,14 @@ def analyse(case: Case) -> Iterator[Finding]:
     set_by = find_limit_origin(case, workload, pod, container, "cpu") if not limit_note else None
     limit_note = f", {set_by.words}" if set_by is not None else limit_note
     autoscaled = set_by is not None and set_by.autoscaler is not None
-    change = changes(points)
+    change = detect_change(points)
     since = f", {change.words()}" if change is not None and change.up else ""
     sparkline = inline(points, at=change.at if change is not None else None)
-    evidence = [citing.of_metric(throttling.query, f"{ratio:.2f} of periods throttled ({name}){since} {sparkline}")]
+    evidence = [citing.cite_metric(throttling.query, f"{ratio:.2f} of periods throttled ({name}){since} {sparkline}")]
     usage_metric = read_container_metric(case, "container_cpu_usage")
     if usage_metric is not None and usage is not None:
-        evidence.append(citing.of_metric(usage_metric.query, f"{usage:.3f} cores ({name})"))
-    evidence.append(citing.of_object(pod, f"{container.spec_path}.resources.limits.cpu"))
+        evidence.append(citing.cite_metric(usage_metric.query, f"{usage:.3f} cores ({name})"))
+    evidence.append(citing.cite_object(pod, f"{container.spec_path}.resources.limits.cpu"))
     evidence += set_by.cited if set_by is not None else ()
     remedy, threads = set_by.remedy if set_by is not None else "", find_excess_threads(case, pod, container, limit)
     if threads is not None:
@@ -130,7 +130,8 @@ def analyse(case: Case) -> Iterator[Finding]:
             "remedy": remedy,
             **_suggest_replicas(case, workload, name, _increase_factor(ratio)),
         },
-        about=transitive_callers(calls(case), workload.ref) & find_slow_workloads(movements(case)).keys()
+        about=transitive_callers(build_call_graph(case), workload.ref)
+        & find_slow_workloads(list_metric_changes(case)).keys()
         if workload.ref in slow_refs
         else (),
     )
@@ -186,11 +187,13 @@ def _suggest_replicas(case: Case, workload: Workload, container: str, factor: De
     ):
         return {}
     ratios = {
-        series.labels.get("pod"): latest(series.points, case.now.timestamp(), _RECENT_POINTS)
+        series.labels.get("pod"): get_recent_median(series.points, case.now.timestamp(), _RECENT_POINTS)
         for series in throttling.series
         if series.labels.get("container") == container
     }
-    if any(not pods.ready(pod) or (ratios.get(fields.name(pod)) or 0) < _MIN_THROTTLED_RATIO for pod in workload.pods):
+    if any(
+        not pods.is_ready(pod) or (ratios.get(fields.name(pod)) or 0) < _MIN_THROTTLED_RATIO for pod in workload.pods
+    ):
         return {}
     return {"replicas": str(desired), "suggestedReplicas": str(ceil(desired * factor))}
 
@@ -206,5 +209,5 @@ def _recent_cpu_usage(case: Case, pod: str, container: str) -> float | None:
     measured = read_container_metric(case, "container_cpu_usage")
     for series in measured.series if measured is not None else ():
         if (series.labels.get("pod"), series.labels.get("container")) == (pod, container):
-            return latest(series.points, case.now.timestamp(), _RECENT_POINTS)
+            return get_recent_median(series.points, case.now.timestamp(), _RECENT_POINTS)
     return None

@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.structured import get_message
 
 QUESTION = Question(
     topic="disk latency",
@@ -20,7 +20,7 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_SLOW_DISK = phrases("DiskSlow")
+_SLOW_DISK = get_phrases("DiskSlow")
 _MIN_RISE_FACTOR = 1.5
 
 
@@ -30,14 +30,14 @@ def analyse(case: Case) -> Iterator[Finding]:
         if not (matches := find_recent_matches(case, workload, _SLOW_DISK)):
             continue
         subjects = {workload.ref, *(f"Node/{fields.text(p, 'spec', 'nodeName')}" for p in workload.living)}
-        disk_metrics = (m for m in movements(case) if m.measure in (Measure.DISK, Measure.DISK_TRAFFIC))
+        disk_metrics = (m for m in list_metric_changes(case) if m.measure in (Measure.DISK, Measure.DISK_TRAFFIC))
         busy = [m for m in disk_metrics if m.subject in subjects and (m.rose >= _MIN_RISE_FACTOR or m.alerted)]
         nodes = sorted(subjects - {workload.ref})
         yield build_workload_finding(
             Cause.DISK_SATURATED,
             workload,
             confidence=62 + (18 if busy else 0),
-            summary=f"{workload.ref} reports slow disk I/O: {message_of(matches[-1][1], 300)}",
-            evidence=[*(citing.of_log(log, line) for log, line in matches[:3]), *(m.citation for m in busy[:2])],
+            summary=f"{workload.ref} reports slow disk I/O: {get_message(matches[-1][1], 300)}",
+            evidence=[*(citing.cite_log(log, line) for log, line in matches[:3]), *(m.citation for m in busy[:2])],
             facts={"node": nodes[0].removeprefix("Node/")} if len(nodes) == 1 else {},
         )

@@ -57,14 +57,16 @@ def _find_gomaxprocs(case: Case, pod: Object, container: pods.Container) -> tupl
             return (
                 int(match[1]),
                 f"Go runs {match[1]} threads in parallel (GOMAXPROCS)",
-                citing.of_log(log, remark.line),
+                citing.cite_log(log, remark.line),
             )
     for n, variable in enumerate(fields.items(container.spec, "env")):
         if variable.get("name") == "GOMAXPROCS":
-            value, cited = fields.text(variable, "value"), citing.of_object(pod, f"{container.spec_path}.env[{n}]")
+            value, cited = fields.text(variable, "value"), citing.cite_object(pod, f"{container.spec_path}.env[{n}]")
             number = re.fullmatch(r"[0-9]{1,4}", value)
             return (int(value), f"Go runs {value} threads in parallel (GOMAXPROCS)", cited) if number else None
-    go_citation = next((citing.of_log(log, entry.line) for log, entry in entries if _GO_MARKER.search(entry.low)), None)
+    go_citation = next(
+        (citing.cite_log(log, entry.line) for log, entry in entries if _GO_MARKER.search(entry.low)), None
+    )
     if go_citation is None or any(
         int(minor) >= _CONTAINER_AWARE_MINOR_VERSION for _, entry in entries for minor in _VERSION.findall(entry.low)
     ):

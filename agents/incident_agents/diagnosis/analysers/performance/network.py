@@ -11,31 +11,31 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from incident_agents.diagnosis.analysers.performance.node_comparison import slower_node
+from incident_agents.diagnosis.analysers.performance.node_comparison import find_slower_node
 from incident_agents.diagnosis.analysers.performance.packet_loss import find_packet_loss, is_loss, locate_network_fault
 from incident_agents.diagnosis.analysers.performance.saturation import describe_cpu_headroom
 from incident_agents.diagnosis.analysers.performance.slowness import explains, rank_locations
 from incident_agents.diagnosis.analysers.performance.suspects import (
     FaultLocation,
-    at_node,
-    at_workload,
     find_slow_throttled_workloads,
     find_slow_workloads,
+    predict_node_impact,
+    predict_workload_impact,
 )
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import Movement, movements
+from incident_agents.diagnosis.metrics.movements import Movement, list_metric_changes
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS
-from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.configuration import settings
+from incident_agents.diagnosis.topology.calls import build_call_graph
+from incident_agents.diagnosis.topology.configuration import list_address_settings
 from incident_agents.diagnosis.topology.external_hosts import TELEMETRY, extract_called_hosts, is_external_host
 from incident_agents.diagnosis.topology.nodes import list_nodes, workloads_by_node
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.evidence import target_of
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.logs.lexicon import get_phrases
 
 QUESTION = Question(
     topic="network latency and loss",
@@ -63,18 +63,22 @@ _SATURATED_NODE_PENALTY = 32
 _SATURATED_CPU_PERCENT = 92.0
 """Node CPU utilisation that is treated as saturated."""
 _MIN_DISK_RISE_FACTOR = 2.0
-_SLOW_CALL = phrases("SlowCall")
+_SLOW_CALL = get_phrases("SlowCall")
 """Log messages about slow but completed calls. They are routine unless the caller itself is slow."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield the most likely locations of a network fault, unless CPU starvation explains the latency."""
-    metrics = movements(case)
+    metrics = list_metric_changes(case)
     losses = find_packet_loss(metrics)
     slow = find_slow_workloads(metrics)
-    if slow and _has_high_latency(slow) and (node := slower_node(case)) and not _is_node_overloaded(metrics, node):
+    if slow and _has_high_latency(slow) and (node := find_slower_node(case)) and not _is_node_overloaded(metrics, node):
         finding = _build_finding(
-            case, at_node(node, calls(case), workloads_by_node(case)[node]), slow, _MEASURED_CONFIDENCE, losses
+            case,
+            predict_node_impact(node, build_call_graph(case), workloads_by_node(case)[node]),
+            slow,
+            _MEASURED_CONFIDENCE,
+            losses,
         )
         yield replace(
             finding, summary=f"{finding.summary[:900]}; pods of the same workloads on other nodes are not slow"
@@ -84,7 +88,9 @@ def analyse(case: Case) -> Iterator[Finding]:
         ref, measurement = measured_fault
         node_workloads = workloads_by_node(case).get(ref, set()) if ref.startswith("Node/") else None
         location = (
-            at_workload(ref, calls(case)) if node_workloads is None else at_node(ref, calls(case), node_workloads)
+            predict_workload_impact(ref, build_call_graph(case))
+            if node_workloads is None
+            else predict_node_impact(ref, build_call_graph(case), node_workloads)
         )
         has_latency = any(m.measure is Measure.LATENCY and not m.alerted for m in metrics)
         confidence = (
@@ -143,7 +149,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _check_external_dependency(case: Case, location: FaultLocation, slow: dict[str, list[Movement]]) -> Finding | None:
     """Return a finding about the external hosts that the slow workload calls, if any."""
     workload = case.by_ref.get(location.ref)
-    addresses = settings(case, workload) if workload is not None and _has_latency_baseline(slow) else ()
+    addresses = list_address_settings(case, workload) if workload is not None and _has_latency_baseline(slow) else ()
     external = [
         s for s in addresses if s.sure and is_external_host(case, s.address.host) and not _is_off_request_path(s.name)
     ]
@@ -168,7 +174,7 @@ def _check_external_dependency(case: Case, location: FaultLocation, slow: dict[s
         ),
         evidence=(
             *(m.citation for m in slow[location.ref][:2]),
-            *(citing.of_log(log, line) for log, line, _ in slow_calls[-2:]),
+            *(citing.cite_log(log, line) for log, line, _ in slow_calls[-2:]),
             *(s.citation for s in external[:3]),
         ),
         facts={"dependency": hosts[0], "dependent": workload.short},
@@ -280,7 +286,7 @@ def _build_finding(
     about = frozenset({candidate.ref, *(slow.keys() & candidate.reached)})
     if candidate.ref.startswith("Node/"):
         name = candidate.ref.removeprefix("Node/")
-        object_ = next((target_of(n) for n in list_nodes(case) if fields.name(n) == name), None)
+        object_ = next((build_target_ref(n) for n in list_nodes(case) if fields.name(n) == name), None)
         return Finding(cause, object_, confidence, summary, tuple(evidence), {"node": name}, about)
     workload = case.by_ref.get(candidate.ref)
     if workload is None:

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from statistics import median
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.metrics.exporters import readings
-from incident_agents.diagnosis.metrics.exporters.series import Labels, pod_of
+from incident_agents.diagnosis.metrics.exporters import get_readings
+from incident_agents.diagnosis.metrics.exporters.series import Labels, get_pod_name
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import counters
+from incident_agents.diagnosis.metrics.movements import get_counters
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 from incident_commander.evidence.series import Points
@@ -19,7 +19,7 @@ _MIN_WORKLOADS = 2
 """A single workload may have a slow pod for reasons unrelated to the node."""
 
 
-def slower_node(case: Case) -> str:
+def find_slower_node(case: Case) -> str:
     """Return the reference of the one node whose pods slowed down more than replicas elsewhere, or an empty string."""
     slow_counts: dict[str, int] = {}
     for workload, slowdowns in _slowdowns_by_pod(case):
@@ -39,10 +39,10 @@ def _slowdowns_by_pod(case: Case) -> Iterator[tuple[Workload, dict[str, float]]]
     names = {fields.name(p) for w in case.workloads if len(w.living) > 1 for p in w.living}
 
     def pod(labels: Labels) -> str:
-        name = pod_of(labels)
+        name = get_pod_name(labels)
         return name if name in names else ""
 
-    latencies = {r.subject: r.points for r in readings(counters(case), pod)[0] if r.measure is Measure.LATENCY}
+    latencies = {r.subject: r.points for r in get_readings(get_counters(case), pod)[0] if r.measure is Measure.LATENCY}
     for workload in case.workloads:
         slowdowns = {
             name: _slowdown_factor(latencies[name]) for p in workload.living if (name := fields.name(p)) in latencies

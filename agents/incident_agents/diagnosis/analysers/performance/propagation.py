@@ -15,7 +15,7 @@ import numpy.typing as npt
 from incident_agents.diagnosis.analysers.performance.suspects import FaultLocation
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import Movement, movements
+from incident_agents.diagnosis.metrics.movements import Movement, list_metric_changes
 from incident_commander.evidence import fields
 
 _Array = npt.NDArray[np.float64]
@@ -39,7 +39,7 @@ def score_latency_similarity(
     workloads were measured.
     """
     names = sorted(graph)
-    rates = _baseline_rates(movements(case))
+    rates = _baseline_rates(list_metric_changes(case))
     measured = [n for n, name in enumerate(names) if name in late]
     if len(measured) < _MIN_MEASURED_WORKLOADS or not places:
         return [None] * len(places)

@@ -7,14 +7,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
 from incident_agents.diagnosis.analysers.performance.slowness import explains
-from incident_agents.diagnosis.analysers.performance.traffic_surges import Surge, surges
+from incident_agents.diagnosis.analysers.performance.traffic_surges import Surge, list_surges
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import Movement, is_new, movements
+from incident_agents.diagnosis.metrics.movements import Movement, is_new, list_metric_changes
 from incident_agents.diagnosis.symptoms.slow_statements import make_statement_ref, slow_statements
-from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.nodes import on_node
+from incident_agents.diagnosis.topology.calls import build_call_graph
+from incident_agents.diagnosis.topology.nodes import list_node_pods
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -43,13 +43,13 @@ _MAX_STARTUP_CORES = 0.5
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload and node whose CPU usage or load increased."""
-    by_subject = group_by(movements(case), lambda movement: movement.subject)
+    by_subject = group_by(list_metric_changes(case), lambda movement: movement.subject)
     for subject, metrics in by_subject.items():
         if subject.startswith("Node/"):
             yield from _check_node(case, subject, metrics)
         else:
             yield from _check_workload(case, subject, metrics)
-    yield from _check_surges(case, surges(case), by_subject)
+    yield from _check_surges(case, list_surges(case), by_subject)
 
 
 def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterator[Finding]:
@@ -198,8 +198,8 @@ def _is_throttling_harmless(metrics: list[Movement], throttled: list[Movement]) 
 
 def _are_callers_unaffected(case: Case, workload: Workload) -> bool:
     """Return True if the workload's callers have latency metrics and none has increased."""
-    callers = {ref for ref, callees in calls(case).items() if workload.ref in callees}
-    latencies = [m for m in movements(case) if m.measure is Measure.LATENCY and m.subject in callers]
+    callers = {ref for ref, callees in build_call_graph(case).items() if workload.ref in callees}
+    latencies = [m for m in list_metric_changes(case) if m.measure is Measure.LATENCY and m.subject in callers]
     return any(not m.alerted for m in latencies) and not any(_has_latency_risen(m) for m in latencies)
 
 
@@ -240,5 +240,5 @@ def _check_node(case: Case, subject: str, metrics: list[Movement]) -> Iterator[F
             summary=f"node {fields.name(node)} is busy: {m.name} is {m.after:.3g}, up from {m.before:.3g}",
             evidence=(m.citation,),
             facts={"node": fields.name(node), "usage": f"{m.after:.3g}", "baseline": f"{m.before:.3g}"},
-            about=map(case.workload_of, on_node(case, node)),
+            about=map(case.workload_of, list_node_pods(case, node)),
         )

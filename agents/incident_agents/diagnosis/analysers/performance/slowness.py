@@ -15,7 +15,7 @@ from incident_agents.diagnosis.analysers.performance.suspects import (
 )
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import Movement, movements
+from incident_agents.diagnosis.metrics.movements import Movement, list_metric_changes
 
 _PACKET_LOSS_BONUS = 2.5
 """Added to the fit of the location with the worst measured packet loss."""
@@ -34,7 +34,7 @@ _MAX_FIT_GAP = 15.0
 @cached_per_case
 def rank_locations(case: Case) -> list[tuple[float, FaultLocation]]:
     """Return the candidate locations with their fit, best first. Empty if no workload is slow."""
-    metrics = movements(case)
+    metrics = list_metric_changes(case)
     slow, losses, slowdowns = find_slow_workloads(metrics), find_packet_loss(metrics), _log_slowdowns(metrics)
     if not slow:
         return []
@@ -70,7 +70,7 @@ def explains(case: Case, ref: str) -> bool:
     workload_fit = next((fit for fit, location in ranked if location.ref == ref), None)
     if workload_fit is not None or not ranked:
         return workload_fit is None or ranked[0][0] - workload_fit <= _MAX_FIT_GAP
-    metrics, graph = movements(case), build_blocking_call_graph(case)
+    metrics, graph = list_metric_changes(case), build_blocking_call_graph(case)
     slow_callers = [caller for caller in find_slow_workloads(metrics) if ref in graph.get(caller, ())]
     if ref not in _observable_workloads(metrics):
         return bool(slow_callers)  # no latency metric, for example a database

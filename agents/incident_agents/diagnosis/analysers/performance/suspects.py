@@ -16,7 +16,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
 from incident_agents.diagnosis.topology.nodes import list_nodes, workloads_by_node
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -130,7 +130,7 @@ def build_blocking_call_graph(case: Case) -> dict[str, frozenset[str]]:
 
     Database replication, service discovery and telemetry run in the background and are excluded.
     """
-    store_kinds = {w.ref: stores.kind_of(w) for w in case.workloads}
+    store_kinds = {w.ref: stores.detect_datastore(w) for w in case.workloads}
     background = {w.ref for w in case.workloads if _BACKGROUND_SERVICE.search(w.image)}
     return {
         ref: frozenset(
@@ -138,7 +138,7 @@ def build_blocking_call_graph(case: Case) -> dict[str, frozenset[str]]:
             for callee in callees - background
             if not store_kinds.get(ref) or store_kinds.get(callee) != store_kinds[ref]
         )
-        for ref, callees in calls(case).items()
+        for ref, callees in build_call_graph(case).items()
     }
 
 
@@ -165,18 +165,18 @@ def score_locations(
     # If alerts are the only data, a workload without an alert is assumed healthy.
     callees = frozenset[str]().union(*(graph.get(ref, frozenset()) for ref in slow)) if measured - slow else frozenset()
     running = {workload.ref for workload in case.workloads if workload.living}
-    serving = {ref for ref in running if not stores.kind_of(case.by_ref[ref])}
+    serving = {ref for ref in running if not stores.detect_datastore(case.by_ref[ref])}
     leaves = {ref for ref in slow & serving if not graph.get(ref, frozenset()) & serving}
     opaque = frozenset(ref for ref in leaves if _may_have_hidden_dependencies(case, case.by_ref[ref]))
     for ref in graph:
         if ref in running and (ref in slow or ref in callees - observed):
-            location = at_workload(ref, graph, opaque)
+            location = predict_workload_impact(ref, graph, opaque)
             yield location.fit(delays) - (0.0 if ref in slow else _UNMEASURED_PENALTY), location
     nodes = list_nodes(case)
     for node in nodes if len(nodes) > 1 else ():  # in a single-node cluster there is nothing to compare
         hosted = workloads_by_node(case).get(f"Node/{fields.name(node)}", set())
         if hosted & slow:
-            location = at_node(f"Node/{fields.name(node)}", graph, hosted)
+            location = predict_node_impact(f"Node/{fields.name(node)}", graph, hosted)
             yield location.fit(delays), location
 
 
@@ -187,10 +187,12 @@ def _may_have_hidden_dependencies(case: Case, workload: Workload) -> bool:
     registries = {w.ref for w in case.workloads if _BACKGROUND_SERVICE.search(w.image)}
     specs = fields.items(workload.living[0], "spec", "containers")
     secret = any(use.kind is kinds.SECRET for spec in specs for use in iter_env_references(spec))
-    return secret or bool(calls(case).get(workload.ref, frozenset()) & registries)
+    return secret or bool(build_call_graph(case).get(workload.ref, frozenset()) & registries)
 
 
-def at_workload(ref: str, graph: dict[str, frozenset[str]], untold: frozenset[str] = frozenset()) -> FaultLocation:
+def predict_workload_impact(
+    ref: str, graph: dict[str, frozenset[str]], untold: frozenset[str] = frozenset()
+) -> FaultLocation:
     """Predict the impact of a delay at a workload.
 
     A callee is likely affected if this workload is its only caller or an entry point. ``untold`` lists slow workloads
@@ -206,7 +208,7 @@ def at_workload(ref: str, graph: dict[str, frozenset[str]], untold: frozenset[st
     )
 
 
-def at_node(ref: str, graph: dict[str, frozenset[str]], here: set[str]) -> FaultLocation:
+def predict_node_impact(ref: str, graph: dict[str, frozenset[str]], here: set[str]) -> FaultLocation:
     """Predict the impact of a delay at a node.
 
     Calls that enter or leave the node delay the caller and everything upstream. A callee on the node also appears slow

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import Movement, is_new, movements
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
+from incident_agents.diagnosis.metrics.movements import Movement, is_new, list_metric_changes
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 
@@ -34,9 +34,9 @@ class Surge:
     asking: frozenset[str]
 
 
-def surges(case: Case) -> list[Surge]:
+def list_surges(case: Case) -> list[Surge]:
     """Return the request rate increases that were not forwarded by an in-cluster caller."""
-    requests = [m for m in movements(case) if m.measure is Measure.REQUESTS]
+    requests = [m for m in list_metric_changes(case) if m.measure is Measure.REQUESTS]
     baselines: dict[str, float] = {}
     for m in requests:
         baselines[m.subject] = max(baselines.get(m.subject, 0.0), m.before or 0.0)
@@ -47,7 +47,7 @@ def surges(case: Case) -> list[Surge]:
         workload = case.by_ref.get(m.subject) if surged else None
         if workload is not None and not m.passes and not _is_ramp_up(workload, m) and _is_unusual(m):
             risen[m.subject] = max(m, risen.get(m.subject, m), key=lambda rate: rate.by)
-    graph = calls(case) if risen else {}
+    graph = build_call_graph(case) if risen else {}
     return [
         Surge(
             workload,

@@ -51,7 +51,7 @@ def _check_conditions(vpa: Object, workload: Workload | None) -> Iterator[Findin
         if not_provided or (type_ in _FAILURE_CONDITIONS[:2] and status == "True"):
             reason = clean_line(fields.text(condition, "reason") or type_)[:200]
             problem = f"cannot provide a recommendation ({type_}: {fields.text(condition, 'message') or reason})"
-            cited = [citing.of_object(vpa, f"status.conditions[{n}].{field}") for field in ("type", "message")]
+            cited = [citing.cite_object(vpa, f"status.conditions[{n}].{field}") for field in ("type", "message")]
             yield _build_vpa_finding(vpa, workload, 60, problem, cited, reason)
             return
 
@@ -76,7 +76,7 @@ def _check_evictions(case: Case, vpa: Object, workload: Workload) -> Iterator[Fi
     evicted = [e for e in events if fields.text(e, "involvedObject", "name").startswith(f"{workload.name}-")]
     if sum(fields.integer(e, "count") or 1 for e in evicted) >= _MIN_EVICTIONS:
         problem = f"has evicted pods of {workload.ref} {len(evicted)} times within an hour"
-        cited = [citing.of_event(e) for e in evicted[:3]]
+        cited = [citing.cite_event(e) for e in evicted[:3]]
         yield _build_vpa_finding(vpa, workload, 62, problem, cited, "EvictsAgain")
 
 
@@ -111,9 +111,9 @@ def _check_memory_recommendation(vpa: Object, workload: Workload) -> Iterator[Fi
             confidence=84 if killed else 56,
             summary=f"container {name} {problem}",
             evidence=[
-                citing.of_object(vpa, f"{path}.lowerBound.memory"),
-                citing.of_object(vpa, f"{path}.target.memory"),
-                *([citing.of_object(pod, f"{container.path}.lastState.terminated.reason")] if killed else []),
+                citing.cite_object(vpa, f"{path}.lowerBound.memory"),
+                citing.cite_object(vpa, f"{path}.target.memory"),
+                *([citing.cite_object(pod, f"{container.path}.lastState.terminated.reason")] if killed else []),
             ],
             facts={"memoryLimit": format_memory(int(limit))},
         )

@@ -6,13 +6,13 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.alerts import is_firing
-from incident_agents.diagnosis.topology.failed_upstreams import statuses
-from incident_agents.diagnosis.topology.ingresses import backends
+from incident_agents.diagnosis.topology.failed_upstreams import list_request_results
+from incident_agents.diagnosis.topology.ingresses import iter_backends
 from incident_agents.diagnosis.topology.protocols import PortProtocol, Protocol, detect_protocol
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_commander.api import kinds
@@ -76,7 +76,7 @@ def find_backend_protocol_mismatches(case: Case) -> Iterator[Finding]:
     """Yield a finding per route and backend Service whose protocols differ and whose requests fail."""
     for ingress in case.evidence.of(kinds.INGRESS):
         controller = _find_controller(case, ingress)
-        ports = {fields.text(backend, "name"): fields.mapping(backend, "port") for _, backend in backends(ingress)}
+        ports = {fields.text(backend, "name"): fields.mapping(backend, "port") for _, backend in iter_backends(ingress)}
         for name, port in ports.items() if controller is not None else ():
             service = case.find(kinds.SERVICE, fields.namespace(ingress), name)
             service_port = fields.integer(port, "number") or fields.text(port, "name")
@@ -117,7 +117,7 @@ def _read_ingress_upstream(
     return _UpstreamProtocol(
         _resolve_protocol(controller, ingress, service, service_port),
         changes,
-        citing.of_object(annotated, "metadata.annotations"),
+        citing.cite_object(annotated, "metadata.annotations"),
     )
 
 
@@ -133,7 +133,7 @@ def _read_route_upstream(case: Case, route: Object, service: Object, service_por
         (candidate for candidate in fields.items(service, "spec", "ports") if candidate.get("port") == service_port), {}
     )
     for policy in (
-        candidate for candidate in resources(case).values() if fields.text(candidate, "kind") == "BackendTLSPolicy"
+        candidate for candidate in get_resources(case).values() if fields.text(candidate, "kind") == "BackendTLSPolicy"
     ):
         target_refs = (*fields.items(policy, "spec", "targetRefs"), fields.mapping(policy, "spec", "targetRef"))
         matching_refs = (
@@ -144,7 +144,7 @@ def _read_route_upstream(case: Case, route: Object, service: Object, service_por
                 f"Remove Service {name} from BackendTLSPolicy {fields.name(policy)}",
                 target=f"BackendTLSPolicy/{fields.name(policy)}",
             )
-            return _UpstreamProtocol(Protocol.HTTPS, {Protocol.HTTP: change}, citing.of_object(policy, "spec"))
+            return _UpstreamProtocol(Protocol.HTTPS, {Protocol.HTTP: change}, citing.cite_object(policy, "spec"))
     changes = {
         Protocol.HTTPS: f"Create a BackendTLSPolicy for Service {name} (on GKE: appProtocol: HTTPS on its port)",
         Protocol.GRPC: Remedy(
@@ -156,7 +156,7 @@ def _read_route_upstream(case: Case, route: Object, service: Object, service_por
     hinted = service_port == 443 or fields.text(port, "name").startswith(("https", "grpc", "http2"))
     unread = "backendtlspolicies.gateway.networking.k8s.io" not in case.evidence.objects
     return _UpstreamProtocol(
-        Protocol.HTTP if plain else None, changes, citing.of_object(route, "spec.rules"), hinted or unread
+        Protocol.HTTP if plain else None, changes, citing.cite_object(route, "spec.rules"), hinted or unread
     )
 
 
@@ -236,7 +236,7 @@ def _cite_failures(
     case: Case, route: Object, ready: tuple[Object, ...], listener: PortProtocol
 ) -> list[Citation] | None:
     """Return evidence that requests to the backend fail, or None if there is none or some requests succeed."""
-    responses = [response for pod in ready for response in statuses(case, pod, listener.port)]
+    responses = [response for pod in ready for response in list_request_results(case, pod, listener.port)]
     if responses:
         return (
             [citation for _, citation in responses]
@@ -244,6 +244,6 @@ def _cite_failures(
             else None
         )
     labels = {"namespace": fields.namespace(route), fields.text(route, "kind").lower(): fields.name(route)}
-    alerts = [citing.of_alert(a) for a in case.alerts if a.labels.items() >= labels.items() and is_firing(case, a)]
+    alerts = [citing.cite_alert(a) for a in case.alerts if a.labels.items() >= labels.items() and is_firing(case, a)]
     is_subject = case.is_target(route) or (case.evidence.pasted and not case.sick)
     return alerts if alerts or listener.complains or is_subject else None

@@ -19,7 +19,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import Address
 from incident_commander.evidence.evidence import Log, reference
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.structured import get_message
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -93,8 +93,8 @@ def _build_finding(
         Cause.DEPENDENCY_SLOW if failing.slow else Cause.DEPENDENCY_DOWN,
         backend or workload,
         confidence=54 + (4 if unhealthy else 0),
-        summary=f"{name} {_SUMMARY_VERBS[failing]} {workload.ref}: {message_of(quote[1])}",
-        evidence=[citing.of_log(*quote)],
+        summary=f"{name} {_SUMMARY_VERBS[failing]} {workload.ref}: {get_message(quote[1])}",
+        evidence=[citing.cite_log(*quote)],
         facts={"dependency": name, "dependent": workload.short, "reason": failing.value},
         depends_on=[service, backend],
     )

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from incident_agents.diagnosis.absence import is_known_absent
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import (
     MAX_FACT_LENGTH,
@@ -20,7 +20,7 @@ from incident_agents.diagnosis.finding import (
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import ROUTINE_ERRORS, match_known_error, match_product_error
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
-from incident_agents.diagnosis.topology.configuration import secret_holders, settings
+from incident_agents.diagnosis.topology.configuration import list_address_settings, secret_holders
 from incident_agents.diagnosis.topology.custom_owners import iter_custom_resources
 from incident_agents.diagnosis.topology.external_hosts import is_external_host
 from incident_agents.diagnosis.topology.stores import find_service_backend
@@ -28,11 +28,11 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.addresses import Address, addresses, is_ip
+from incident_commander.evidence.addresses import Address, is_ip, parse_error_addresses
 from incident_commander.evidence.evidence import Log, reference
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -41,7 +41,7 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_REFUSED = phrases("CertificateRefused")
+_REFUSED = get_phrases("CertificateRefused")
 _INBOUND_HANDSHAKE = re.compile(r"handshake error from |\bclient: ?\d|\bclient \[?\d|\bfrom client\b", re.IGNORECASE)
 """Inbound handshake errors. They are ignored because a real client cannot be distinguished from a scanner."""
 _PROBLEMS = (
@@ -105,7 +105,7 @@ def _find_rejections(case: Case, workload: Workload) -> list[tuple[Log, str]]:
 
 
 def _parse_host(line: str) -> str:
-    return next((address.host for address in addresses(f"connect: network {line}")), "")
+    return next((address.host for address in parse_error_addresses(f"connect: network {line}")), "")
 
 
 def _report_missing_secret(ingress: Object, index: int, name: str, hosts: list[str], source_namespace: str) -> Finding:
@@ -131,7 +131,7 @@ def _report_missing_secret(ingress: Object, index: int, name: str, hosts: list[s
         summary=clean_line(
             f"Ingress {fields.name(ingress)} has no certificate for {host or 'its hosts'}: no Secret {name}"
         ),
-        evidence=(citing.of_object(ingress, f"spec.tls[{index}].secretName"),),
+        evidence=(citing.cite_object(ingress, f"spec.tls[{index}].secretName"),),
         facts={"problem": "Missing", "remedy": remedy} | ({"host": host} if host else {}),
     )
 
@@ -141,7 +141,7 @@ def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str
     line = lines[-1][1]
     problem = next((name for name, pattern in _PROBLEMS if pattern.search(line)), "Authority")
     unhealthy = case.sick_of(workload)
-    address = next(iter(addresses(f"connect: network {line}")), None)
+    address = next(iter(parse_error_addresses(f"connect: network {line}")), None)
     host = _parse_host(line)
     # An expired certificate is attributed to the server that presents it, not to the client.
     server = (
@@ -168,8 +168,8 @@ def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str
         faulty_server or workload,
         unhealthy,
         confidence=76 + (8 if unhealthy else 0),
-        summary=f"{workload.ref} rejects a certificate ({problem}): {gist(line, 300)}{detail}",
-        evidence=[citing.of_log(log, text) for log, text in lines[:3]],
+        summary=f"{workload.ref} rejects a certificate ({problem}): {extract_message(line, 300)}{detail}",
+        evidence=[citing.cite_log(log, text) for log, text in lines[:3]],
         facts={"host": host, "problem": problem, "remedy": remedy},
         about=(workload,),
     )
@@ -177,7 +177,9 @@ def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str
 
 def _find_sole_https_server(case: Case, workload: Workload) -> Workload | None:
     """Return the workload that all configured HTTPS addresses point to, if there is exactly one."""
-    https_addresses = (setting.address for setting in settings(case, workload) if setting.scheme == "https")
+    https_addresses = (
+        setting.address for setting in list_address_settings(case, workload) if setting.scheme == "https"
+    )
     servers = [_find_workload_at(case, address, workload.namespace) for address in https_addresses]
     return servers[0] if servers and all(server is servers[0] for server in servers) else None
 
@@ -190,7 +192,9 @@ _MISSING_ROOTS_REMEDY = Remedy(
 
 def _explain_missing_roots(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
     """Return a summary suffix and a remedy for missing root certificates if several external hosts are rejected."""
-    rejected_hosts = {address.host for text in lines for address in addresses(f"connect: network {text}")[:1]}
+    rejected_hosts = {
+        address.host for text in lines for address in parse_error_addresses(f"connect: network {text}")[:1]
+    }
     return "", _MISSING_ROOTS_REMEDY if sum(is_external_host(case, name) for name in rejected_hosts) > 1 else ""
 
 
@@ -203,7 +207,7 @@ def _explain_stale_certificate(case: Case, workload: Workload, lines: Sequence[s
     for pod in workload.living:
         started_at = fields.moment(pod, "status", "startTime")
         secrets = {fields.text(volume, "secret", "secretName") for volume in fields.items(pod, "spec", "volumes")}
-        for certificate in resources(case).values():
+        for certificate in get_resources(case).values():
             not_before, not_after = (
                 fields.moment(certificate, "status", "notBefore"),
                 fields.moment(certificate, "status", "notAfter"),

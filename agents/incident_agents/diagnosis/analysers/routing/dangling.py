@@ -9,18 +9,18 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.impact import is_affected
-from incident_agents.diagnosis.topology.names import nearest
+from incident_agents.diagnosis.topology.names import find_closest_name
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import Address
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.levels import level_of
+from incident_commander.evidence.logs.levels import get_level
 from incident_commander.ports import Object
 
 _CONFIDENCE, _NO_IMPACT_CONFIDENCE = 62, 42
@@ -43,7 +43,7 @@ class Reference:
 
 
 @cache
-def table() -> tuple[Reference, ...]:
+def load_table() -> tuple[Reference, ...]:
     """Load the entries of ``dangling.toml``."""
     document = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
     return tuple(Reference(kind, **entry) for kind, entries in document.items() for entry in entries)
@@ -51,7 +51,7 @@ def table() -> tuple[Reference, ...]:
 
 def find_dangling_references(case: Case) -> Iterator[Finding]:
     """Yield a finding per object and unresolved reference."""
-    for entry in table():
+    for entry in load_table():
         existing = _index_by_kind(case).get(entry.to)
         for obj in _list_referrers(case, entry) if existing else ():
             references = {
@@ -66,7 +66,7 @@ def find_dangling_references(case: Case) -> Iterator[Finding]:
 
 
 def _list_referrers(case: Case, entry: Reference) -> Iterator[Object]:
-    for obj in resources(case).values():
+    for obj in get_resources(case).values():
         group = fields.text(obj, "apiVersion").partition("/")[0]
         if fields.text(obj, "kind") == entry.kind and group.endswith(entry.group):
             yield obj
@@ -76,7 +76,7 @@ def _list_referrers(case: Case, entry: Reference) -> Iterator[Object]:
 def _index_by_kind(case: Case) -> dict[str, list[Object]]:
     """Group the collected objects by kind. References to a kind with no collected objects cannot be checked."""
     by_kind: dict[str, list[Object]] = {"Service": list(case.evidence.of(kinds.SERVICE))}
-    for obj in resources(case).values():
+    for obj in get_resources(case).values():
         by_kind.setdefault(fields.text(obj, "kind"), []).append(obj)
     return by_kind
 
@@ -125,7 +125,7 @@ def _has_logged_warning(case: Case, namespace: str, name: str) -> bool:
     line_groups = (
         r for w in case.workloads for indexed_log in case.listen_to(w) for r in indexed_log.holding((name.lower(),))
     )
-    return any(namespace in r.line and level_of(r.line.encode("utf-8", "replace")) >= Level.WARN for r in line_groups)
+    return any(namespace in r.line and get_level(r.line.encode("utf-8", "replace")) >= Level.WARN for r in line_groups)
 
 
 def _report_cross_namespace(case: Case, obj: Object, entry: Reference, path: str, description: str) -> Finding:
@@ -138,7 +138,7 @@ def _report_cross_namespace(case: Case, obj: Object, entry: Reference, path: str
         summary=(
             f"{kind} {name} references {description}, but cross-namespace references are not allowed: {entry.brings}"
         ),
-        evidence=[citing.of_object(obj, path)],
+        evidence=[citing.cite_object(obj, path)],
         facts={
             "route": name,
             "backend": referenced_name,
@@ -154,7 +154,7 @@ def _report_cross_namespace(case: Case, obj: Object, entry: Reference, path: str
 def _report_missing(case: Case, obj: Object, entry: Reference, path: str, name: str, existing: list[Object]) -> Finding:
     """Build the finding for a reference to a missing object, suggesting the closest existing name."""
     namespace = fields.namespace(obj)
-    closest = nearest(
+    closest = find_closest_name(
         name, [fields.name(candidate) for candidate in existing if fields.namespace(candidate) == namespace]
     )
     hint = f"; {closest} exists" if closest else ""
@@ -164,7 +164,7 @@ def _report_missing(case: Case, obj: Object, entry: Reference, path: str, name: 
         confidence=_rate_confidence(case, namespace, name),
         summary=f"{entry.kind} {fields.name(obj)} references {entry.to} {name}, which does not exist: {entry.brings}"
         f"{hint}",
-        evidence=[citing.of_object(obj, path)],
+        evidence=[citing.cite_object(obj, path)],
         facts={
             "route": fields.name(obj),
             "backend": name,

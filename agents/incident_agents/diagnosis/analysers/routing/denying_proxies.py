@@ -15,7 +15,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.authors import tool
+from incident_commander.evidence.authors import get_tool_name
 from incident_commander.evidence.logs.matcher import Phrases
 
 _DENIED = Phrases([r"(?P<client>[\da-f.:]{7,45}) TCP_DENIED/40[37] \d+ [A-Z]+ (?:\w+://)?(?P<host>[^\s/]{1,260})"])
@@ -31,7 +31,7 @@ def find_proxy_denials(case: Case) -> Iterator[Finding]:
             match = _DENIED.search(line)
             caller = _find_workload_by_ip(case, match["client"]) if match is not None else None
             if match is not None and caller is not None and (failure := measure_failures(case, caller)) is not None:
-                yield _build_finding(proxy, caller, match["host"], [citing.of_log(log, line), failure.said[0]])
+                yield _build_finding(proxy, caller, match["host"], [citing.cite_log(log, line), failure.said[0]])
 
 
 def _find_workload_by_ip(case: Case, address: str) -> Workload | None:
@@ -55,7 +55,7 @@ def _build_finding(proxy: Workload, caller: Workload, host: str, citations: list
         }
         cause, suspect, confidence = Cause.DEPENDENCY_ADDRESS_WRONG, caller, _CHANGED_CONFIDENCE
     elif (edit := find_config_edit(proxy)) is not None:
-        summary = f"{denial} since {tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}"
+        summary = f"{denial} since {get_tool_name(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}"
         cause, suspect, confidence, facts = Cause.CONFIGURATION_CHANGED, proxy, _CHANGED_CONFIDENCE, edit.facts
     else:
         remedy = (

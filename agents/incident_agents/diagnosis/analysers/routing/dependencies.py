@@ -24,11 +24,11 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import LoggedConnectionError
-from incident_commander.evidence.evidence import Log, reference, target_of
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.evidence import Log, build_target_ref, reference
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.evidence.remote_services import resolve_remote_service
 from incident_commander.ports import Object
@@ -39,10 +39,10 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_SERVER_ERRORS = phrases("ServerError")
+_SERVER_ERRORS = get_phrases("ServerError")
 """Server error responses. The connection works, so reconnecting would not help."""
 _MIN_ERRORS, _SERVER_ERROR_CONFIDENCE = 3, 74
-_NETWORK_ERRORS = phrases(
+_NETWORK_ERRORS = get_phrases(
     "ConnectionLost", "ConnectionReset", "DNSFailure", "NetworkUnreachable", "NotConnected", "Timeout"
 )
 _CLIENT_SIDE_ERRORS = re.compile(
@@ -97,8 +97,8 @@ def _find_ready_but_failing(case: Case, workload: Workload) -> Iterator[Finding]
                 cause=Cause.DEPENDENCY_DOWN,
                 object=backend.target,
                 confidence=_SERVER_ERROR_CONFIDENCE,
-                summary=f"{name} is ready but fails requests from {workload.ref}: {gist(errors[-1][1])}",
-                evidence=(citing.of_log(*errors[-1]),),
+                summary=f"{name} is ready but fails requests from {workload.ref}: {extract_message(errors[-1][1])}",
+                evidence=(citing.cite_log(*errors[-1]),),
                 facts=workload.facts(unhealthy[0]) | {"dependency": name, "dependent": workload.short},
                 about=frozenset({workload.ref, *(reference(p) for p in unhealthy)}),
                 depends_on=frozenset({reference(service), backend.ref}),
@@ -114,7 +114,7 @@ def _find_errors_mentioning(case: Case, workload: Workload, name: str) -> Iterat
             excluded = _NETWORK_ERRORS.search(line_group.line) or _CLIENT_SIDE_ERRORS.search(line_group.low)
             if (
                 is_ongoing
-                and level_in(line_group.line) >= Level.ERROR
+                and get_level(line_group.line) >= Level.ERROR
                 and name_pattern.search(line_group.low)
                 and not excluded
             ):
@@ -154,7 +154,7 @@ def _build_finding(case: Case, workload: Workload, dependency: _Dependency) -> F
         confidence=confidence,
         summary=f"{workload.ref} cannot reach {dependency.name}: {reason}",
         evidence=(
-            *(citing.of_log(c.log, c.line) for c in _deduplicate_errors(dependency.errors)[:3]),
+            *(citing.cite_log(c.log, c.line) for c in _deduplicate_errors(dependency.errors)[:3]),
             *_cite_state(case, dependency.service, backend),
         ),
         facts=workload.facts(next(iter(unhealthy), None))
@@ -199,7 +199,7 @@ def _assess_dependency(
         )
     if fields.text(service, "spec", "type") == "ExternalName":
         return (56 if error_count and unhealthy else 0), "the dependency is outside the cluster"
-    addresses = endpoints.ready(case, service)
+    addresses = endpoints.count_ready_endpoints(case, service)
     if addresses is None:
         return (48 if error_count and unhealthy else 0), "it logs connection errors; the endpoints could not be read"
     if addresses == 0:
@@ -239,7 +239,7 @@ def _resolve_target(
         return None, []
     points_to = [reference(dependency.service)] if dependency.service is not None else []
     if backend is None:
-        return target_of(dependency.service) if dependency.service is not None else None, points_to
+        return build_target_ref(dependency.service) if dependency.service is not None else None, points_to
     return backend.target, [*points_to, backend.ref, *(reference(p) for p in backend.living if case.unwell(p))]
 
 
@@ -248,10 +248,10 @@ def _cite_state(case: Case, service: Object | None, backend: Workload | None) ->
         return []
     citations = endpoints.cite_endpoints(case, service)[:1]
     if backend is not None:
-        unready = [p for p in backend.living if not pods.ready(p)]
-        citations += [citing.of_object(p, "status.phase") for p in unready[:1]]
+        unready = [p for p in backend.living if not pods.is_ready(p)]
+        citations += [citing.cite_object(p, "status.phase") for p in unready[:1]]
         if backend.kind == "Deployment":
-            citations.append(citing.of_object(backend.object, "status.readyReplicas"))
+            citations.append(citing.cite_object(backend.object, "status.readyReplicas"))
     return citations
 
 

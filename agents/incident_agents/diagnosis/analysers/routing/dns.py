@@ -30,10 +30,10 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import Address, LoggedConnectionError, is_ip
-from incident_commander.evidence.evidence import reference, target_of
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.evidence import build_target_ref, reference
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.structured import get_message
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -122,7 +122,7 @@ def _is_empty_headless_service(case: Case, client: Workload, service: Object) ->
 def _is_ongoing(workload: Workload, errors: list[LoggedConnectionError], *, custom_resolver: bool) -> bool:
     """Return True if lookups still fail. With a custom resolver, older errors qualify because they will recur."""
     last = max(c.at for c in errors)
-    has_unready_pod = any(not pods.ready(p) for p in workload.living)
+    has_unready_pod = any(not pods.is_ready(p) for p in workload.living)
     if custom_resolver and (has_unready_pod or len(errors) >= _MIN_ERRORS):
         return True
     return (last >= RECENCY_CURRENT and len(errors) >= _MIN_ERRORS) or (has_unready_pod and last >= RECENCY_CURRENT)
@@ -149,7 +149,7 @@ def _report_workload_failure(case: Case, failures: _LookupFailures, *, alone: bo
             f"{workload.ref} cannot resolve {names}, "
             f"{_describe_services(len(failures.errors))}{custom_resolver}{newline_note}"
         ),
-        evidence=[*evidence, *(citing.of_log(c.log, c.line) for c in errors[:3])],
+        evidence=[*evidence, *(citing.cite_log(c.log, c.line) for c in errors[:3])],
         facts={
             "host": sorted(failures.errors)[0],
             "reason": custom_resolver.strip(": ") or "NameNotResolved",
@@ -182,7 +182,7 @@ def _report_missing_record(case: Case, failures: _LookupFailures) -> Finding | N
         object=explanation.object,
         confidence=88,
         summary=f"{explanation.words}; {failures.workload.ref} looks up {', '.join(sorted(failures.errors)[:4])}",
-        evidence=(explanation.cited, *(citing.of_log(c.log, c.line) for c in errors[-2:])),
+        evidence=(explanation.cited, *(citing.cite_log(c.log, c.line) for c in errors[-2:])),
         facts={"host": sorted(failures.errors)[0], "reason": explanation.reason, "remedy": explanation.remedy},
         about=frozenset({str(explanation.object), failures.workload.ref}),
     )
@@ -200,15 +200,15 @@ def _describe_custom_resolver(case: Case, pod: Object) -> tuple[str, list[Citati
     ):
         return "", []
     if policy == "None" or (policy == "Default" and not fields.flag(pod, "spec", "hostNetwork")):
-        citations = [citing.of_object(pod, "spec.dnsPolicy")]
+        citations = [citing.cite_object(pod, "spec.dnsPolicy")]
         if fields.mapping(pod, "spec", "dnsConfig"):
-            citations.append(citing.of_object(pod, "spec.dnsConfig"))
+            citations.append(citing.cite_object(pod, "spec.dnsConfig"))
         return f": its dnsPolicy is {policy}", citations
     if policy == "ClusterFirst" and fields.flag(pod, "spec", "hostNetwork"):
-        citations = [citing.of_object(pod, "spec.dnsPolicy"), citing.of_object(pod, "spec.hostNetwork")]
+        citations = [citing.cite_object(pod, "spec.dnsPolicy"), citing.cite_object(pod, "spec.hostNetwork")]
         return ": with hostNetwork, dnsPolicy ClusterFirst uses the node's resolver", citations
     if set(fields.get_strings(pod, "spec", "dnsConfig", "nameservers")) - _list_cluster_resolvers(case):
-        return ": it has custom nameservers", [citing.of_object(pod, "spec.dnsConfig")]
+        return ": it has custom nameservers", [citing.cite_object(pod, "spec.dnsConfig")]
     return "", []
 
 
@@ -284,7 +284,7 @@ def _find_shadowing_alias(case: Case, pod: Object) -> tuple[str, list[Citation]]
             valid_ips = {fields.text(service, "spec", "clusterIP")}
             valid_ips |= {fields.text(p, "status", "podIP") for p in case.topology.pods_of(service)}
             if fields.text(alias, "ip") not in valid_ips:
-                return fields.name(service), [citing.of_object(pod, f"spec.hostAliases[{n}]")]
+                return fields.name(service), [citing.cite_object(pod, f"spec.hostAliases[{n}]")]
     return None
 
 
@@ -298,14 +298,14 @@ def _find_dns_service(case: Case) -> TargetRef:
     """Return the cluster DNS Service, defaulting to the conventional ``kube-dns`` if it was not collected."""
     for service in case.services("kube-system"):
         if {fields.name(service), fields.text(service, "metadata", "labels", "k8s-app")} & {*NAMES}:
-            return target_of(service)
+            return build_target_ref(service)
     return TargetRef(api_version="v1", kind="Service", namespace="kube-system", name="kube-dns")
 
 
 def _report_cluster_failure(case: Case, affected: list[_LookupFailures]) -> Finding:
     """Attribute concurrent lookup failures to the cluster DNS, even if its workload was not collected."""
     errors = [c for failures in affected for group in failures.errors.values() for c in group[-1:]]
-    citations = [citing.of_log(c.log, c.line) for c in errors[:4]]
+    citations = [citing.cite_log(c.log, c.line) for c in errors[:4]]
     unresolved = sorted({name for failures in affected for name in failures.errors})
     names = ", ".join(unresolved[:4])
     callers = frozenset(failures.workload.ref for failures in affected)
@@ -325,13 +325,13 @@ def _report_cluster_failure(case: Case, affected: list[_LookupFailures]) -> Find
             _find_dns_service(case),
         )
         return Finding(Cause.DNS_RESOLUTION_FAILURE, service, 72, summary, tuple(citations), facts, callers)
-    unhealthy = [p for p in dns.pods if not pods.ready(p)]
+    unhealthy = [p for p in dns.pods if not pods.is_ready(p)]
     last = [citations for pod in unhealthy[:1] for citations in quote(case, pod, most=1, at_least=COMPLAINT)]
-    detail = f"; its last error is: {message_of(last[0].value, 300)}" if last else ""
+    detail = f"; its last error is: {get_message(last[0].value, 300)}" if last else ""
     known_error = known_errors.match_known_error(known_errors.DISTINCTIVE_ERRORS, last[0].value) if last else None
     if known_error is None and (dns_error := next(iter(_find_coredns_errors(case)), None)) is not None:
         known_error, last = dns_error[0], [dns_error[1]]
-        detail = f"; it logs: {gist(dns_error[1].value, 300, about=known_error.said.re)}"
+        detail = f"; it logs: {extract_message(dns_error[1].value, 300, about=known_error.said.re)}"
     remedy = (
         known_error.advice
         if known_error is not None
@@ -342,7 +342,7 @@ def _report_cluster_failure(case: Case, affected: list[_LookupFailures]) -> Find
         dns.target,
         90 if unhealthy or not dns.ready or _find_coredns_errors(case) else 70,
         f"{summary}: the cluster DNS, {dns.ref}, does not respond{detail}",
-        (citing.of_object(dns.object, "status.readyReplicas"), *last, *citations),
+        (citing.cite_object(dns.object, "status.readyReplicas"), *last, *citations),
         {"reason": "ClusterDNS", **remedy},
         frozenset({dns.ref, *(reference(p) for p in unhealthy)}) | callers,
         depends_on=frozenset({dns.ref}),
@@ -372,8 +372,8 @@ def _find_upstream_failures(case: Case) -> Iterator[Finding]:
                 _UNHEALTHY_RESOLVER_CONFIDENCE if case.sick_of(workload) else 92,
                 f"{workload.ref} gets no response from {known_error.named}, its upstream resolver for external names",
                 (
-                    citing.of_log(log.log, known_error.said.string),
-                    *(citing.of_log(c.log, c.line) for c in affected.values()),
+                    citing.cite_log(log.log, known_error.said.string),
+                    *(citing.cite_log(c.log, c.line) for c in affected.values()),
                 ),
                 {"reason": "Upstream", **known_error.advice},
                 frozenset({workload.ref, *affected}),
@@ -400,7 +400,7 @@ def _find_coredns_errors(case: Case) -> Iterator[tuple[known_errors.KnownErrorMa
                 and not indexed_log.log.previous
                 and indexed_log.recency(line_group.last) >= RECENCY_RECENT
             ):
-                yield known_error, citing.of_log(indexed_log.log, line_group.line)
+                yield known_error, citing.cite_log(indexed_log.log, line_group.line)
 
 
 def _find_search_domain_failures(case: Case) -> Iterator[Finding]:
@@ -426,7 +426,7 @@ def _find_search_domain_failures(case: Case) -> Iterator[Finding]:
                 f"{workload.ref} fails to look up external names with the cluster's search domains appended: {host}; "
                 "a lower ndots in its dnsConfig, or a trailing dot on the name, avoids those lookups"
             ),
-            evidence=[citing.of_log(c.log, c.line) for c in errors[-3:]],
+            evidence=[citing.cite_log(c.log, c.line) for c in errors[-3:]],
             facts={"host": host, "reason": "SearchDomains"},
         )
 
@@ -461,10 +461,10 @@ def _find_missing_services(case: Case) -> Iterator[Finding]:
                 callee,
                 confidence=84,
                 summary=f"{caller.ref} looks up {name}, but no Service has that name{deletion_note}{service_note}",
-                evidence=[citing.of_log(error.log, error.line)],
+                evidence=[citing.cite_log(error.log, error.line)],
                 facts={"host": name, "reason": "ServiceMissing", "remedy": remedy},
                 about=[caller, *other_services[:1]],
             )
             yield (
-                replace(finding, object=target_of(other_services[0])) if other_services else finding
+                replace(finding, object=build_target_ref(other_services[0])) if other_services else finding
             )  # the Service is misnamed

@@ -19,7 +19,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log, Note
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.times import find_time
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
@@ -93,9 +93,9 @@ def _list_failed_requests(case: Case) -> Iterator[tuple[datetime, str, Citation]
         for line in source.lines:
             if not any(keyword in line for keyword in _ERROR_KEYWORDS) or not _GATEWAY_ERROR.search(line):
                 continue
-            at = time_in(line[:200].encode("utf-8", "replace"))
+            at = find_time(line[:200].encode("utf-8", "replace"))
             if at is not None:
-                citation = citing.of_log(source, line) if isinstance(source, Log) else citing.of_note(source, line)
+                citation = citing.cite_log(source, line) if isinstance(source, Log) else citing.cite_note(source, line)
                 yield at, line, citation
 
 
@@ -109,7 +109,7 @@ def _build_finding(workload: Workload, dropped: Sequence[Citation]) -> Finding:
             f"pods of {workload.ref} stop listening on SIGTERM but receive traffic for a few more seconds: "
             f"{len(dropped)} requests failed during pod replacement"
         ),
-        evidence=[*dropped[:3], citing.of_object(workload.object, "spec.template.spec.containers")],
+        evidence=[*dropped[:3], citing.cite_object(workload.object, "spec.template.spec.containers")],
         facts={
             "remedy": Remedy(
                 "Add a preStop hook that sleeps 15 s (less than terminationGracePeriodSeconds) to the pod template "

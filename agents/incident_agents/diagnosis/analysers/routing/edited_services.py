@@ -8,16 +8,16 @@ from typing import Any
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.symptoms.presumed_callers import presumed_callers
 from incident_agents.diagnosis.topology.callers import requested_port
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.topology.configuration import configured_ports, find_script_addresses
-from incident_agents.diagnosis.topology.stores import find_service_backend, ports_of
+from incident_agents.diagnosis.topology.stores import find_service_backend, list_ports
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import last_alteration
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.trim import read_last_applied
-from incident_commander.evidence.versions import versions_of
+from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
 
 
@@ -30,7 +30,11 @@ def find_retargeted_callers(
     backend = find_service_backend(case, service)
     if backend is None or not old_targets & {*offered}:
         return []
-    callers = [caller for caller in case.workloads if backend.ref in calls(case)[caller.ref] and case.sick_of(caller)]
+    callers = [
+        caller
+        for caller in case.workloads
+        if backend.ref in build_call_graph(case)[caller.ref] and case.sick_of(caller)
+    ]
     return callers or infer_callers_from_edit(case, service)
 
 
@@ -48,7 +52,7 @@ def find_callers_of_removed_port(case: Case, service: Object) -> list[tuple[Work
         for before in _list_previous_versions(case, service)
         for p in fields.items(before, "spec", "ports")
     }
-    current_ports = {*ports_of(service)}
+    current_ports = {*list_ports(service)}
     caller_ports = _list_caller_ports(case, service) if old_ports - current_ports else []
     if any(port in current_ports - old_ports for _, port in caller_ports):
         return []
@@ -77,5 +81,5 @@ def _list_previous_versions(case: Case, service: Object) -> list[Object]:
 
     The journal is needed because kubectl apply may have made the change.
     """
-    versions = versions_of(case.evidence.versions, kinds.SERVICE, fields.namespace(service), fields.name(service))
+    versions = list_versions(case.evidence.versions, kinds.SERVICE, fields.namespace(service), fields.name(service))
     return [read_last_applied(service), *(version.content or {} for version in versions[1:2])]

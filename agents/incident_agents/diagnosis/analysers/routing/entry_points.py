@@ -13,7 +13,7 @@ from datetime import timedelta
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.analysers.custom.reconcile_errors import find_reconcile_errors
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.analysers.custom.status_problems import unwrap_error
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
@@ -60,7 +60,7 @@ def _find_controller_error(case: Case, obj: Object) -> tuple[str, Citation] | No
         return unwrap_error(entry.error), entry.cited
     for event in case.events(obj):
         if event.get("type") == "Warning" and _WARNING_REASONS.fullmatch(fields.text(event, "reason")):
-            return unwrap_error(fields.text(event, "message")), citing.of_event(event)
+            return unwrap_error(fields.text(event, "message")), citing.cite_event(event)
     return None
 
 
@@ -85,7 +85,7 @@ def _check_load_balancer(case: Case, service: Object) -> Finding | None:
         return None
     name = fields.name(service)
     if error is not None:
-        advice = tools.advice("LoadBalancer", service, error[0]) or {
+        advice = tools.build_advice_facts("LoadBalancer", service, error[0]) or {
             "remedy": f"Fix the error that the controller reports: {error[0]}"
         }
         return _build_finding(
@@ -112,7 +112,7 @@ def _check_load_balancer(case: Case, service: Object) -> Finding | None:
             f"Find out why {controllers[0].ref} ignores the Service: check its log, its permissions and "
             f"spec.loadBalancerClass of {name}."
         )
-    citation = citing.of_object(service, "status.loadBalancer")
+    citation = citing.cite_object(service, "status.loadBalancer")
     return _build_finding(
         case,
         service,
@@ -164,7 +164,7 @@ def _find_missing_pool(case: Case, service: Object) -> Finding | None:
         "is waiting for an address, but MetalLB has no IPAddressPool: the addresses are in ConfigMap "
         f"{fields.name(legacy)}, which MetalLB ignores since version 0.13"
     )
-    return _build_finding(case, service, problem, _ERROR_CONFIDENCE, [citing.of_object(legacy, "data")], advice)
+    return _build_finding(case, service, problem, _ERROR_CONFIDENCE, [citing.cite_object(legacy, "data")], advice)
 
 
 def _find_missing_advertisement(case: Case, service: Object) -> Finding | None:
@@ -192,7 +192,9 @@ def _find_missing_advertisement(case: Case, service: Object) -> Finding | None:
         "avoid": "assigning another address: no address is announced",
     }
     problem = "has an address that is not announced: there is no L2Advertisement or BGPAdvertisement"
-    return _build_finding(case, service, problem, _ERROR_CONFIDENCE, [citing.of_object(pool, "spec.addresses")], advice)
+    return _build_finding(
+        case, service, problem, _ERROR_CONFIDENCE, [citing.cite_object(pool, "spec.addresses")], advice
+    )
 
 
 _LEGACY_CONFIG_MAP = "config"
@@ -227,7 +229,7 @@ def _find_pods_on_excluded_nodes(case: Case, service: Object) -> Finding | None:
         "avoid": "continuing the drain: it evicts the remaining pods",
     }
     return _build_finding(
-        case, service, problem, _ERROR_CONFIDENCE, [citing.of_object(nodes[0], "metadata.labels")], advice
+        case, service, problem, _ERROR_CONFIDENCE, [citing.cite_object(nodes[0], "metadata.labels")], advice
     )
 
 
@@ -250,7 +252,7 @@ def _find_all_nodes_excluded(case: Case, service: Object) -> Finding | None:
     }
     problem = f"has an address that is not announced: all nodes have the label {_EXCLUDE_LABEL}"
     return _build_finding(
-        case, service, problem, _ERROR_CONFIDENCE, [citing.of_object(nodes[0], "metadata.labels")], advice
+        case, service, problem, _ERROR_CONFIDENCE, [citing.cite_object(nodes[0], "metadata.labels")], advice
     )
 
 
@@ -259,7 +261,7 @@ def _check_ingress(case: Case, ingress: Object) -> Finding | None:
     if (error := _find_controller_error(case, ingress)) is not None and _is_solver(ingress):
         return _report_rejected_solver(case, ingress, *error)
     if error is not None:
-        advice = tools.advice("Ingress", ingress, error[0]) or {
+        advice = tools.build_advice_facts("Ingress", ingress, error[0]) or {
             "remedy": f"Fix the error that the controller reports: {error[0]}"
         }
         return _build_finding(
@@ -286,8 +288,8 @@ def _check_ingress(case: Case, ingress: Object) -> Finding | None:
     if not class_name and not legacy_class:
         problem = "it specifies no ingress class, and there is no default"
     evidence = [
-        citing.of_object(ingress, "spec"),
-        *(citing.of_object(c, "spec.controller") for c in [*classes.values()][:2]),
+        citing.cite_object(ingress, "spec"),
+        *(citing.cite_object(c, "spec.controller") for c in [*classes.values()][:2]),
     ]
     if _is_solver(ingress):
         return _report_unserved_solver(case, ingress, problem, available, evidence)
@@ -327,7 +329,7 @@ def _cite_ignored_ingress(case: Case, ingress: Object) -> Citation | None:
         for indexed_log in case.listen_to(workload):
             for line_group in indexed_log.holding(("ignoring ingress because",)):
                 if log_field in line_group.line:
-                    return citing.of_log(indexed_log.log, line_group.line)
+                    return citing.cite_log(indexed_log.log, line_group.line)
     return None
 
 
@@ -362,7 +364,7 @@ def _find_risky_annotation(case: Case, ingress: Object) -> Finding | None:
                 problem = (
                     f"is ignored by {workload.ref}: its annotation {group} is rated too risky (annotations-risk-level)"
                 )
-                citation = citing.of_log(indexed_log.log, line_group.line)
+                citation = citing.cite_log(indexed_log.log, line_group.line)
                 return _build_finding(
                     case,
                     ingress,
@@ -392,7 +394,7 @@ def _report_rejected_solver(case: Case, ingress: Object, error: str, citation: C
     hosts = {fields.text(rule, "host") for rule in fields.items(ingress, "spec", "rules")}
     related = [
         o
-        for o in resources(case).values()
+        for o in get_resources(case).values()
         if hosts & {fields.text(o, "spec", "dnsName"), *fields.get_strings(o, "spec", "dnsNames")}
     ]
     host = next(iter(sorted(hosts)), "")
@@ -442,13 +444,13 @@ def _report_unserved_solver(
     hosts = {fields.text(rule, "host") for rule in fields.items(ingress, "spec", "rules")}
     challenges = [
         obj
-        for obj in resources(case).values()
+        for obj in get_resources(case).values()
         if fields.text(obj, "kind") == "Challenge" and fields.text(obj, "spec", "dnsName") in hosts
     ]
     issuer_refs = [
         tuple(fields.text(obj, "spec", "issuerRef", part) for part in ("kind", "name")) for obj in challenges
     ]
-    issuers = (o for o in resources(case).values() if (fields.text(o, "kind"), fields.name(o)) in issuer_refs)
+    issuers = (o for o in get_resources(case).values() if (fields.text(o, "kind"), fields.name(o)) in issuer_refs)
     issuer = next(issuers, ingress)
     issuer_name = (
         f"{fields.text(issuer, 'kind')} {fields.name(issuer)}"

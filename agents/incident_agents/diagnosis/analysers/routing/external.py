@@ -18,7 +18,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
 QUESTION = Question(
@@ -154,7 +154,7 @@ def _find_client_dns_fault(case: Case, host: str, callers: list[tuple[int, _Fail
             f"{calls.workload.ref} fails to look up {host}, although the host responds to other calls from this "
             "cluster: each search domain adds a lookup, and the resolver in small base images (musl) gives up sooner"
         ),
-        evidence=[*(citing.of_log(log, line) for log, line in calls.errors[-2:]), citing.of_log(*success)],
+        evidence=[*(citing.cite_log(log, line) for log, line in calls.errors[-2:]), citing.cite_log(*success)],
         facts={
             "host": host,
             "reason": "OwnLookups",
@@ -173,8 +173,8 @@ def _build_finding(host: str, callers: list[tuple[int, _FailedCalls]]) -> Findin
         cause=Cause.DEPENDENCY_SLOW if worst.failing.slow else Cause.DEPENDENCY_DOWN,
         object=None,
         confidence=confidence + (6 if len(callers) > 1 else 0),
-        summary=f"external host {host} {verb} {names}: {gist(worst.errors[-1][1])}",
-        evidence=tuple(citing.of_log(log, line) for _, calls in callers[:3] for log, line in calls.errors[-2:]),
+        summary=f"external host {host} {verb} {names}: {extract_message(worst.errors[-1][1])}",
+        evidence=tuple(citing.cite_log(log, line) for _, calls in callers[:3] for log, line in calls.errors[-2:]),
         facts={"dependency": host, "dependent": workload.short, "reason": worst.failing.value},
         about=frozenset(calls.workload.ref for _, calls in callers),
     )

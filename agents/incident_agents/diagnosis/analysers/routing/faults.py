@@ -8,15 +8,15 @@ from collections.abc import Iterator
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.exporters import drop_corrupt_points
-from incident_agents.diagnosis.metrics.subjects import subjects_of
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.series import rates
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.series import compute_rates
 
 QUESTION = Question(
     topic="injected faults",
@@ -24,7 +24,7 @@ QUESTION = Question(
     needs=Needs(events=True, logs=True),
 )
 
-_ABORTED = phrases("FaultInjected")
+_ABORTED = get_phrases("FaultInjected")
 _FLAGS = {"FI": "Abort", "DI": "Delay"}
 """Envoy's response flags of requests that its fault filter aborted or delayed."""
 _POD = re.compile(r"\b(?P<ns>[a-z0-9][-a-z0-9]{0,62})/(?P<pod>[a-z0-9][-a-z0-9.]{0,252})")
@@ -55,20 +55,20 @@ _Signal = tuple[Workload, str, int, Citation, str]
 def _detect_in_logs(case: Case) -> Iterator[_Signal]:
     for workload in case.workloads:
         for log, line in find_recent_matches(case, workload, _ABORTED)[:3]:
-            yield workload, "Abort", 84, citing.of_log(log, line), ""
+            yield workload, "Abort", 84, citing.cite_log(log, line), ""
 
 
 def _detect_in_metrics(case: Case) -> Iterator[_Signal]:
     """Yield a signal for each mesh request counter with a fault injection flag that is still increasing."""
-    subjects = subjects_of(case)
+    subjects = get_subject_resolver(case)
     for name, group in case.evidence.series.items():
         for series in group:
             fault = next((_FLAGS[f] for f in series.labels.get("response_flags", "").split(",") if f in _FLAGS), "")
             workload = case.by_ref.get(subjects.of(series.labels)) if fault else None
-            recent_rates = rates(drop_corrupt_points(series).points)[-4:] if workload is not None else []
+            recent_rates = compute_rates(drop_corrupt_points(series).points)[-4:] if workload is not None else []
             if workload is not None and any(rate > 0 for _, rate in recent_rates):
                 description = f"{max(rate for _, rate in recent_rates):.3g} requests per second"
-                yield workload, fault, 86, citing.of_series(name, series, description), ""
+                yield workload, fault, 86, citing.cite_series(name, series, description), ""
 
 
 def _detect_in_events(case: Case) -> Iterator[_Signal]:
@@ -83,4 +83,4 @@ def _detect_in_events(case: Case) -> Iterator[_Signal]:
         workload = case.workload_of(pod) if pod is not None else None
         if workload is not None:
             rule = f"{fields.text(involved, 'kind')}/{fields.text(involved, 'name')}"
-            yield workload, fields.text(involved, "kind"), 78, citing.of_event(event), rule
+            yield workload, fields.text(involved, "kind"), 78, citing.cite_event(event), rule

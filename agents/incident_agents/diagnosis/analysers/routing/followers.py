@@ -9,13 +9,13 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.configuration import Setting, settings
+from incident_agents.diagnosis.topology.configuration import Setting, list_address_settings
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -24,7 +24,7 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.SERVICE,), logs=True),
 )
 
-_READ_ONLY = phrases("ReadOnly")
+_READ_ONLY = get_phrases("ReadOnly")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -33,7 +33,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         return
     for workload in case.workloads:
         rejection = next(iter(find_recent_matches(case, workload, _READ_ONLY)[-1:]), None)
-        for setting in settings(case, workload) if rejection is not None else ():
+        for setting in list_address_settings(case, workload) if rejection is not None else ():
             service = case.service_at(setting.address, workload.namespace)
             database = stores.find_service_backend(case, service)
             if rejection is not None and service is not None and database is not None and database is not workload:
@@ -47,11 +47,11 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _find_primary(case: Case, database: Workload) -> Workload | None:
     """Return the database's primary: another database of the same kind that its configuration points to."""
-    kind = stores.kind_of(database)
-    for setting in settings(case, database) if kind else ():
+    kind = stores.detect_datastore(database)
+    for setting in list_address_settings(case, database) if kind else ():
         service = case.service_at(setting.address, database.namespace)
         other = stores.find_service_backend(case, service)
-        if other is not None and other is not database and stores.kind_of(other) == kind:
+        if other is not None and other is not database and stores.detect_datastore(other) == kind:
             return other
     return None
 
@@ -62,7 +62,7 @@ def _count_other_clients(case: Case, workload: Workload, database: Workload) -> 
         fields.name(service)
         for other in case.workloads
         if other is not workload and other is not database
-        for setting in settings(case, other)
+        for setting in list_address_settings(case, other)
         if (service := case.service_at(setting.address, other.namespace)) is not None
         and stores.find_service_backend(case, service) is database
     )
@@ -79,12 +79,12 @@ def _build_finding(
         case.sick_of(workload),
         confidence=90,
         summary=f"{workload.ref} is configured to call {name}, which is read-only; other clients call {expected}",
-        evidence=[setting.citation, citing.of_log(*rejection), citing.of_object(service, "spec.selector")],
+        evidence=[setting.citation, citing.cite_log(*rejection), citing.cite_object(service, "spec.selector")],
         facts={
             "variable": setting.name,
             "address": setting.address.host,
             "expected": expected,
             "problem": "Service",
-            "protocol": stores.kind_of_service(case, service),
+            "protocol": stores.detect_service_datastore(case, service),
         },
     )

@@ -9,16 +9,16 @@ from incident_agents.diagnosis.analysers.routing.denying_proxies import find_pro
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
-from incident_agents.diagnosis.topology.configuration import settings
+from incident_agents.diagnosis.topology.configuration import list_address_settings
 from incident_agents.diagnosis.topology.external_hosts import CallFailure
 from incident_agents.diagnosis.topology.names import format_address
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.addresses import hosts
+from incident_commander.evidence.addresses import parse_hosts
 from incident_commander.evidence.evidence import Log, reference
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.structured import get_message
 
 QUESTION = Question(
     topic="HTTP proxies",
@@ -30,7 +30,7 @@ _PROXY_VARIABLE = re.compile(r"(?:https?|all)_proxy", re.IGNORECASE)
 _REJECTION_STATUS = re.compile(
     r"(?:(?:code|failed:|HTTP/[\d.]+|response)[ =']{1,2}|(?=407 Proxy))(?P<status>40\d)\b", re.IGNORECASE
 )
-_PROXY_ERRORS = phrases("ProxyFailed")
+_PROXY_ERRORS = get_phrases("ProxyFailed")
 _MIN_ERRORS = 3
 
 
@@ -45,14 +45,14 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _build_finding(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -> Finding:
     """Build the finding for an HTTP proxy that rejects requests or does not respond."""
-    setting = next((s for s in settings(case, workload) if _PROXY_VARIABLE.fullmatch(s.name)), None)
+    setting = next((s for s in list_address_settings(case, workload) if _PROXY_VARIABLE.fullmatch(s.name)), None)
     last = lines[-1][1]
     rejection = _REJECTION_STATUS.search(last)
     problem = f"refuses its requests ({rejection['status']})" if rejection else "does not respond"
     namespace = workload.namespace
     service = case.service_at(setting.address, namespace) if setting is not None else None
     internal_service = next(
-        (s for a in hosts(last) if (s := case.service_at(a, namespace)) is not None and s is not service), None
+        (s for a in parse_hosts(last) if (s := case.service_at(a, namespace)) is not None and s is not service), None
     )
     advice = (
         f"; {fields.name(internal_service)} is in the cluster, and belongs in NO_PROXY"
@@ -64,9 +64,9 @@ def _build_finding(case: Case, workload: Workload, lines: list[tuple[Log, str]])
         cause=Cause.DEPENDENCY_DOWN,
         object=None,
         confidence=80,
-        summary=f"the HTTP proxy {proxy} of {workload.ref} {problem}{advice}: {message_of(last, 300)}",
+        summary=f"the HTTP proxy {proxy} of {workload.ref} {problem}{advice}: {get_message(last, 300)}",
         evidence=(
-            *(citing.of_log(log, line) for log, line in lines[-2:]),
+            *(citing.cite_log(log, line) for log, line in lines[-2:]),
             *([setting.citation] if setting is not None else []),
         ),
         facts={

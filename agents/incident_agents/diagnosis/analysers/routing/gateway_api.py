@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -88,7 +88,7 @@ _CONFIDENCE, _INFERRED_CONFIDENCE, _UNKNOWN_REASON_CONFIDENCE = 88, 78, 70
 
 def find_rejected_routes(case: Case) -> Iterator[Finding]:
     """Yield a finding per failing route and per Gateway with a failing listener."""
-    objects = [*case.evidence.of(kinds.HTTP_ROUTE), *resources(case).values()]
+    objects = [*case.evidence.of(kinds.HTTP_ROUTE), *get_resources(case).values()]
     for obj in (o for o in objects if fields.text(o, "apiVersion").startswith(f"{_GROUP}/")):
         if fields.text(obj, "kind") in _ROUTE_KINDS:
             failure = next(_list_failed_conditions(obj, "parents"), None)
@@ -123,7 +123,7 @@ def _report_route_condition(case: Case, route: Object, path: str, parent: Object
             reason,
             message,
             _CONFIDENCE,
-            [citing.of_object(route, f"{path}.message"), *missing_grant.evidence],
+            [citing.cite_object(route, f"{path}.message"), *missing_grant.evidence],
             missing_grant.facts,
         )
     names = {
@@ -136,7 +136,7 @@ def _report_route_condition(case: Case, route: Object, path: str, parent: Object
         reason, Remedy("Fix the error reported in the status of {kind} {name}.", target="{kind}/{name}")
     ).format_map(names)
     return _build_finding(
-        route, reason, message, _CONFIDENCE, [citing.of_object(route, f"{path}.message")], {"remedy": remedy}
+        route, reason, message, _CONFIDENCE, [citing.cite_object(route, f"{path}.message")], {"remedy": remedy}
     )
 
 
@@ -161,7 +161,7 @@ def _find_missing_grant(case: Case, route: Object) -> Finding | None:
 
     https://gateway-api.sigs.k8s.io/api-types/referencegrant/
     """
-    grants = [o for o in resources(case).values() if fields.text(o, "kind") == "ReferenceGrant"]
+    grants = [o for o in get_resources(case).values() if fields.text(o, "kind") == "ReferenceGrant"]
     if f"referencegrants.{_GROUP}" not in case.evidence.objects:
         return None
     kind, route_namespace = fields.text(route, "kind"), fields.namespace(route)
@@ -198,8 +198,8 @@ def _find_missing_grant(case: Case, route: Object) -> Finding | None:
                 f"it references Service {name} in namespace {namespace}, but {detail}",
                 _INFERRED_CONFIDENCE,
                 [
-                    citing.of_object(route, f"spec.rules[{n}].backendRefs[{m}]"),
-                    *([citing.of_object(closest, "spec.from")] if closest is not None else []),
+                    citing.cite_object(route, f"spec.rules[{n}].backendRefs[{m}]"),
+                    *([citing.cite_object(closest, "spec.from")] if closest is not None else []),
                 ],
                 {"backend": f"{namespace}/{name}", "remedy": remedy},
             )
@@ -251,7 +251,7 @@ def _check_listeners(gateway: Object) -> Iterator[Finding]:
             confidence=_CONFIDENCE if reason in _LISTENER_REMEDIES else _UNKNOWN_REASON_CONFIDENCE,
             summary=f"listener {listener_name} of Gateway {name} does not work ({reason}): "
             f"{clean_line(fields.text(condition, 'message'))}{detail}",
-            evidence=[citing.of_object(gateway, f"{path}.message")],
+            evidence=[citing.cite_object(gateway, f"{path}.message")],
             facts={"route": listener_name, "remedy": remedy.format(listener=listener_name, kind=kind, **names)},
         )
 

@@ -12,14 +12,14 @@ from incident_agents.diagnosis.finding import Finding, Needs, Question, build_ob
 from incident_agents.diagnosis.symptoms.alerts import is_firing, is_status_alert
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
-from incident_agents.diagnosis.topology.ingresses import backends
+from incident_agents.diagnosis.topology.ingresses import iter_backends
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log, reference
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.ports import Object
 
@@ -57,21 +57,21 @@ class _Limit:
 _LIMITS = (
     _Limit(
         "headerLength",
-        phrases("HeaderTooLong"),
+        get_phrases("HeaderTooLong"),
         "returns 502 because the backend's response headers (cookies) exceed its buffer",
         "proxy-buffer-size",
         "proxy_buffer_size",
     ),
     _Limit(
         "bodySize",
-        phrases("BodyTooLarge"),
+        get_phrases("BodyTooLarge"),
         "returns 413 because request bodies exceed its size limit",
         "proxy-body-size",
         "client_max_body_size",
     ),
     _Limit(
         "answerTime",
-        phrases("AnswerLate"),
+        get_phrases("AnswerLate"),
         "returns 504 because the backend exceeds its read timeout (60 s by default)",
         "proxy-read-timeout",
         "proxy_read_timeout",
@@ -80,7 +80,7 @@ _LIMITS = (
     ),
     _Limit(
         "answerTime",
-        phrases("UpgradedConnectionIdle"),
+        get_phrases("UpgradedConnectionIdle"),
         "closes connections, such as WebSockets, that are idle for longer than its read timeout (60 s by default)",
         "proxy-read-timeout",
         "proxy_read_timeout",
@@ -88,7 +88,7 @@ _LIMITS = (
     ),
     _Limit(
         "requestRate",
-        phrases("GatewayBusy"),
+        get_phrases("GatewayBusy"),
         "rejects requests that exceed its per-client rate limit",
         "limit-rps",
         "limit_req",
@@ -125,7 +125,7 @@ def _build_finding(case: Case, gateway: Workload, limit: _Limit, errors: list[tu
         target,
         confidence=_rate_confidence(limit, has_impact=has_impact, hits_default=hits_default),
         summary=f"{gateway.ref} {limit.summary}{f' ({host})' if host else ''}",
-        evidence=[citing.of_log(log, line)],
+        evidence=[citing.cite_log(log, line)],
         facts={
             "resource": limit.resource,
             "remedy": f"Raise {annotation or limit.setting + ' of'} {fields.name(target)}, {limit.instead}.",
@@ -166,7 +166,7 @@ def _find_ingress(case: Case, host: str) -> Object | None:
 
 def _list_backend_refs(case: Case, ingress: Object | None) -> Iterator[str]:
     """Yield references to the Ingress's backend Services and their workloads."""
-    for _, service_ref in backends(ingress) if ingress is not None else ():
+    for _, service_ref in iter_backends(ingress) if ingress is not None else ():
         service = case.find(kinds.SERVICE, fields.namespace(ingress or {}), fields.text(service_ref, "name"))
         if service is not None:
             backend = find_service_backend(case, service)

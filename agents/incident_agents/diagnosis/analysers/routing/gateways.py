@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.symptoms.unknown_paths import UNKNOWN, extract_unknown_path
-from incident_agents.diagnosis.topology.aliases import alias
+from incident_agents.diagnosis.topology.aliases import get_alias
 from incident_agents.diagnosis.topology.configuration import configured_ports
 from incident_agents.diagnosis.topology.external_hosts import is_external_host
-from incident_agents.diagnosis.topology.names import match_keywords, name_keywords, services
+from incident_agents.diagnosis.topology.names import get_services, match_keywords, name_keywords
 from incident_agents.diagnosis.topology.routes import Entry, read_route_entries
-from incident_agents.diagnosis.topology.stores import exclude_own_services, kind_of_service, ports_of
+from incident_agents.diagnosis.topology.stores import detect_service_datastore, exclude_own_services, list_ports
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -103,7 +103,7 @@ def _cite_not_found_below(case: Case, path: str) -> list[Citation]:
     for indexed_log in (log for workload in case.workloads for log in case.listen_to(workload)):
         for line_group in indexed_log.heard(UNKNOWN):
             if f"/{extract_unknown_path(line_group.line).lstrip('/')}".startswith(path.removesuffix("**")):
-                return [citing.of_log(indexed_log.log, line_group.line)]
+                return [citing.cite_log(indexed_log.log, line_group.line)]
     return []
 
 
@@ -130,7 +130,7 @@ def _index_services(case: Case, namespace: str, routes: list[Entry]) -> dict[str
     hosts = (address.host.split(".") for route in routes for address in parse_config_addresses(route.to))
     by_name: dict[str, tuple[Object, frozenset[str]]] = {}
     for candidate in dict.fromkeys((namespace, *(labels[1] for labels in hosts if len(labels) > 1))):
-        by_name = services(case, candidate) | by_name
+        by_name = get_services(case, candidate) | by_name
     return by_name
 
 
@@ -207,15 +207,15 @@ def _find_mismatch(
             if name not in conventions.reached and _has_similar_word(service_words, name_words)
         ]
         # databases are not route targets
-        expected = [name for name in expected if not kind_of_service(case, candidates[name][0])]
+        expected = [name for name in expected if not detect_service_datastore(case, candidates[name][0])]
         expected = exclude_own_services(case, workload, namespace, expected)[:1] if len(expected) == 1 else []
     if host in candidates:
         service, service_words = candidates[host]
-        aliased = alias(case, name_words, workload) if not expected and not service_words & route_words else host
+        aliased = get_alias(case, name_words, workload) if not expected and not service_words & route_words else host
         if aliased in candidates and aliased != host:
             confidence = 84 if aliased not in conventions.reached else _ALIAS_CONFIDENCE
             return confidence, f"; other clients use that name for {aliased}", aliased
-        exposed = ports_of(service)
+        exposed = list_ports(service)
         # /orders may target orders-green, unless the other routes use full Service names.
         if expected and not (
             service_words <= route_words if conventions.uses_full_names else service_words & route_words

@@ -12,7 +12,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -117,11 +117,11 @@ def _find_configured_check(case: Case, service: Object) -> _HealthCheck | None:
     for config in _list_backend_configs(case, service, annotation_map):
         if path := fields.text(config, "spec", "healthCheck", "requestPath"):
             field = "spec.healthCheck.requestPath"
-            return _HealthCheck(path, config, field, citing.of_object(config, field))
+            return _HealthCheck(path, config, field, citing.cite_object(config, field))
     for obj in (service, *find_ingresses_for(case, service)):
         for key in _ANNOTATIONS:
             if path := fields.strings(obj, "metadata", "annotations").get(key, ""):
-                return _HealthCheck(path, obj, key, citing.of_object(obj, "metadata.annotations"))
+                return _HealthCheck(path, obj, key, citing.cite_object(obj, "metadata.annotations"))
     return None
 
 
@@ -129,7 +129,7 @@ def _find_default_check(case: Case, service: Object) -> _HealthCheck | None:
     """Return GKE's default health check, which requests ``/`` if there is no HTTP readinessProbe."""
     for ingress in find_ingresses_for(case, service):
         if _BACKENDS_ANNOTATION in fields.strings(ingress, "metadata", "annotations"):
-            return _HealthCheck("/", ingress, "", citing.of_object(ingress, "metadata.annotations"))
+            return _HealthCheck("/", ingress, "", citing.cite_object(ingress, "metadata.annotations"))
     return None
 
 
@@ -148,7 +148,7 @@ def _list_backend_configs(case: Case, service: Object, annotation_map: dict[str,
     except ValueError:
         return
     names = {parsed.get("default"), *fields.strings(parsed, "ports").values()}
-    for obj in resources(case).values():
+    for obj in get_resources(case).values():
         same_namespace = fields.namespace(obj) == fields.namespace(service)
         if fields.text(obj, "kind") == "BackendConfig" and same_namespace and fields.name(obj) in names:
             yield obj
@@ -164,7 +164,7 @@ def _cite_unhealthy_backends(case: Case, service: Object) -> Iterator[Citation]:
             continue
         for backend, state in states.items() if isinstance(states, dict) else ():
             if state == "UNHEALTHY" and ({*backend.split("-")} & ports or f"-{fields.name(service)}-" in backend):
-                yield citing.of_object(ingress, "metadata.annotations")
+                yield citing.cite_object(ingress, "metadata.annotations")
 
 
 def _cite_failed_checks(case: Case, backend: Workload, path: str) -> Iterator[Citation]:
@@ -173,7 +173,7 @@ def _cite_failed_checks(case: Case, backend: Workload, path: str) -> Iterator[Ci
         for line_group in indexed_log.holding((path.lower(),)):
             line = line_group.line
             if path_pattern.search(line) and _CLIENT_ERROR_STATUS.search(line) and _CHECKER_USER_AGENTS.search(line):
-                yield citing.of_log(indexed_log.log, line)
+                yield citing.cite_log(indexed_log.log, line)
 
 
 def _list_probe_paths(workload: Workload) -> list[str]:

@@ -90,7 +90,7 @@ def _check_backend(case: Case, backend: _Backend) -> Iterator[Finding]:
     if backend.port is not None and service_ports and backend.port not in exposed and not external:
         ports = ", ".join(str(fields.integer(p, "port")) for p in service_ports[:4])
         problem = f"Service {backend.service} exposes {ports}, not {backend.port}"
-        yield _build_finding(backend, problem, ports, [citing.of_object(service, "spec.ports")], 88)
+        yield _build_finding(backend, problem, ports, [citing.cite_object(service, "spec.ports")], 88)
 
 
 def _build_finding(
@@ -104,6 +104,6 @@ def _build_finding(
         backend.route,
         confidence=confidence,
         summary=f"{kind} {fields.name(backend.route)} cannot route {backend.label}: {problem}",
-        evidence=(citing.of_object(backend.route, backend.path), *citations),
+        evidence=(citing.cite_object(backend.route, backend.path), *citations),
         facts=facts | ({"expected": expected} if expected else {}),
     )

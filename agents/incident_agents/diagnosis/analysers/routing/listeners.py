@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.analysers.routing.pasted_services import LOOPBACK, check_pasted_services
-from incident_agents.diagnosis.analysers.running.probe_details import handler, iter_listening_ports, resolve_port
+from incident_agents.diagnosis.analysers.running.probe_details import get_handler, iter_listening_ports, resolve_port
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.topology import endpoints
@@ -19,7 +19,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import LoggedConnectionError, is_ip
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
@@ -29,7 +29,7 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.SERVICE,), logs=True),
 )
 
-_REFUSED = phrases("ConnectionRefused")
+_REFUSED = get_phrases("ConnectionRefused")
 _MIN_ERRORS = 3
 
 
@@ -42,7 +42,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         if (
             len(errors) >= _MIN_ERRORS
             and max(c.at for c in errors) >= RECENCY_CURRENT
-            and endpoints.ready(case, service)
+            and endpoints.count_ready_endpoints(case, service)
         ):
             refusing.append((service, next(iter(callers.values()))[0], errors))
     # Refusals from several Services suggest a network fault instead.
@@ -98,7 +98,7 @@ def _build_finding(
     port = fields.items(service, "spec", "ports")[unprobed.n]
     listeners = list(iter_listening_ports(case, unprobed.pod, unprobed.container))
     loopback = [
-        citing.of_log(log, line) for number, log, line in listeners if number == target and LOOPBACK.search(line)
+        citing.cite_log(log, line) for number, log, line in listeners if number == target and LOOPBACK.search(line)
     ][:1]
     other_ports = sorted({number for number, _, _ in listeners} - {target}) if len(selected) < 2 else []
     if len(selected) > 1:
@@ -118,7 +118,7 @@ def _build_finding(
             unprobed.container,
             confidence=88,
             summary=f"{problem}: its pods are ready but refuse connections from {caller.ref}",
-            evidence=[*loopback, *(citing.of_log(c.log, c.line) for c in errors[-2:])],
+            evidence=[*loopback, *(citing.cite_log(c.log, c.line) for c in errors[-2:])],
             facts={
                 "remedy": f"Make {unprobed.container} listen on all interfaces: 0.0.0.0, not 127.0.0.1 (--host, HOST)."
             },
@@ -131,8 +131,8 @@ def _build_finding(
         summary=f"{problem}: its pods are ready but refuse connections from {caller.ref}{hint}",
         evidence=(
             *loopback,
-            *(citing.of_log(c.log, c.line) for c in errors[-2:]),
-            citing.of_object(service, f"spec.ports[{unprobed.n}]"),
+            *(citing.cite_log(c.log, c.line) for c in errors[-2:]),
+            citing.cite_object(service, f"spec.ports[{unprobed.n}]"),
             *endpoints.cite_endpoints(case, service),
         ),
         facts={
@@ -148,4 +148,4 @@ def _build_finding(
 def _is_probed(container: pods.Container, port: int) -> bool:
     """Return True if a probe checks the port. On a ready pod, that shows that a process listens on it."""
     probes = (fields.mapping(container.spec, f"{probe}Probe") for probe in ("readiness", "startup", "liveness"))
-    return any(resolve_port(container.spec, handler(probe).get("port")) == port for probe in probes if probe)
+    return any(resolve_port(container.spec, get_handler(probe).get("port")) == port for probe in probes if probe)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -21,13 +21,13 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.evidence.owners import selects
 from incident_commander.ports import Object
 
 _ROOT_NAMESPACE = "istio-system"
-_CLOSED = phrases("ConnectionReset", "ConnectionLost", "HandshakeFailed")
+_CLOSED = get_phrases("ConnectionReset", "ConnectionLost", "HandshakeFailed")
 _PLAINTEXT_REJECTED = "filter_chain_not_found"
 """The sidecar's log entry for a plaintext connection to a port that requires mutual TLS:
 https://istio.io/latest/docs/ops/common-problems/network-issues/"""
@@ -56,7 +56,7 @@ def find_strict_mtls_rejections(case: Case) -> Iterator[Finding]:
 def _find_clients_logging_resets(case: Case, workload: Workload) -> dict[str, tuple[Workload, Citation]]:
     """Return the clients outside the mesh that log closed connections to the workload."""
     return {
-        caller.ref: (caller, citing.of_log(error.log, error.line))
+        caller.ref: (caller, citing.cite_log(error.log, error.line))
         for service in case.services(workload.namespace)
         if case.is_behind(workload, service)
         for caller, error in case.complaints_about.get(reference(service), ())
@@ -76,7 +76,7 @@ def _find_clients_rejected_by_sidecar(case: Case, workload: Workload) -> dict[st
                 and not has_istio_sidecar(caller)
                 and indexed_log.recency(line_group.last) >= RECENCY_RECENT
             ):
-                clients[caller.ref] = (caller, citing.of_log(indexed_log.log, line_group.line))
+                clients[caller.ref] = (caller, citing.cite_log(indexed_log.log, line_group.line))
     return clients
 
 
@@ -87,7 +87,7 @@ def _index_by_pod_ip(case: Case) -> dict[str, Workload]:
 
 def _find_strict_policy(case: Case, workload: Workload) -> Object | None:
     """Return the workload's effective PeerAuthentication if its mode is STRICT."""
-    rules = [o for o in resources(case).values() if fields.text(o, "kind") == "PeerAuthentication"]
+    rules = [o for o in get_resources(case).values() if fields.text(o, "kind") == "PeerAuthentication"]
     ranked: list[tuple[int, Object]] = []
     for rule in rules:
         selector, namespace = fields.strings(rule, "spec", "selector", "matchLabels"), fields.namespace(rule)
@@ -114,7 +114,7 @@ def _build_finding(
             "has "
             "no sidecar"
         ),
-        evidence=(citing.of_object(policy, "spec.mtls.mode"), citation),
+        evidence=(citing.cite_object(policy, "spec.mtls.mode"), citation),
         facts={
             "networkPolicy": name,
             "direction": "Ingress",

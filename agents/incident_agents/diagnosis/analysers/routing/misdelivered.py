@@ -11,7 +11,7 @@ from incident_agents.diagnosis.finding import Finding, Needs, Question, build_wo
 from incident_agents.diagnosis.symptoms.log_matches import MIN_MATCHES
 from incident_agents.diagnosis.symptoms.unknown_paths import UNKNOWN, extract_unknown_path
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.names import name_keywords, services
+from incident_agents.diagnosis.topology.names import get_services, name_keywords
 from incident_agents.diagnosis.topology.routes import Route, is_gateway, list_routes
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -147,7 +147,7 @@ def _collect_name_words(case: Case, workload: Workload) -> frozenset[str]:
 
     A 404 under such a path is normal: the orders service returns one for an unknown order.
     """
-    candidates = services(case, workload.namespace).values()
+    candidates = get_services(case, workload.namespace).values()
     service_words = (tokens for service, tokens in candidates if stores.find_service_backend(case, service) is workload)
     return name_keywords(workload.name).union(*service_words)
 
@@ -206,7 +206,7 @@ def _check_unknown_path(
             f"{gateway.ref} sends requests for /{unknown.part}{owner_note} to {workload.ref}, which does not serve "
             "that path"
         ),
-        evidence=[citing.of_log(unknown.log, unknown.line), route.citation],
+        evidence=[citing.cite_log(unknown.log, unknown.line), route.citation],
         facts=facts,
     )
 
@@ -219,7 +219,7 @@ def _find_path_owner(case: Case, gateway: Workload, routes: list[Route], exclude
             backend = stores.find_service_backend(case, route.service)
             if backend is not None and backend is not excluded:
                 return fields.name(route.service)
-    for name, (service, service_words) in services(case, gateway.namespace).items():
+    for name, (service, service_words) in get_services(case, gateway.namespace).items():
         backend = stores.find_service_backend(case, service)
         if service_words and service_words <= path_words and backend is not None and backend not in (excluded, gateway):
             return name

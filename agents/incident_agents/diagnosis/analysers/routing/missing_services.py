@@ -10,13 +10,13 @@ from incident_agents.diagnosis.topology.configuration import settings_by_host
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
-from incident_commander.evidence.versions import versions_of
+from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
 
 
 def find_service_deletion(case: Case, place: str, name: str) -> tuple[datetime, Object] | None:
     """Return the deletion time and last content of a Service, or None if the change journal has no record."""
-    versions = versions_of(case.evidence.versions, kinds.SERVICE, place, name)
+    versions = list_versions(case.evidence.versions, kinds.SERVICE, place, name)
     if len(versions) < 2 or versions[0].digest or versions[1].content is None:
         return None
     return versions[0].at, versions[1].content

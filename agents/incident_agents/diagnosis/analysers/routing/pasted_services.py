@@ -55,7 +55,7 @@ def _check_listeners(
             summary=(
                 f"Service {name} targets port {target}, but {workload.ref} logs that it listens on {other_ports[0]}"
             ),
-            evidence=[citing.of_object(service, "spec.ports"), citing.of_log(*listeners[-1][1:])],
+            evidence=[citing.cite_object(service, "spec.ports"), citing.cite_log(*listeners[-1][1:])],
             facts={"service": name, "targetPort": str(target), "containerPorts": ",".join(map(str, other_ports[:4]))},
             about=[workload],
         )
@@ -68,7 +68,7 @@ def _check_listeners(
                 f"{workload.ref} listens on port {target} only on loopback (localhost), so Service {name} cannot "
                 "reach it"
             ),
-            evidence=[citing.of_log(*on_target[-1]), citing.of_object(service, "spec.ports")],
+            evidence=[citing.cite_log(*on_target[-1]), citing.cite_object(service, "spec.ports")],
             facts={
                 "remedy": (
                     "Make the application listen on all interfaces: 0.0.0.0, not 127.0.0.1 or localhost (--host, HOST)."

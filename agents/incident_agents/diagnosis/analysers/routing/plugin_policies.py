@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.analysers.infrastructure.control_plane import is_api_server
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
@@ -23,11 +23,11 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 _POLICY_KINDS = re.compile(r"Cilium(Clusterwide)?NetworkPolicy|GlobalNetworkPolicy|NetworkPolicy")
-_DROPPED = phrases("Timeout", "NetworkUnreachable")
+_DROPPED = get_phrases("Timeout", "NetworkUnreachable")
 _MAX_POLICY_AGE = timedelta(days=1)
 _CONFIDENCE = 84
 _NAMESPACE_LABEL = "io.kubernetes.pod.namespace"
@@ -37,16 +37,16 @@ _EQUALITY = re.compile(r"(?P<key>[\w./-]+)\s*==\s*['\"](?P<value>[^'\"]*)['\"]")
 
 def find_cni_policy_drops(case: Case) -> Iterator[Finding]:
     """Yield a finding per new policy, client and healthy Service that the client cannot reach."""
-    recent = [policy for policy in resources(case).values() if _is_new(case, policy)]
+    recent = [policy for policy in get_resources(case).values() if _is_new(case, policy)]
     for service in case.evidence.of(kinds.SERVICE) if recent else ():
         backend_pods = case.topology.pods_of(service)
-        if not backend_pods or not endpoints.ready(case, service):
+        if not backend_pods or not endpoints.count_ready_endpoints(case, service):
             continue
         labels = fields.strings(backend_pods[0], "metadata", "labels")
         for caller, error in case.complaints_about.get(reference(service), ()):
             if not _DROPPED.search(error.line):
                 continue
-            citation = citing.of_log(error.log, error.line)
+            citation = citing.cite_log(error.log, error.line)
             for policy in recent:
                 restricts_ingress = _restricts_direction(policy, "ingress") and _selects_pod(
                     policy, labels, fields.namespace(service)
@@ -75,7 +75,7 @@ def _find_api_server_drops(case: Case, recent: Sequence[Object]) -> Iterator[Fin
         error = next(errors, None)
         for policy in recent if error is not None else ():
             if error is not None and _selects_pod(policy, caller.labels, caller.namespace):
-                citation = citing.of_log(error.log, error.line)
+                citation = citing.cite_log(error.log, error.line)
                 yield _build_finding(
                     policy,
                     "Egress",
@@ -153,7 +153,11 @@ def _build_finding(
         policy,
         confidence=_CONFIDENCE,
         summary=f"the new {kind} {name} restricts {direction.lower()} between {caller.ref} and {description}",
-        evidence=(citing.of_object(policy, "spec"), citing.of_object(policy, "metadata.creationTimestamp"), citation),
+        evidence=(
+            citing.cite_object(policy, "spec"),
+            citing.cite_object(policy, "metadata.creationTimestamp"),
+            citation,
+        ),
         facts={
             "networkPolicy": name,
             "direction": direction,

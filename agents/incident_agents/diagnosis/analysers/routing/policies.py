@@ -25,7 +25,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import is_ip
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.evidence.selectors import matches_selector
@@ -36,7 +36,7 @@ QUESTION = Question(
     causes={Cause.NETWORK_POLICY_BLOCKS},
     needs=Needs(kinds=(kinds.NETWORK_POLICY, kinds.SERVICE), logs=True),
 )
-_TIMED_OUT = phrases("Timeout", "NetworkUnreachable")
+_TIMED_OUT = get_phrases("Timeout", "NetworkUnreachable")
 """Dropped packets cause timeouts; some network plugins reject them immediately instead."""
 _CACHE_SYNC_ERRORS = Phrases(
     pattern
@@ -59,12 +59,12 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from _find_blocked_cache_sync(case)
     for service in case.evidence.of(kinds.SERVICE):
         backend_pods = case.topology.pods_of(service)
-        if not backend_pods or not endpoints.ready(case, service):
+        if not backend_pods or not endpoints.count_ready_endpoints(case, service):
             continue
         for caller, error in case.complaints_about.get(reference(service), ()):
             for pod in caller.living[:1]:
                 for policy, direction in _find_blocking_policies(case, pod, backend_pods[0], service):
-                    citation = citing.of_log(error.log, error.line)
+                    citation = citing.cite_log(error.log, error.line)
                     yield _build_finding(case, policy, direction, caller, service, citation)
 
 
@@ -77,7 +77,7 @@ def _find_blocked_dns(case: Case) -> Iterator[Finding]:
         policies = _list_egress_policies(case, workload) if unresolved else []
         if not policies:
             continue
-        citation = citing.of_log(unresolved[-1].log, unresolved[-1].line)
+        citation = citing.cite_log(unresolved[-1].log, unresolved[-1].line)
         if not any(_allows_pod(case, p, resolver, "Egress", "to", _DNS_PORTS) for p in policies):
             yield _build_finding(case, _pick_strictest(policies, "Egress"), "Egress", workload, None, citation)
         elif cache and not any(_allows_address(p, cache, _DNS_PORTS) for p in policies):
@@ -154,7 +154,7 @@ def _find_blocked_egress(case: Case) -> Iterator[Finding]:
         policies = _list_egress_policies(case, workload) if is_ongoing else []
         for error in timeouts if policies else ():
             host, port = error.address.host, error.address.port or 443
-            ports, citation = frozenset({(port, "TCP")}), citing.of_log(error.log, error.line)
+            ports, citation = frozenset({(port, "TCP")}), citing.cite_log(error.log, error.line)
             if is_api_server(error.address):
                 if not _may_allow_api_server(policies, port):
                     yield _report_missing_ip_block(policies[0], workload, *_describe_api_server(case), citation)
@@ -172,7 +172,7 @@ def _find_blocked_cache_sync(case: Case) -> Iterator[Finding]:
         policies = _list_egress_policies(case, workload) if case.sick_of(workload) else []
         is_blocked = policies and not _may_allow_api_server(policies, 443)
         if is_blocked and (errors := log_matches.find_recent_matches(case, workload, _CACHE_SYNC_ERRORS, often=1)):
-            citation = citing.of_log(*errors[-1])
+            citation = citing.cite_log(*errors[-1])
             yield _report_missing_ip_block(
                 _pick_strictest(policies, "Egress"), workload, *_describe_api_server(case), citation
             )
@@ -221,7 +221,7 @@ def _report_missing_ip_block(
         confidence=90,
         summary=f"NetworkPolicy {name} does not let {caller.ref} reach {destination}, "
         "which no pod selector can match (Egress)",
-        evidence=(citing.of_object(policy, "spec.egress"), citation),
+        evidence=(citing.cite_object(policy, "spec.egress"), citation),
         facts={
             "networkPolicy": name,
             "direction": "Egress",
@@ -382,7 +382,7 @@ def _build_finding(
         confidence=88,
         summary=f"NetworkPolicy {name} does not let {caller.ref} {action} ({direction})",
         evidence=(
-            citing.of_object(policy, "spec"),
+            citing.cite_object(policy, "spec"),
             citation,
             *(endpoints.cite_endpoints(case, service)[:1] if service is not None else ()),
         ),

@@ -20,13 +20,13 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 from incident_commander.ports import Object
 
 _HTTP_PROTOCOLS = ("http", "http2", "grpc", "grpc-web")
 _CONFIDENCE = 92
-_DATABASE_UNREACHABLE = phrases("DatabaseNotReached")
+_DATABASE_UNREACHABLE = get_phrases("DatabaseNotReached")
 
 
 def find_misdeclared_protocols(case: Case) -> Iterator[Finding]:
@@ -34,7 +34,7 @@ def find_misdeclared_protocols(case: Case) -> Iterator[Finding]:
     for service in case.evidence.of(kinds.SERVICE):
         for n, port in enumerate(fields.items(service, "spec", "ports")):
             declared, number = _get_declared_protocol(port), fields.integer(port, "port")
-            kind = stores.kind_at(number) if declared in _HTTP_PROTOCOLS else ""
+            kind = stores.get_datastore_for_port(number) if declared in _HTTP_PROTOCOLS else ""
             errors = (
                 [error for error in find_client_errors(case, service) if has_istio_sidecar(error[0])] if kind else []
             )
@@ -49,7 +49,7 @@ def find_misdeclared_protocols(case: Case) -> Iterator[Finding]:
                     f"port {number} of Service {name} is declared as {declared}, so the sidecar of "
                     f"{errors[0][0].ref} parses {kind} traffic as HTTP and breaks the connection"
                 ),
-                evidence=[citing.of_object(service, f"spec.ports[{n}]"), *(quote for _, quote in errors[:3])],
+                evidence=[citing.cite_object(service, f"spec.ports[{n}]"), *(quote for _, quote in errors[:3])],
                 facts={
                     "service": name,
                     "port": str(number),
@@ -87,7 +87,7 @@ def find_undeclared_protocols(case: Case) -> Iterator[Finding]:
                     f"{workload.ref} (istio-proxy) waits for client data, but {backend.name} uses a server-first "
                     "protocol"
                 ),
-                evidence=[citation, citing.of_object(service, "spec.ports")],
+                evidence=[citation, citing.cite_object(service, "spec.ports")],
                 facts={
                     "service": name,
                     "port": str(port_number),
@@ -108,13 +108,13 @@ def _list_unreachable_services(case: Case, workload: Workload) -> Iterator[tuple
     for error in case.complaints[workload.ref]:
         service = case.service_at(error.address, workload.namespace) if error.at >= RECENCY_RECENT else None
         if service is not None:
-            yield service, error.address.port, citing.of_log(error.log, error.line)
+            yield service, error.address.port, citing.cite_log(error.log, error.line)
     for indexed_log in case.listen_to(workload):
         for line_group in indexed_log.heard(_DATABASE_UNREACHABLE)[-1:]:
             if indexed_log.recency(line_group.last) >= RECENCY_RECENT:
                 for service, _ in stores.find_used_datastores(case, workload, "mysql"):
                     if service is not None:
-                        yield service, None, citing.of_log(indexed_log.log, line_group.line)
+                        yield service, None, citing.cite_log(indexed_log.log, line_group.line)
 
 
 def _get_declared_protocol(port: dict[str, Any]) -> str:

@@ -11,16 +11,16 @@ from incident_agents.diagnosis.finding import Finding, Needs, Question, add_roll
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.callees import ChangedCallee, changed_callees, unchanged_callees
-from incident_agents.diagnosis.symptoms.failure_rate import Failure, failure_behind, measure_failures
+from incident_agents.diagnosis.symptoms.failure_rate import Failure, find_downstream_failure, measure_failures
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload, describe_parts
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.authors import tool
+from incident_commander.evidence.authors import get_tool_name
 
 QUESTION = Question(
     topic="recent changes",
@@ -57,7 +57,7 @@ def _suspect_sole_callee(case: Case, caller: Workload) -> Iterator[Finding]:
             callees[0],
             confidence=_NO_LOGS_CONFIDENCE - 1,
             summary=f"{callees[0].ref} is ready, but may be the reason that {caller.short} reports itself unhealthy",
-            evidence=[citing.of_event(probe_failure)],
+            evidence=[citing.cite_event(probe_failure)],
             facts={"remedy": f"Check the logs of {caller.name} and {callees[0].name} to see which one fails."},
         )
         yield replace(finding, coincides=True)
@@ -76,12 +76,12 @@ def _suspect_changed_callees(case: Case) -> Iterator[Finding]:
             continue  # regressions.py reports the callee's own failures
         error = next(_find_related_errors(case, suspect), None)
         change_text, citation, facts = _describe_change(suspect)
-        is_downstream = callee.ref in transitive_callees(calls(case), caller.ref)
+        is_downstream = callee.ref in transitive_callees(build_call_graph(case), caller.ref)
         caller_text = (
             f"its caller {caller.short}" if is_downstream else f"{caller.short}, whose database it may write to,"
         )
-        weak = caller_ready and not (error and change.edit and callee.ref in calls(case)[caller.ref])
-        quoted = error or failure_behind(case, caller)
+        weak = caller_ready and not (error and change.edit and callee.ref in build_call_graph(case)[caller.ref])
+        quoted = error or find_downstream_failure(case, caller)
         finding = build_workload_finding(
             Cause.CRASH_AFTER_ROLLOUT if is_rollout else Cause.CONFIGURATION_CHANGED,
             callee,
@@ -109,18 +109,18 @@ def _describe_change(suspect: ChangedCallee) -> tuple[str, Citation, dict[str, s
     """Return the description, citation and facts of the callee's change."""
     caller, callee, (_, edit, secret) = suspect
     if edit is not None:
-        citation = citing.of_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")
-        return f"{tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}", citation, edit.facts
+        citation = citing.cite_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")
+        return f"{get_tool_name(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}", citation, edit.facts
     if secret is not None:
-        name, manager = fields.name(secret[0]), tool(secret[1].by)
+        name, manager = fields.name(secret[0]), get_tool_name(secret[1].by)
         remedy = Remedy(
             f"Give {caller.short} the key or certificate that matches the new Secret {name}, and "
             f"restart it. Or restore that Secret, unless it had leaked, and restart {callee.name}.",
             target=caller.short,
         )
-        citation = citing.of_object(secret[0], secret[1].path)
+        citation = citing.cite_object(secret[0], secret[1].path)
         return f"{manager} changed its Secret {name}", citation, {"changedBy": manager, "remedy": remedy}
-    citation = citing.of_object(callee.revisions[0].source, "metadata.creationTimestamp")
+    citation = citing.cite_object(callee.revisions[0].source, "metadata.creationTimestamp")
     return f"its latest rollout ({_describe_template_diff(callee)})", citation, {}
 
 
@@ -151,7 +151,10 @@ def _find_related_errors(case: Case, suspect: ChangedCallee) -> Iterator[Failure
     path_names = {suspect.callee.name}
     for service in known_services(case, suspect.caller).values():
         backend = find_service_backend(case, service)
-        if backend is not None and suspect.callee.ref in {backend.ref, *transitive_callees(calls(case), backend.ref)}:
+        if backend is not None and suspect.callee.ref in {
+            backend.ref,
+            *transitive_callees(build_call_graph(case), backend.ref),
+        }:
             path_names.add(fields.name(service))
     name_pattern = re.compile(
         rf"(?<![a-z0-9-])(?:{'|'.join(map(re.escape, sorted(path_names)))})(?![a-z0-9-])", re.IGNORECASE

@@ -18,20 +18,25 @@ from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.aliases import GENERIC_ADDRESS_WORDS, hosts_by_word
-from incident_agents.diagnosis.topology.configuration import Setting, configured_ports, settings, settings_by_host
+from incident_agents.diagnosis.topology.configuration import (
+    Setting,
+    configured_ports,
+    list_address_settings,
+    settings_by_host,
+)
 from incident_agents.diagnosis.topology.external_hosts import is_external_host
 from incident_agents.diagnosis.topology.names import (
+    find_closest_name,
     format_address,
+    get_services,
     is_cluster_host,
     match_services,
     name_keywords,
-    nearest,
-    services,
 )
 from incident_agents.diagnosis.topology.protocols import Protocol, detect_protocol
 from incident_agents.diagnosis.topology.routes import is_gateway
 from incident_agents.diagnosis.topology.sidecars import has_istio_sidecar
-from incident_agents.diagnosis.workload import Workload, containers_of
+from incident_agents.diagnosis.workload import Workload, list_containers
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
@@ -70,7 +75,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from find_stale_addresses(case)
     for workload in case.workloads:
         reported: set[str] = set()
-        for setting in settings(case, workload):
+        for setting in list_address_settings(case, workload):
             key = f"{setting.address.host}:{setting.address.port}"
             mismatch = _check_address(case, workload, setting) if key not in reported else None
             if mismatch is not None:
@@ -98,8 +103,8 @@ def _build_finding(case: Case, workload: Workload, setting: Setting, mismatch: _
         facts["remedy"] = Remedy(
             f"Use {mismatch.expected} in {setting.name} of {workload.short}.", target=workload.short
         )
-    evidence = [setting.citation, *(citing.of_log(c.log, c.line) for c in errors[:2])]
-    evidence += [citing.of_object(mismatch.service, "spec.ports")] if mismatch.service is not None else []
+    evidence = [setting.citation, *(citing.cite_log(c.log, c.line) for c in errors[:2])]
+    evidence += [citing.cite_object(mismatch.service, "spec.ports")] if mismatch.service is not None else []
     running_init = (c.name for pod in case.sick_of(workload) for c in pods.containers(pod) if c.init and c.running)
     init = next(
         (f"init container {name} of " for name in running_init if any(c.log.container == name for c in errors)), ""
@@ -118,8 +123,8 @@ def _build_finding(case: Case, workload: Workload, setting: Setting, mismatch: _
 
 def _infer_protocol(case: Case, setting: Setting, mismatch: _Mismatch) -> str:
     """Return the Service's database protocol or, for a proxy, the one implied by the configured port."""
-    protocol = stores.kind_of_service(case, mismatch.service) if mismatch.service is not None else ""
-    return protocol or (stores.kind_at(setting.address.port) if mismatch.problem == "Port" else "")
+    protocol = stores.detect_service_datastore(case, mismatch.service) if mismatch.service is not None else ""
+    return protocol or (stores.get_datastore_for_port(setting.address.port) if mismatch.problem == "Port" else "")
 
 
 _ROUTE_VARIABLE = re.compile(r"(?:^|_)(?:ROUTE|UPSTREAM)S?(?:_|$)", re.IGNORECASE)
@@ -136,7 +141,7 @@ def _check_address(case: Case, workload: Workload, setting: Setting) -> _Mismatc
             if is_fully_listed(case.evidence, kinds.SERVICE, namespace)
             else None
         )
-    exposed = [] if stores.bypasses_service(case, service, setting.address) else stores.ports_of(service)
+    exposed = [] if stores.bypasses_service(case, service, setting.address) else stores.list_ports(service)
     if port is not None and exposed and port not in exposed and not is_ip(host):
         return _check_unexposed_port(case, workload, setting, service, exposed)
     if port is not None and (usual := _find_common_port(case, workload, service)) not in (None, port):
@@ -175,7 +180,7 @@ def _find_common_port(case: Case, workload: Workload, service: Object) -> int | 
 
     The remaining ports serve administration or other protocols, and their errors are too varied to match.
     """
-    if stores.kind_of_service(case, service) not in ("mysql", "postgresql"):
+    if stores.detect_service_datastore(case, service) not in ("mysql", "postgresql"):
         return None
     others = [(caller.ref, port) for caller, port in configured_ports(case, service) if caller is not workload]
     ports = {port for _, port in others}
@@ -206,7 +211,7 @@ def _check_unknown_host(case: Case, workload: Workload, setting: Setting, namesp
         return mismatch
     if any(w.name == labels[0] for w in case.workloads):
         return None  # the name is correct, but its Service is missing
-    closest = nearest(labels[0], [fields.name(s) for s in case.services(namespace)])
+    closest = find_closest_name(labels[0], [fields.name(s) for s in case.services(namespace)])
     errors = _list_host_errors(case, workload, setting)
     previous = _find_previous_service(case, workload, setting, namespace)
     if not errors and not closest and not previous:
@@ -253,7 +258,7 @@ def _check_short_name(case: Case, workload: Workload, setting: Setting) -> _Mism
 def _find_previous_service(case: Case, workload: Workload, setting: Setting, namespace: str) -> str:
     """Return the Service that the variable pointed to in the previous revision, or an empty string."""
     for revision in workload.revisions[1:2]:
-        for container in containers_of(revision.template):
+        for container in list_containers(revision.template):
             for variable in fields.items(container, "env"):
                 value = fields.text(variable, "value") if fields.text(variable, "name") == setting.name else ""
                 service = next(
@@ -329,15 +334,15 @@ def _check_variable_name(
     """Detect a variable that is named after one Service but holds the address of another."""
     variable_words = name_keywords(setting.name)
     expected = stores.exclude_own_services(case, workload, namespace, match_services(case, namespace, variable_words))
-    candidates = services(case, namespace)
-    if stores.is_datastore_name(setting.name) or stores.kind_of_service(case, service):
+    candidates = get_services(case, namespace)
+    if stores.is_datastore_name(setting.name) or stores.detect_service_datastore(case, service):
         # ORDERS_DB_HOST refers to the orders database, not the orders service.
         expected = [
             name
             for name in expected
-            if stores.is_datastore_name(name) or stores.kind_of_service(case, candidates[name][0])
+            if stores.is_datastore_name(name) or stores.detect_service_datastore(case, candidates[name][0])
         ]
-    service_words = services(case, fields.namespace(service))[fields.name(service)][1]
+    service_words = get_services(case, fields.namespace(service))[fields.name(service)][1]
     backend = stores.find_service_backend(case, service)
     if not setting.sure or (backend is not None and is_gateway(case, backend)):
         return None  # not certainly an address, or routed through a gateway

@@ -46,7 +46,7 @@ def find_mixed_upstreams(case: Case) -> Iterator[Finding]:
             f"the cluster DNS forwards to any of {', '.join(servers)}, and the public resolver {', '.join(public)} "
             f"cannot resolve {host}: lookups fail intermittently"
         ),
-        evidence=[citing.of_object(config, "data.Corefile"), citing.of_log(log, line)],
+        evidence=[citing.cite_object(config, "data.Corefile"), citing.cite_log(log, line)],
         facts={
             "host": host,
             "remedy": Remedy(

@@ -9,13 +9,13 @@ from datetime import datetime, timedelta
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.symptoms.impact import unready_since
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.addresses import LoggedConnectionError
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 QUESTION = Question(
     topic="competing clients",
@@ -50,7 +50,11 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _find_competing_jobs(case: Case, workload: Workload, since: datetime) -> Iterator[Finding]:
     """Yield findings for Jobs that started just before the failure. With logs, ``nightly_users`` decides instead."""
     for dependency in _list_healthy_dependencies(case, workload):
-        for job in (w for w in case.workloads if w.kind == "Job" and w.living and dependency.ref in calls(case)[w.ref]):
+        for job in (
+            w
+            for w in case.workloads
+            if w.kind == "Job" and w.living and dependency.ref in build_call_graph(case)[w.ref]
+        ):
             started_at = fields.moment(job.object, "status", "startTime")
             if started_at is not None and timedelta(0) <= since - started_at <= _MAX_ONSET_DELAY:
                 finding = build_object_finding(
@@ -61,7 +65,7 @@ def _find_competing_jobs(case: Case, workload: Workload, since: datetime) -> Ite
                         f"{workload.ref} has been unready since the start of {job.short}, which also calls "
                         f"{dependency.name} and may use all of its connections"
                     ),
-                    evidence=[citing.of_object(job.object, "status.startTime")],
+                    evidence=[citing.cite_object(job.object, "status.startTime")],
                     facts={"dependency": dependency.name, "dependent": workload.short},
                     about=[workload],
                 )
@@ -71,7 +75,7 @@ def _find_competing_jobs(case: Case, workload: Workload, since: datetime) -> Ite
 def _list_healthy_dependencies(case: Case, workload: Workload) -> Iterator[Workload]:
     """Yield healthy dependencies without a recent rollout. If the workload has logs, its errors must name them."""
     has_no_logs = not any(log.lines for pod in workload.living for log in case.logs(pod))
-    for ref in sorted(calls(case).get(workload.ref, ())):
+    for ref in sorted(build_call_graph(case).get(workload.ref, ())):
         callee = case.by_ref.get(ref)
         if callee is None or not callee.ready or callee.recent_rollout or case.sick_of(callee):
             continue
@@ -89,7 +93,11 @@ def _find_competing_rollouts(
 ) -> Iterator[tuple[Workload, Workload, datetime]]:
     for competitor in case.workloads:
         rolled_out_at = competitor.revisions[0].since if competitor.served is not None else None
-        if rolled_out_at is None or competitor is workload or dependency.ref not in calls(case).get(competitor.ref, ()):
+        if (
+            rolled_out_at is None
+            or competitor is workload
+            or dependency.ref not in build_call_graph(case).get(competitor.ref, ())
+        ):
             continue
         if timedelta(0) <= since - rolled_out_at <= _MAX_ONSET_DELAY:
             yield competitor, dependency, rolled_out_at
@@ -100,7 +108,7 @@ def _build_finding(
 ) -> Finding:
     """Build the finding for a client whose rollout slowed down a shared dependency."""
     errors = _list_errors_about(case, workload, dependency)[-1:]
-    detail = f": {gist(errors[0].line, 200)}" if errors else ""
+    detail = f": {extract_message(errors[0].line, 200)}" if errors else ""
     served = competitor.served
     return build_workload_finding(
         Cause.DEPENDENCY_SLOW,
@@ -111,8 +119,8 @@ def _build_finding(
             f"{competitor.short}, was rolled out at {rolled_out_at:%H:%M:%S} UTC{detail}"
         ),
         evidence=[
-            *(citing.of_log(error.log, error.line) for error in errors),
-            citing.of_object(competitor.revisions[0].source, "metadata.creationTimestamp"),
+            *(citing.cite_log(error.log, error.line) for error in errors),
+            citing.cite_object(competitor.revisions[0].source, "metadata.creationTimestamp"),
         ],
         facts={
             "dependency": dependency.name,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from incident_agents.diagnosis.analysers.running.probe_details import handler, iter_listening_ports, resolve_port
+from incident_agents.diagnosis.analysers.running.probe_details import get_handler, iter_listening_ports, resolve_port
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -77,7 +77,7 @@ def _report_overlap(service: Object, overlapping: Object, backends: list[Workloa
             "and of"
             f" {other.ref}: half of the requests reach the wrong application"
         ),
-        evidence=[citing.of_object(service, "spec.selector"), citing.of_object(overlapping, "spec.selector")],
+        evidence=[citing.cite_object(service, "spec.selector"), citing.cite_object(overlapping, "spec.selector")],
         facts={
             "service": fields.name(service),
             "remedy": (
@@ -93,7 +93,7 @@ _OVERLAP_CONFIDENCE = 86
 
 
 def _list_ready_backends(case: Case, service: Object) -> list[Workload]:
-    by_ref = {w.ref: w for p in case.topology.pods_of(service) if pods.ready(p) and (w := case.workload_of(p))}
+    by_ref = {w.ref: w for p in case.topology.pods_of(service) if pods.is_ready(p) and (w := case.workload_of(p))}
     return [workload for workload in by_ref.values() if workload.ready]
 
 
@@ -104,7 +104,7 @@ def _declares_ports(pod: Object) -> bool:
 
 def _list_probe_ports(container: pods.Container) -> list[int]:
     probes = (
-        handler(fields.mapping(container.spec, f"{probe}Probe")) for probe in ("readiness", "liveness", "startup")
+        get_handler(fields.mapping(container.spec, f"{probe}Probe")) for probe in ("readiness", "liveness", "startup")
     )
     return [number for probe in probes if (number := resolve_port(container.spec, probe.get("port"))) is not None]
 
@@ -152,9 +152,9 @@ def _build_finding(
             f"them fail, while requests to {serving.ref} succeed"
         ),
         evidence=(
-            citing.of_object(service, "spec.selector"),
+            citing.cite_object(service, "spec.selector"),
             *refused[-3:],
-            *(citing.of_object(w.ready[0], "metadata.labels") for w in not_listening[:1]),
+            *(citing.cite_object(w.ready[0], "metadata.labels") for w in not_listening[:1]),
             *endpoints.cite_endpoints(case, service)[:1],
         ),
         facts={

@@ -12,7 +12,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import LoggedConnectionError
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.ports import Object
 
 
@@ -38,7 +38,7 @@ def explain_missing_record(case: Case, asking: Workload, said: Sequence[LoggedCo
         alias = fields.text(service, "spec", "externalName")
         summary = f"Service {fields.name(service)} is an alias of {alias}, which does not resolve"
         return MissingRecord(
-            target_of(service), summary, "ExternalName", citing.of_object(service, "spec.externalName")
+            build_target_ref(service), summary, "ExternalName", citing.cite_object(service, "spec.externalName")
         )
     if fields.text(service, "spec", "clusterIP") != "None":
         return None
@@ -53,7 +53,7 @@ def _check_pod_subdomain(case: Case, service: Object, errors: Sequence[LoggedCon
         if fields.name(pod) in hostnames and workload is not None and subdomain != fields.name(service):
             records = f"have DNS records under {subdomain}, not" if subdomain else "have no per-pod DNS records"
             summary = f"the pods of {workload.ref} {records} under Service {fields.name(service)}"
-            return MissingRecord(workload.target, summary, "ServiceName", citing.of_object(pod, "spec.subdomain"))
+            return MissingRecord(workload.target, summary, "ServiceName", citing.cite_object(pod, "spec.subdomain"))
     return None
 
 
@@ -61,7 +61,11 @@ def _check_unpublished_peers(case: Case, client: Workload, service: Object) -> M
     """Detect pods that must resolve each other to become ready while their Service publishes only ready pods."""
     backend_pods = case.topology.pods_of(service)
     is_member = any(case.workload_of(pod) is client for pod in backend_pods)
-    if not is_member or any(map(pods.ready, backend_pods)) or fields.flag(service, "spec", "publishNotReadyAddresses"):
+    if (
+        not is_member
+        or any(map(pods.is_ready, backend_pods))
+        or fields.flag(service, "spec", "publishNotReadyAddresses")
+    ):
         return None
     summary = (
         f"Service {fields.name(service)} publishes only ready pods, but its pods need each other to become ready: it "
@@ -72,5 +76,5 @@ def _check_unpublished_peers(case: Case, client: Workload, service: Object) -> M
         target=f"Service/{fields.name(service)}",
     )
     return MissingRecord(
-        target_of(service), summary, "NotReadyAddresses", citing.of_object(service, "spec.clusterIP"), remedy
+        build_target_ref(service), summary, "NotReadyAddresses", citing.cite_object(service, "spec.clusterIP"), remedy
     )

@@ -103,7 +103,7 @@ def _build_finding(service: Object, path: str, problem: str, remedy: str, errors
         service,
         confidence=_CONFIDENCE,
         summary=f"Service {fields.name(service)} {problem}",
-        evidence=(citing.of_object(service, path), *(citing.of_log(c.log, c.line) for _, c in errors[:3])),
+        evidence=(citing.cite_object(service, path), *(citing.cite_log(c.log, c.line) for _, c in errors[:3])),
         facts={"service": fields.name(service), "port": str(first.get("port", "")), "remedy": remedy},
         about=[w for w, _ in errors],
     )

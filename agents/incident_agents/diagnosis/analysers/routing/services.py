@@ -26,14 +26,14 @@ from incident_agents.diagnosis.symptoms.presumed_callers import describe_presume
 from incident_agents.diagnosis.symptoms.store_errors import CAUSES
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.callers import find_client_errors, requested_port
-from incident_agents.diagnosis.topology.configuration import configured_ports, settings, settings_by_host
+from incident_agents.diagnosis.topology.configuration import configured_ports, list_address_settings, settings_by_host
 from incident_agents.diagnosis.topology.stores import bypasses_service, find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.owners import selects
 from incident_commander.ports import Object
 from incident_commander.ports.recording import UNNAMED
@@ -60,7 +60,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         selector = fields.strings(service, "spec", "selector")
         if not selector or fields.text(service, "spec", "type") == "ExternalName":
             continue
-        selected = [p for p in case.topology.pods_of(service) if not pods.finished(p)]
+        selected = [p for p in case.topology.pods_of(service) if not pods.is_finished(p)]
         if selected:
             yield from _check_protocols(case, service, selected)
             yield from _check_ports(case, service, [_fill_containers(case, pod) for pod in selected])
@@ -81,16 +81,16 @@ def _check_empty_selection(case: Case, service: Object, selector: dict[str, str]
     active = find_active_version(case, service)
     if active is None and any(selects(selector, _get_pod_labels(w)) for w in case.workloads):
         return  # the selector is correct; its workload currently has no pods
-    if endpoints.ready(case, service):
+    if endpoints.count_ready_endpoints(case, service):
         return
     intended = active or _find_intended_workload(case, service, selector)
     if case.evidence.pasted and intended is not None and not _get_pod_labels(intended):
         return  # the paste does not include the pod's labels
-    evidence = [citing.of_object(service, "spec.selector"), *endpoints.cite_endpoints(case, service)]
+    evidence = [citing.cite_object(service, "spec.selector"), *endpoints.cite_endpoints(case, service)]
     if intended is not None:
-        evidence.append(citing.of_object(intended.object, "spec.template.metadata.labels"))
+        evidence.append(citing.cite_object(intended.object, "spec.template.metadata.labels"))
         # In pasted input the workload may only be inferred from its pods.
-        evidence += [citing.of_object(pod, "metadata.labels") for pod in intended.living[:1] if case.evidence.pasted]
+        evidence += [citing.cite_object(pod, "metadata.labels") for pod in intended.living[:1] if case.evidence.pasted]
     callers = [caller for caller, _ in find_client_errors(case, service)]
     is_intended = intended is not None and (active is not None or not _is_superseded(case, service, intended))
     # An operator creates its Services before their pods.
@@ -118,7 +118,9 @@ def _check_empty_selection(case: Case, service: Object, selector: dict[str, str]
 def _is_only_candidate(case: Case, service: Object) -> bool:
     """Return True if this is the only pasted Service, or the only one without endpoints."""
     pasted = case.evidence.of(kinds.SERVICE)
-    empty = [s for s in pasted if fields.strings(s, "spec", "selector") and endpoints.ready(case, s) == 0]
+    empty = [
+        s for s in pasted if fields.strings(s, "spec", "selector") and endpoints.count_ready_endpoints(case, s) == 0
+    ]
     return len(pasted) == 1 or empty == [service]
 
 
@@ -178,7 +180,7 @@ def _find_intended_workload(case: Case, service: Object, selector: dict[str, str
 
 
 _RENUMBERED_CONFIDENCE = 88
-_DATABASE_ERRORS = phrases(*CAUSES)
+_DATABASE_ERRORS = get_phrases(*CAUSES)
 
 
 def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterator[Finding]:
@@ -246,7 +248,7 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
         citations = (
             setting.citation
             for caller in callers
-            for setting in settings(case, caller)
+            for setting in list_address_settings(case, caller)
             if setting.port in requested and case.service_at(setting.address, caller.namespace) is service
         )
         yield replace(finding, evidence=(*finding.evidence, *citations), facts={**finding.facts, "remedy": remedy})
@@ -361,8 +363,8 @@ def _check_protocols(case: Case, service: Object, selected: list[Object]) -> Ite
             confidence=88 + (6 if errors else 0),
             summary=f"Service {fields.name(service)} {problem}",
             evidence=(
-                citing.of_object(service, f"spec.ports[{n}]"),
-                citing.of_object(selected[0], path),
+                citing.cite_object(service, f"spec.ports[{n}]"),
+                citing.cite_object(selected[0], path),
                 *endpoints.cite_endpoints(case, service),
                 *(quote for _, quote in errors[:3]),
             ),
@@ -396,7 +398,7 @@ def _report_wrong_port(
         confidence=confidence,
         summary=f"Service {fields.name(service)} {problem}",
         evidence=[
-            citing.of_object(service, f"spec.ports[{index}]"),
+            citing.cite_object(service, f"spec.ports[{index}]"),
             *endpoints.cite_endpoints(case, service),
             *(quote for _, quote in errors[:3]),
         ],

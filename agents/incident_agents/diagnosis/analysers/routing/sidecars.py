@@ -15,7 +15,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.failures import FailureKind, failure_in
+from incident_commander.evidence.logs.failures import FailureKind, match_failure
 from incident_commander.ports import Object
 
 
@@ -95,9 +95,9 @@ def _find_failed_init_call(case: Case, pod: Object, mesh: _Mesh) -> tuple[str, s
             continue
         for log in case.logs(pod, name):
             for line_group in reversed(case.listen(log).remarks):
-                failure = failure_in(line_group.line)
+                failure = match_failure(line_group.line)
                 if failure is not None and failure.kind in _CONNECTION_FAILURES:
-                    return name, failure.dependency.rpartition(":")[2], citing.of_log(log, line_group.line)
+                    return name, failure.dependency.rpartition(":")[2], citing.cite_log(log, line_group.line)
     return None
 
 
@@ -116,7 +116,7 @@ def _build_finding(
             f"init container {container} has no network access: {mesh.name} redirects its traffic to the sidecar "
             f"{mesh.sidecar}, which starts only after all init containers finish"
         ),
-        evidence=[citation, citing.of_object(pod, "spec.initContainers")],
+        evidence=[citation, citing.cite_object(pod, "spec.initContainers")],
         facts={
             "direction": "Egress",
             "dependent": workload.short,

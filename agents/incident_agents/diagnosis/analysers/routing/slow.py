@@ -16,8 +16,8 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import LoggedConnectionError
-from incident_commander.evidence.evidence import reference, target_of
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.evidence import build_target_ref, reference
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
@@ -27,7 +27,7 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_TIMEOUT, _IDLE = phrases("Timeout"), phrases("UpgradedConnectionIdle")
+_TIMEOUT, _IDLE = get_phrases("Timeout"), get_phrases("UpgradedConnectionIdle")
 _MIN_ERRORS = 3
 _RPC = re.compile(r"rpc error|grpc|DEADLINE_EXCEEDED|StatusRuntimeException", re.IGNORECASE)
 _MIN_BUSY_LINES, _MAX_IDLE_LINES = 20, 8
@@ -37,7 +37,7 @@ _MIN_BUSY_LINES, _MAX_IDLE_LINES = 20, 8
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per ready Service with repeated, ongoing client timeouts."""
     for service, callers in find_timeouts_by_service(case).values():
-        if endpoints.ready(case, service):
+        if endpoints.count_ready_endpoints(case, service):
             yield _build_finding(case, service, callers)
 
 
@@ -90,7 +90,7 @@ def _find_hot_grpc_pod(case: Case, backend: Workload | None, errors: list[Logged
 
     https://kubernetes.io/blog/2018/11/07/grpc-load-balancing-on-kubernetes-without-tears/
     """
-    ready = [pod for pod in backend.living if pods.ready(pod)] if backend is not None else []
+    ready = [pod for pod in backend.living if pods.is_ready(pod)] if backend is not None else []
     if len(ready) < 2 or not any(_RPC.search(error.line) for error in errors):
         return ""
     line_counts = {fields.name(pod): sum(len(log.lines) for log in case.logs(pod) if not log.previous) for pod in ready}
@@ -117,11 +117,11 @@ def _build_finding(case: Case, service: Object, callers: Callers) -> Finding:
         )
     return Finding(
         cause=Cause.DEPENDENCY_SLOW,
-        object=backend.target if backend is not None else target_of(service),
+        object=backend.target if backend is not None else build_target_ref(service),
         confidence=84 if hot_pod else 42 if doubtful else 54 + (8 if len(callers) > 1 else 0),
         summary=f"Service {fields.name(service)} is ready, but requests from {', '.join(callers)} time out"
         + (f": all calls go to one pod ({hot_pod}), since gRPC keeps one connection" if hot_pod else ""),
-        evidence=(*(citing.of_log(c.log, c.line) for c in errors[:4]), *endpoints.cite_endpoints(case, service)[:1]),
+        evidence=(*(citing.cite_log(c.log, c.line) for c in errors[:4]), *endpoints.cite_endpoints(case, service)[:1]),
         facts=facts,
         about=frozenset({*callers, reference(service), *([backend.ref] if backend is not None else [])}),
         depends_on=frozenset({backend.ref} if backend is not None else ()),

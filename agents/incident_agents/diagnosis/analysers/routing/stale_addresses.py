@@ -10,8 +10,8 @@ from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.topology.callers import find_configured_services
-from incident_agents.diagnosis.topology.calls import calls
-from incident_agents.diagnosis.topology.configuration import settings
+from incident_agents.diagnosis.topology.calls import build_call_graph
+from incident_agents.diagnosis.topology.configuration import list_address_settings
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -41,7 +41,9 @@ def find_stale_addresses(case: Case) -> Iterator[Finding]:
     }
     for workload in case.workloads:
         errors = [error for error in case.complaints[workload.ref] if error.address.port and is_ip(error.address.host)]
-        known = in_use | {setting.address.host for setting in settings(case, workload)} if errors else in_use
+        known = (
+            in_use | {setting.address.host for setting in list_address_settings(case, workload)} if errors else in_use
+        )
         errors = [error for error in errors if error.address.host not in known and not error.log.previous]
         for port_errors in group_by(errors, lambda error: error.address.port).values():
             is_ongoing = len(port_errors) >= _MIN_ERRORS and max(error.at for error in port_errors) >= RECENCY_CURRENT
@@ -57,7 +59,9 @@ def find_stale_addresses(case: Case) -> Iterator[Finding]:
 def _build_finding(case: Case, workload: Workload, errors: Sequence[LoggedConnectionError]) -> Finding | None:
     """Build the finding for a client that calls a stale IP address, if exactly one Service fits."""
     last = max(errors, key=lambda error: error.at)
-    callee_pods = {pod for ref in calls(case)[workload.ref] for pod in map(reference, case.by_ref[ref].living)}
+    callee_pods = {
+        pod for ref in build_call_graph(case)[workload.ref] for pod in map(reference, case.by_ref[ref].living)
+    }
     routed = (s for s in case.services(workload.namespace) if callee_pods & {*map(reference, case.topology.pods_of(s))})
     dependencies = find_configured_services(case, workload) | {reference(service): service for service in routed}
     moved = [service for service in dependencies.values() if _has_changed_address(case, service, last)]
@@ -82,12 +86,12 @@ def _build_finding(case: Case, workload: Workload, errors: Sequence[LoggedConnec
         confidence=_CONFIGURED_CONFIDENCE if moved else _INFERRED_CONFIDENCE,
         summary=f"{workload.ref} still calls {stale_ips}, {reason} after the client started and cached the address",
         evidence=[
-            citing.of_log(last.log, last.line),
+            citing.cite_log(last.log, last.line),
             *(
-                citing.of_object(owner, "metadata.creationTimestamp")
+                citing.cite_object(owner, "metadata.creationTimestamp")
                 for owner in _list_address_owners(case, service, last)[:2]
             ),
-            citing.of_object(service, "spec.clusterIP"),
+            citing.cite_object(service, "spec.clusterIP"),
         ],
         facts={
             "address": last.address.host,
@@ -112,7 +116,7 @@ def _has_changed_address(case: Case, service: Object, error: LoggedConnectionErr
         at for owner in _list_address_owners(case, service, error) if (at := fields.created(owner)) is not None
     ]
     ports = {port.get(key) for port in fields.items(service, "spec", "ports") for key in ("port", "targetPort")}
-    is_healthy = any(pods.ready(pod) for pod in case.topology.pods_of(service))
+    is_healthy = any(pods.is_ready(pod) for pod in case.topology.pods_of(service))
     return (
         is_healthy
         and error.address.port in ports

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -42,7 +42,7 @@ class _Route:
 
 def find_broken_subsets(case: Case) -> Iterator[Finding]:
     """Yield a finding per subset that receives requests but has no pods."""
-    mesh = [obj for obj in resources(case).values() if fields.text(obj, "apiVersion").startswith(f"{_GROUP}/")]
+    mesh = [obj for obj in get_resources(case).values() if fields.text(obj, "apiVersion").startswith(f"{_GROUP}/")]
     rules = group_by(_list_destination_rules(case, mesh), lambda pair: pair[0])
     for service_ref, routes in group_by(_list_subset_routes(case, mesh), lambda pair: pair[0]).items():
         service = next(s for s in case.services(service_ref.split("/")[1]) if reference(s) == service_ref)
@@ -113,7 +113,7 @@ def _check_empty_subset(
         f"subset {route.subset} of DestinationRule {fields.name(rule)} is empty: it requires the label {required}, "
         "and the "
         f"pods of {owner} have {actual}; {_format_name(route.source)} sends requests there",
-        [citing.of_object(rule, f"spec.subsets[{n}].labels"), citing.of_object(running[0], "metadata.labels")],
+        [citing.cite_object(rule, f"spec.subsets[{n}].labels"), citing.cite_object(running[0], "metadata.labels")],
         route,
         Remedy(
             f"Restore the label {required} on the pods of {owner}, or change subset {route.subset} of "
@@ -171,7 +171,7 @@ def _build_finding(
         if route.always
         else _NO_IMPACT_CONFIDENCE,
         summary=summary,
-        evidence=[*citations, citing.of_object(route.source, route.path)],
+        evidence=[*citations, citing.cite_object(route.source, route.path)],
         facts={"route": fields.name(service), "backend": route.subset, "remedy": remedy},
         about=[service, backend],
     )

@@ -12,9 +12,9 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.symptoms.log_matches import MIN_MATCHES
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.configuration import Setting, configured_ports, settings
+from incident_agents.diagnosis.topology.configuration import Setting, configured_ports, list_address_settings
 from incident_agents.diagnosis.topology.external_hosts import TELEMETRY
-from incident_agents.diagnosis.topology.names import is_cluster_host, nearest
+from incident_agents.diagnosis.topology.names import find_closest_name, is_cluster_host
 from incident_agents.diagnosis.topology.routes import is_gateway
 from incident_agents.diagnosis.topology.sidecars import find_undeclared_protocol, has_istio_sidecar
 from incident_agents.diagnosis.workload import Workload
@@ -24,7 +24,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import LoggedConnectionError, is_connection_failure, is_ip
 from incident_commander.evidence.evidence import Log, reference
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT
 from incident_commander.ports import Object
@@ -35,14 +35,14 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.SERVICE,), logs=True),
 )
 
-_DATABASE_UNREACHABLE = phrases("DatabaseNotReached")
+_DATABASE_UNREACHABLE = get_phrases("DatabaseNotReached")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload and Service or database that it addresses incorrectly."""
     driver_errors = {w.ref: error for w in case.workloads if (error := _find_driver_error(case, w)) is not None}
     for workload in case.workloads:
-        configured = settings(case, workload)
+        configured = list_address_settings(case, workload)
         yield from _find_unexposed_ports(case, workload, configured)
         yield from _find_unknown_hosts(case, workload, {s.address.host for s in configured})
         yield from _find_localhost_calls(case, workload)
@@ -55,9 +55,9 @@ def _find_driver_error(case: Case, workload: Workload) -> tuple[Log, str] | None
 
     Older errors are ignored because a client that starts before its database logs them too.
     """
-    if stores.kind_of(workload):
+    if stores.detect_datastore(workload):
         return None
-    unhealthy = {fields.name(pod) for pod in case.sick_of(workload) if not pods.ready(pod)}
+    unhealthy = {fields.name(pod) for pod in case.sick_of(workload) if not pods.is_ready(pod)}
     for indexed_log in case.listen_to(workload):
         log, errors = indexed_log.log, indexed_log.heard(_DATABASE_UNREACHABLE)
         min_recency = RECENCY_RECENT if log.pod in unhealthy else RECENCY_CURRENT
@@ -86,7 +86,7 @@ def _report_sole_failing_client(case: Case, workload: Workload, error: tuple[Log
                     f"{workload.ref} cannot reach {database.ref}, which is healthy and has no other failing clients: "
                     "its host or port setting is probably wrong"
                 ),
-                evidence=[citing.of_log(*error), *([citing.of_object(service, "spec.ports")] if service else [])],
+                evidence=[citing.cite_log(*error), *([citing.cite_object(service, "spec.ports")] if service else [])],
                 facts={"problem": "Port", "protocol": kind},
             )
 
@@ -101,18 +101,20 @@ def _find_unexposed_ports(case: Case, workload: Workload, configured: Sequence[S
         if service is None or port is None or (host, port) in seen:
             continue
         is_pod_ip = is_ip(host) and host != fields.text(service, "spec", "clusterIP")
-        exposed = [] if is_pod_ip or stores.bypasses_service(case, service, error.address) else stores.ports_of(service)
+        exposed = (
+            [] if is_pod_ip or stores.bypasses_service(case, service, error.address) else stores.list_ports(service)
+        )
         if exposed and port not in exposed and not _is_port_used_by_others(case, workload, service, port):
             by_service.setdefault(reference(service), (service, []))[1].append(error)
     for service, errors in by_service.values():
         port = errors[-1].address.port
         if (workload, port) in find_callers_of_removed_port(case, service):
             continue
-        ports = ", ".join(map(str, stores.ports_of(service)[:4]))
+        ports = ", ".join(map(str, stores.list_ports(service)[:4]))
         address = f"{errors[-1].address.host}:{port}"
-        evidence = [*(citing.of_log(c.log, c.line) for c in errors[-2:]), citing.of_object(service, "spec.ports")]
+        evidence = [*(citing.cite_log(c.log, c.line) for c in errors[-2:]), citing.cite_object(service, "spec.ports")]
         problem = f"calls Service {fields.name(service)} on port {port}, but the Service exposes {ports}"
-        facts = {"problem": "Port", "protocol": stores.kind_of_service(case, service)}
+        facts = {"problem": "Port", "protocol": stores.detect_service_datastore(case, service)}
         confidence = 86 if case.sick_of(workload) else 80
         yield _build_finding(case, workload, problem, address, ports, confidence, evidence, facts)
 
@@ -157,7 +159,7 @@ def _find_unknown_hosts(case: Case, workload: Workload, configured_hosts: set[st
         if is_candidate and error.of_name and case.service_at(error.address, namespace) is None:
             unresolved.setdefault(host.split(".")[0], []).append(error)
     for name, errors in unresolved.items():
-        closest = nearest(name, names)
+        closest = find_closest_name(name, names)
         exists = any(w.name == name for w in case.workloads)
         is_relevant = (
             closest or (is_gateway(case, workload) and len(errors) > 1) or _blocks_init_container(workload, errors)
@@ -168,7 +170,7 @@ def _find_unknown_hosts(case: Case, workload: Workload, configured_hosts: set[st
         if not unhealthy and all(TELEMETRY.search(c.line) for c in errors):
             continue
         hint = f" (closest match: {closest})" if closest else ""
-        evidence = [citing.of_log(c.log, c.line) for c in errors[-3:]]
+        evidence = [citing.cite_log(c.log, c.line) for c in errors[-3:]]
         facts = {"problem": "Host", "protocol": ""}
         problem = f"looks up {name}, which is not a Service in its namespace{hint}"
         yield _build_finding(case, workload, problem, name, closest, 78 if unhealthy else 72, evidence, facts)
@@ -201,15 +203,15 @@ def _find_localhost_calls(case: Case, workload: Workload) -> Iterator[Finding]:
             exposing = [
                 s
                 for s in case.services(workload.namespace)
-                if stores.find_service_backend(case, s) not in (None, workload) and port in stores.ports_of(s)
+                if stores.find_service_backend(case, s) not in (None, workload) and port in stores.list_ports(s)
             ]
             if exposing:
                 service = fields.name(exposing[0])
                 problem = (
                     f"calls port {port} on localhost, where no process listens; Service {service} exposes that port"
                 )
-                facts = {"problem": "Host", "protocol": stores.kind_of_service(case, exposing[0])}
-                citations = [citing.of_log(log, line_group.line)]
+                facts = {"problem": "Host", "protocol": stores.detect_service_datastore(case, exposing[0])}
+                citations = [citing.cite_log(log, line_group.line)]
                 yield _build_finding(case, workload, problem, f"localhost:{port}", service, 80, citations, facts)
 
 

@@ -8,11 +8,11 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.infrastructure.top_consumers import attribute_to_top_consumer
-from incident_agents.diagnosis.analysers.running.idle_replicas import idle_replicas
-from incident_agents.diagnosis.analysers.running.lone_members import lone_members
+from incident_agents.diagnosis.analysers.running.idle_replicas import detect_idle_replicas
+from incident_agents.diagnosis.analysers.running.lone_members import detect_isolated_members
 from incident_agents.diagnosis.analysers.running.mixed_builds import find_mixed_builds
 from incident_agents.diagnosis.analysers.running.pasted_logs import check_pasted_logs
-from incident_agents.diagnosis.analysers.stores.lagging import backlogs
+from incident_agents.diagnosis.analysers.stores.lagging import get_backlogs
 from incident_agents.diagnosis.analysers.stores.split_brain import find_split_brain
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
@@ -31,21 +31,21 @@ from incident_agents.diagnosis.symptoms.log_highlights import is_wrapper_error
 from incident_agents.diagnosis.symptoms.shared_files import describe_shared_claim
 from incident_agents.diagnosis.symptoms.store_errors import CAUSES
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.accounts import account_of, grant
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.accounts import advise_grant, find_account
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.topology.cloud_roles import without_role
+from incident_agents.diagnosis.topology.controllers import build_search_text
 from incident_agents.diagnosis.topology.controllers import is_controller as controls
-from incident_agents.diagnosis.topology.controllers import title
 from incident_agents.diagnosis.topology.coordinators import find_ephemeral_coordinator
 from incident_agents.diagnosis.topology.watchers import find_probing_resource
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.evidence import Log, reference, target_of
+from incident_commander.evidence.evidence import Log, build_target_ref, reference
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import head_of
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import parse_head
 from incident_commander.evidence.logs.levels import parse_level_prefix
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT, LineGroup
 
@@ -81,16 +81,18 @@ class _LoggedError:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings from application logs. Exhausted node resources are attributed to the pod that consumes them."""
     yield from attribute_to_top_consumer(case, _check_workloads(case))
-    yield from lone_members(case)
+    yield from detect_isolated_members(case)
     yield from find_split_brain(case)
     yield from find_mixed_builds(case)
-    yield from idle_replicas(case)
+    yield from detect_idle_replicas(case)
     yield from check_pasted_logs(case)
 
 
 def _check_workloads(case: Case) -> Iterator[Finding]:
     """Yield a finding for each affected workload that logs a known error. Exhausted limits need no visible impact."""
-    alerting = {workload.ref for _, workload in find_workload_alerts(case)} | case.target_refs | backlogs(case).keys()
+    alerting = (
+        {workload.ref for _, workload in find_workload_alerts(case)} | case.target_refs | get_backlogs(case).keys()
+    )
     for workload in case.workloads:
         unhealthy = case.sick_of(workload)
         affected = (
@@ -158,7 +160,7 @@ def _find_initial_login_error(case: Case, workload: Workload) -> _LoggedError | 
     Clients often log it once, then only generic errors.
     """
     failures = measure_failures(case, workload)
-    if failures is None or failures.began is None or stores.kind_of(workload):
+    if failures is None or failures.began is None or stores.detect_datastore(workload):
         return None
     for parsed_log in (candidate for candidate in case.listen_to(workload) if not candidate.log.previous):
         for remark in parsed_log.holding([text for error in _LOGIN_ERRORS for text in error.phrases.texts]):
@@ -274,7 +276,7 @@ def _find_only_affected_node(case: Case, workload: Workload, errors: list[_Logge
 
 
 def _is_below_warning(line: str) -> bool:
-    head = head_of(line.encode("utf-8", "replace"))
+    head = parse_head(line.encode("utf-8", "replace"))
     return Level.UNKNOWN < max(head.level, parse_level_prefix(head.message)) < Level.WARN
 
 
@@ -286,9 +288,9 @@ def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: s
     cause = error.cause if error.cause not in (None, Cause.BAD_COMMAND) else Cause.APPLICATION_ERROR
     context, remedy = describe_shared_claim(workload, logged.signature)
     facts = {**logged.signature.advice, **remedy, "resource": error.resource}
-    account = account_of(case, workload) if error.right else None
+    account = find_account(case, workload) if error.right else None
     if account is not None:
-        facts["remedy"] = Remedy(grant(account, logged.signature.named), target=reference(account))
+        facts["remedy"] = Remedy(advise_grant(account, logged.signature.named), target=reference(account))
     monitor = find_probing_resource(case, workload) if error.by_others else None
     if monitor is not None:
         context = f"; {fields.text(monitor, 'kind')} {fields.name(monitor)} targets the same address{context}"
@@ -316,28 +318,30 @@ def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: s
         logged.log.container if store is None else "",
         confidence=76 if case.unwell(pod) else 70 if not error.resource else 62,
         summary=f"container {logged.log.container}{owner_suffix} {state}: "
-        f"{gist(line, _MAX_QUOTE_LENGTH, about=logged.signature.said.re)}{logged.signature.meaning}{suffix}",
+        f"{extract_message(line, _MAX_QUOTE_LENGTH, about=logged.signature.said.re)}{logged.signature.meaning}{suffix}",
         evidence=[
-            citing.of_log(logged.log, line),
-            *([citing.of_object(pod, "spec.nodeName")] if node else []),
-            *(citing.of_object(source, "spec") for source in (account, monitor) if source is not None),
+            citing.cite_log(logged.log, line),
+            *([citing.cite_object(pod, "spec.nodeName")] if node else []),
+            *(citing.cite_object(source, "spec") for source in (account, monitor) if source is not None),
             *([missing_role.cited] if missing_role is not None else []),
         ],
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         about=[workload, pod, coordinator],
-        depends_on=calls(case)[workload.ref] if cause in CAUSES.values() else (),
+        depends_on=build_call_graph(case)[workload.ref] if cause in CAUSES.values() else (),
     )
     if coordinator is not None:
         return replace(finding, object=coordinator.target)
-    return finding if monitor is None else replace(finding, object=target_of(monitor))
+    return finding if monitor is None else replace(finding, object=build_target_ref(monitor))
 
 
 def _find_responsible_workload(case: Case, workload: Workload, error: KnownError) -> Workload | None:
     """Return the database or sibling component that must be fixed when this workload only reports its error."""
     if error.whose:
-        siblings = (w for w in case.workloads if w.namespace == workload.namespace and error.whose in title(case, w))
+        siblings = (
+            w for w in case.workloads if w.namespace == workload.namespace and error.whose in build_search_text(case, w)
+        )
         return next((w for w in siblings if w is not workload), None) if error.whose not in workload.name else None
-    if not error.at_store or stores.kind_of(workload) == error.system:
+    if not error.at_store or stores.detect_datastore(workload) == error.system:
         return None
     return next(
         (store for _, store in stores.find_used_datastores(case, workload, error.system) if store is not None), None

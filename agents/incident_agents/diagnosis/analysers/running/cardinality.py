@@ -40,7 +40,7 @@ def find_cardinality_source(case: Case, collector: Workload) -> Iterator[Finding
             f"{workload.ref} probably exposes too many series since its release {hours} h ago, the only recent "
             f"release among the workloads that {collector.short} scrapes"
         ),
-        evidence=[citing.of_object(workload.revisions[0].source, "metadata.creationTimestamp")],
+        evidence=[citing.cite_object(workload.revisions[0].source, "metadata.creationTimestamp")],
         facts={"remedy": _REMEDY},
     )
 

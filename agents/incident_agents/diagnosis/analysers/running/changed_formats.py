@@ -9,23 +9,23 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.symptoms.callees import is_unchanged
 from incident_agents.diagnosis.symptoms.failure_rate import measure_failures
-from incident_agents.diagnosis.topology.stores import kind_of
+from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
 
-_UNREADABLE = phrases("UnreadableMessage")
+_UNREADABLE = get_phrases("UnreadableMessage")
 _MAX_FAILURE_DELAY = timedelta(minutes=3)
 _CONFIDENCE = 76
 
 
-def changed_formats(case: Case) -> Iterator[Finding]:
+def detect_format_changes(case: Case) -> Iterator[Finding]:
     """Yield a finding for each consumer whose parse errors began after exactly one rollout in its namespace.
 
     Timing is the only evidence, because a broker hides which workload produces for which.
     """
-    released = [w for w in case.workloads if w.recent_release and w.ready and not kind_of(w)]
+    released = [w for w in case.workloads if w.recent_release and w.ready and not detect_datastore(w)]
     for reader in case.workloads if released else ():
         failures = measure_failures(case, reader) if is_unchanged(reader) else None
         if failures is None or not _UNREADABLE.search(failures.said[0].value):
@@ -39,11 +39,11 @@ def changed_formats(case: Case) -> Iterator[Finding]:
                 confidence=_CONFIDENCE,
                 summary=(
                     f"{reader.ref} cannot parse its input since the rollout of {writers[0].ref}, which probably "
-                    f"changed the format: {gist(failures.said[0].value, 200)}"
+                    f"changed the format: {extract_message(failures.said[0].value, 200)}"
                 ),
                 evidence=[
                     failures.said[0],
-                    citing.of_object(writers[0].revisions[0].source, "metadata.creationTimestamp"),
+                    citing.cite_object(writers[0].revisions[0].source, "metadata.creationTimestamp"),
                 ],
                 facts={
                     "lasting": (

@@ -19,17 +19,17 @@ from incident_agents.diagnosis.symptoms.impact import find_affected_workloads
 from incident_agents.diagnosis.symptoms.last_change import find_alert_after_change
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import NOT_THERE
-from incident_agents.diagnosis.topology.stores import kind_of
+from incident_agents.diagnosis.topology.stores import detect_datastore
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.authors import tool
+from incident_commander.evidence.authors import get_tool_name
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.helm_upgrade import find_upgraded_release, format_rollback_command
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.planning.invalid_edits import was_oom_killed
 from incident_commander.ports import Object
@@ -58,7 +58,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from find_stale_configuration(case)
     for workload in case.workloads:
         unhealthy = case.sick_of(workload)
-        not_found = find_recent_matches(case, workload, NOT_THERE) if not kind_of(workload) else []
+        not_found = find_recent_matches(case, workload, NOT_THERE) if not detect_datastore(workload) else []
         edit = find_config_edit(workload)
         if edit is None or (was_oom_killed(unhealthy) and _has_memory_limit(unhealthy)):
             continue  # a higher memory limit keeps the edit, so the memory analyser's finding takes precedence
@@ -73,7 +73,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         name = fields.name(edit.config_map)
         changed = f"{keys} in ConfigMap {name}" if keys else f"ConfigMap {name}"
         match = NOT_THERE.match(not_found[-1][1]) if not_found else None
-        detail = f": {gist(match.string, _MAX_QUOTE_LENGTH, about=match.re)}" if match is not None else ""
+        detail = f": {extract_message(match.string, _MAX_QUOTE_LENGTH, about=match.re)}" if match is not None else ""
         yield build_workload_finding(
             Cause.CONFIGURATION_CHANGED,
             workload,
@@ -83,11 +83,11 @@ def analyse(case: Case) -> Iterator[Finding]:
             + (_OLDER_PODS_HEALTHY_BONUS if older_pods_healthy else 0)
             + (_NOT_FOUND_BONUS if not_found else 0),
             summary=(
-                f"pods of {workload.ref} have been failing since {tool(edit.by)} changed {changed}, {minutes} min "
+                f"pods of {workload.ref} have been failing since {get_tool_name(edit.by)} changed {changed}, {minutes} min "
                 f"ago{detail}"
             ),
             evidence=[
-                *(citing.of_log(*entry) for entry in not_found[-1:]),
+                *(citing.cite_log(*entry) for entry in not_found[-1:]),
                 *_cite_edit(edit),
             ],
             facts=edit.facts | _suggest_helm_rollback(workload, edit),
@@ -121,16 +121,16 @@ def _check_ready_pods(case: Case, workload: Workload, edit: ConfigEdit) -> Itera
     minutes = max(1, round((alert.starts_at - edit.at).total_seconds() / 60))
     affected = find_affected_workloads(case, workload)
     deepest = deepest_failure(case, [workload]) or deepest_failure(case, affected)
-    errors = [deepest] if deepest is not None and level_in(deepest.cited.value) >= Level.ERROR else []
+    errors = [deepest] if deepest is not None and get_level(deepest.cited.value) >= Level.ERROR else []
     detail = "".join(error.after(workload, _MAX_QUOTE_LENGTH) for error in errors)
     yield build_workload_finding(
         Cause.CONFIGURATION_CHANGED,
         workload,
         workload.ready,
         confidence=_BEFORE_ALERT_CONFIDENCE + (_IMPACT_BONUS if affected else 0),
-        summary=f"{tool(edit.by)} changed ConfigMap {fields.name(edit.config_map)}, pods of {workload.ref} started "
+        summary=f"{get_tool_name(edit.by)} changed ConfigMap {fields.name(edit.config_map)}, pods of {workload.ref} started "
         f"with it, and alert {alert.name} began {minutes} min later{detail}",
-        evidence=[*(error.cited for error in errors), *_cite_edit(edit), citing.of_alert(alert)],
+        evidence=[*(error.cited for error in errors), *_cite_edit(edit), citing.cite_alert(alert)],
         facts=edit.facts,
         about=[reference(edit.config_map), *affected],
     )
@@ -145,7 +145,7 @@ def _check_logged_failures(case: Case, workload: Workload, edit: ConfigEdit) -> 
             workload.ready,
             confidence=CONFIDENCE_THRESHOLD,
             summary=(
-                f"since {workload.ref} was restarted after {tool(edit.by)} changed ConfigMap "
+                f"since {workload.ref} was restarted after {get_tool_name(edit.by)} changed ConfigMap "
                 f"{fields.name(edit.config_map)}, {failures.share:.0%} of its log lines are failures"
             ),
             evidence=[*failures.said, *_cite_edit(edit)],
@@ -156,4 +156,4 @@ def _check_logged_failures(case: Case, workload: Workload, edit: ConfigEdit) -> 
 
 def _cite_edit(edit: ConfigEdit) -> list[Citation]:
     path = f"metadata.managedFields[{edit.place}]"
-    return [citing.of_object(edit.config_map, f"{path}.{part}") for part in ("manager", "time")]
+    return [citing.cite_object(edit.config_map, f"{path}.{part}") for part in ("manager", "time")]

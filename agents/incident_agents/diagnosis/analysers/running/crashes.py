@@ -36,11 +36,11 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.owners import list_claims
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -50,8 +50,8 @@ QUESTION = Question(
     needs=Needs(events=True),
 )
 
-_CANNOT_START = phrases("CommandNotStarted")
-_DNS_FAILURE = phrases("DNSFailure")
+_CANNOT_START = get_phrases("CommandNotStarted")
+_DNS_FAILURE = get_phrases("DNSFailure")
 _START_REASONS = frozenset({"StartError", "ContainerCannotRun", "RunContainerError", "CreateContainerError"})
 _TERMINATION_EXIT_CODES = (0, 1, 2, 137, 143)
 """Typical exit codes after SIGTERM or SIGKILL."""
@@ -193,10 +193,10 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     )
     if hook_events:
         detail = f": the kubelet kills it because its postStart hook fails{detail}"
-        evidence.insert(0, citing.of_event(hook_events[0]))
+        evidence.insert(0, citing.cite_event(hook_events[0]))
     if error is not None and error.of_node and (node := _find_only_affected_node(workload, unhealthy)):
         detail += f"; only on node {node}"
-        evidence.append(citing.of_object(worst.pod, "spec.nodeName"))
+        evidence.append(citing.cite_object(worst.pod, "spec.nodeName"))
     sharing_note, sharing_advice = describe_shared_claim(workload, reason.known if reason is not None else None)
     detail += sharing_note
     share = network_share(case, worst.pod) if error is not None and error.single and not sharing_note else ""
@@ -355,12 +355,18 @@ def _find_only_affected_node(workload: Workload, unhealthy: list[Object]) -> str
 def _describe_silent_exit(crash: _Crash, first: Citation) -> str:
     if crash.code == 0:
         return ": its command runs to completion"
-    last = f", and last logged: {gist(first.value, _MAX_QUOTE_LENGTH)}" if first.kind is CitationKind.LOG else ""
+    last = (
+        f", and last logged: {extract_message(first.value, _MAX_QUOTE_LENGTH)}"
+        if first.kind is CitationKind.LOG
+        else ""
+    )
     if (signature := _match_termination(crash)) is not None:
-        detail = f": {gist(signature.said.string, _MAX_QUOTE_LENGTH, about=signature.said.re)}{signature.meaning}"
+        detail = (
+            f": {extract_message(signature.said.string, _MAX_QUOTE_LENGTH, about=signature.said.re)}{signature.meaning}"
+        )
         return detail + last if crash.signal else detail
     if (start_error := _CANNOT_START.search(crash.message)) is not None:
-        return f": {gist(crash.message, _MAX_QUOTE_LENGTH, about=start_error.re)}"
+        return f": {extract_message(crash.message, _MAX_QUOTE_LENGTH, about=start_error.re)}"
     return last
 
 
@@ -386,7 +392,7 @@ def _select_cause(case: Case, crash: _Crash, reason: ExitReason | None) -> Cause
         return Cause.CRASH_LOOP
     if error.cause is Cause.CONFIG_MISSING and has_variable(case, crash.pod, crash.container, reason.named):
         return Cause.CRASH_LOOP
-    return Cause.CRASH_LOOP if error.cause is Cause.RESOURCE_LIMIT_REACHED and claims_of(crash.pod) else error.cause
+    return Cause.CRASH_LOOP if error.cause is Cause.RESOURCE_LIMIT_REACHED and list_claims(crash.pod) else error.cause
 
 
 def _database_name(case: Case, workload: Workload) -> str:
@@ -419,12 +425,12 @@ def _cite_crash(case: Case, crash: _Crash, reason: ExitReason | None) -> list[Ci
     known = {"reason": crash.reason, "exitCode": crash.code is not None, "message": crash.message}
     paths = [f"{crash.path}.{part}" for part, is_known in known.items() if is_known]
     paths.append(f"{crash.container.path}.restartCount")
-    return [*log_lines[:2], *(citing.of_object(crash.pod, path) for path in paths), *log_lines[2:]]
+    return [*log_lines[:2], *(citing.cite_object(crash.pod, path) for path in paths), *log_lines[2:]]
 
 
 def _is_exit_message(line: str) -> bool:
     """Return True if the line has no log level. Fatal messages are often printed directly, bypassing the logger."""
-    return level_in(line) is Level.UNKNOWN and not is_uninformative(line)
+    return get_level(line) is Level.UNKNOWN and not is_uninformative(line)
 
 
 def _cite_rollout(workload: Workload, container: str) -> list[Citation]:
@@ -433,7 +439,7 @@ def _cite_rollout(workload: Workload, container: str) -> list[Citation]:
     cited_fields = [*workload.differences(container)[:4], (newest, "metadata.creationTimestamp")]
     if fields.integer(previous, "status", "readyReplicas") is not None:
         cited_fields.append((previous, "status.readyReplicas"))
-    return [citing.of_object(source, path) for source, path in cited_fields]
+    return [citing.cite_object(source, path) for source, path in cited_fields]
 
 
 def _lacks_rollout_history(case: Case, workload: Workload) -> bool:

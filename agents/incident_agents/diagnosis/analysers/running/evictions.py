@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from datetime import datetime
 
 from incident_agents.diagnosis.analysers.infrastructure.departures import find_pods_lost_with_node
-from incident_agents.diagnosis.analysers.infrastructure.node_signatures import match_node_error, remedy_on
+from incident_agents.diagnosis.analysers.infrastructure.node_signatures import format_node_remedy, match_node_error
 from incident_agents.diagnosis.analysers.infrastructure.removers import find_removed_workloads
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
@@ -80,9 +80,9 @@ def _find_eviction_message(case: Case, pod: Object) -> tuple[str, Citation] | No
     """Return and cite the kubelet's message about a recent eviction, from the pod's status or an event."""
     message = fields.text(pod, "status", "message")  # absent in kubectl table output
     if message and fields.text(pod, "status", "reason") == "Evicted" and case.fresh(_evicted_at(pod)):
-        return message, citing.of_object(pod, "status.message")
+        return message, citing.cite_object(pod, "status.message")
     events = case.events(pod, "Evicted")
-    return (fields.text(events[0], "message"), citing.of_event(events[0])) if events else None
+    return (fields.text(events[0], "message"), citing.cite_event(events[0])) if events else None
 
 
 def _evicted_at(pod: Object) -> datetime | None:
@@ -105,7 +105,7 @@ def _build_pod_finding(
         groups.get("container") or "",
         confidence=90,
         summary=f"pod {fields.name(pod)} was evicted: {storage} exceeds the limit of {groups['limit']}",
-        evidence=[citation, citing.of_object(pod, "status.reason")],
+        evidence=[citation, citing.cite_object(pod, "status.reason")],
         facts={
             "resource": resource,
             "limit": groups["limit"],
@@ -134,7 +134,7 @@ def _build_node_finding(case: Case, name: str, evicted: list[tuple[Workload, Obj
             target=consumer.short,
         )
     elif (error := match_node_error(evicted[0][2].value)) is not None:
-        facts["remedy"] = remedy_on(error, name)
+        facts["remedy"] = format_node_remedy(error, name)
     if (disk_consumer := _find_top_disk_consumer(case, name)) is not None:
         pod = f"{fields.namespace(disk_consumer)}/{fields.name(disk_consumer)}"
         detail += f"; pod {pod} accounts for most of the disk usage"

@@ -7,14 +7,14 @@ from collections.abc import Iterator
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import Movement, is_new, movements
+from incident_agents.diagnosis.metrics.movements import Movement, is_new, list_metric_changes
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches, has_worker_timeouts
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.structured import get_message
 
 QUESTION = Question(
     topic="memory",
@@ -22,7 +22,7 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_HEAP, _KILLED = phrases("HeapFull"), phrases("KilledForMemory")
+_HEAP, _KILLED = get_phrases("HeapFull"), get_phrases("KilledForMemory")
 _RUNTIME_LIMIT_ADVICE = (
     "Raise the runtime's memory limit (Java -Xmx or MaxRAMPercentage, Node --max-old-space-size, PHP memory_limit) "
     "and keep the container's limit above it, or find out why usage grows."
@@ -52,7 +52,7 @@ def _find_gc_pressure(case: Case) -> dict[str, Movement]:
     """Return the GC time metric of each workload where it is much higher than before and still elevated."""
     return {
         m.subject: m
-        for m in movements(case)
+        for m in list_metric_changes(case)
         if m.measure is Measure.COLLECTING and m.after >= _MIN_GC_TIME_RATIO and not m.passes
         if m.rose >= _MIN_RISE_FACTOR
         or (m.after >= _SEVERE_GC_TIME_RATIO and (w := case.by_ref.get(m.subject)) is not None and is_new(w, m))
@@ -79,9 +79,9 @@ def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, 
     pod = next(p for p in workload.living if fields.name(p) == log.pod)
     container = pods.container(pod, log.container)
     unhealthy = case.unwell(pod)
-    evidence = [citing.of_log(log_, text) for log_, text in matches[:3]]
+    evidence = [citing.cite_log(log_, text) for log_, text in matches[:3]]
     if container is not None and container.restarts:
-        evidence.append(citing.of_object(pod, f"{container.path}.restartCount"))
+        evidence.append(citing.cite_object(pod, f"{container.path}.restartCount"))
     limit = fields.text(container.spec, "resources", "limits", "memory") if container is not None else ""
     problem = "one of its processes was OOM-killed"
     if heap_full:
@@ -92,7 +92,7 @@ def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, 
         [pod],
         log.container,
         confidence=78 if unhealthy else 54,
-        summary=f"container {log.container} runs out of memory: {problem}: {message_of(line, 300)}",
+        summary=f"container {log.container} runs out of memory: {problem}: {get_message(line, 300)}",
         evidence=evidence,
         facts={"memoryLimit": limit, "remedy": _RUNTIME_LIMIT_ADVICE if heap_full else ""},
     )

@@ -11,11 +11,11 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.external_hosts import FAILED, classify_call_failure, extract_called_hosts
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence.addresses import CONNECTION_FAILURES, Address, hosts, is_ip
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.addresses import CONNECTION_FAILURES, Address, is_ip, parse_hosts
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
 
-_FAILED = phrases("CheckFailed")
+_FAILED = get_phrases("CheckFailed")
 _MAIL_ADDRESS = re.compile(r"host, port: ([\w.-]{1,253}), (\d{1,5})")
 """Jakarta Mail's MailConnectException."""
 _MAX_RECORD_LINES = 4
@@ -36,7 +36,7 @@ class FailedCheck:
     missed: Address | None = None
 
 
-def failed_check(case: Case, failing: FailingProbe) -> FailedCheck | None:
+def find_failed_check(case: Case, failing: FailingProbe) -> FailedCheck | None:
     """Return the most recent failed check in the container's current or previous log."""
     for log in case.logs(failing.pod, failing.container.name):
         parsed_log = case.listen(log)
@@ -48,7 +48,7 @@ def failed_check(case: Case, failing: FailingProbe) -> FailedCheck | None:
             is_dependency = any(map(CONNECTION_FAILURES.search, record))
             return FailedCheck(
                 match["name"],
-                citing.of_log(log, last.line),
+                citing.cite_log(log, last.line),
                 is_dependency,
                 _find_unreachable_address(record) if is_dependency else None,
             )
@@ -62,7 +62,7 @@ def find_unreachable_host(case: Case, failing: FailingProbe) -> str:
         for log in map(case.listen, case.logs(failing.pod, failing.container.name))
         for group in log.holding(FAILED.texts)
         if log.recency(group.last) >= RECENCY_RECENT and classify_call_failure(group.line)
-        for address in hosts(group.line)
+        for address in parse_hosts(group.line)
         if address.host in extract_called_hosts(group.line) and not case.service_at(address, failing.workload.namespace)
     )
     return min(candidates, default="")
@@ -76,7 +76,7 @@ def _find_unreachable_address(record: Sequence[str]) -> Address | None:
         if CONNECTION_FAILURES.search(line) or _MAIL_ADDRESS.search(line)
     ]
     return min(
-        (address for line in lines for address in hosts(line)),
+        (address for line in lines for address in parse_hosts(line)),
         key=lambda candidate: is_ip(candidate.host),
         default=None,
     )

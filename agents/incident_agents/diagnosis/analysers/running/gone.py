@@ -30,7 +30,7 @@ _MAX_CITATIONS_PER_KIND = 3
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding if the target is missing or was recreated. Requires that its kind could be listed."""
     ref = case.evidence.target
-    kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
+    kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
     if ref is None or kind is None or not case.evidence.asked(kind):
         return
     if case.called and case.target is None and all_explained(case):
@@ -38,10 +38,10 @@ def analyse(case: Case) -> Iterator[Finding]:
     uid = fields.text(case.target, "metadata", "uid")
     if case.target is None and is_fully_listed(case.evidence, kind):  # a truncated list may omit the target
         state = _describe_absence(case, ref)
-        citations, uids = traces(case.evidence, ref, case.alerts) or _cite_incident(case, ref), ""
+        citations, uids = cite_references(case.evidence, ref, case.alerts) or _cite_incident(case, ref), ""
     elif case.target is not None and ref.uid and uid and uid != ref.uid:
         state = "was deleted; another object now has its name"
-        citations, uids = (citing.of_object(case.target, "metadata.uid"),), f" (UID {uid}, expected {ref.uid})"
+        citations, uids = (citing.cite_object(case.target, "metadata.uid"),), f" (UID {uid}, expected {ref.uid})"
     else:
         return
     about = frozenset({str(ref)})
@@ -64,11 +64,11 @@ def _cite_incident(case: Case, ref: TargetRef) -> tuple[Citation, ...]:
     )
 
 
-def traces(evidence: Evidence, ref: TargetRef, alerts: Sequence[Alert]) -> tuple[Citation, ...]:
+def cite_references(evidence: Evidence, ref: TargetRef, alerts: Sequence[Alert]) -> tuple[Citation, ...]:
     """Cite a few events, owned objects and alerts that refer to a missing object."""
     events = [e for e in evidence.of(kinds.EVENT) if _refers_to(fields.mapping(e, "involvedObject"), ref)]
     owned = [
-        citing.of_object(obj, f"metadata.ownerReferences[{index}].name")
+        citing.cite_object(obj, f"metadata.ownerReferences[{index}].name")
         for kind in (kinds.REPLICA_SET, kinds.POD, kinds.JOB)
         for obj in evidence.of(kind)
         for index, owner in enumerate(fields.items(obj, "metadata", "ownerReferences"))
@@ -79,9 +79,9 @@ def traces(evidence: Evidence, ref: TargetRef, alerts: Sequence[Alert]) -> tuple
         a for a in alerts if a.labels.get(label) == ref.name and a.labels.get("namespace") == ref.namespace
     ]
     return (
-        *(citing.of_event(event) for event in events[-_MAX_CITATIONS_PER_KIND:]),
+        *(citing.cite_event(event) for event in events[-_MAX_CITATIONS_PER_KIND:]),
         *owned[:_MAX_CITATIONS_PER_KIND],
-        *(citing.of_alert(alert) for alert in matching_alerts[:_MAX_CITATIONS_PER_KIND]),
+        *(citing.cite_alert(alert) for alert in matching_alerts[:_MAX_CITATIONS_PER_KIND]),
     )
 
 

@@ -22,7 +22,7 @@ _MIN_BUSY_LOG_LINES, _MIN_IMBALANCE_FACTOR = 30, 10
 _CONFIDENCE = 74
 
 
-def idle_replicas(case: Case) -> Iterator[Finding]:
+def detect_idle_replicas(case: Case) -> Iterator[Finding]:
     """Yield a finding for each overloaded Deployment in which at least half of the pods log almost nothing."""
     for workload in _find_overloaded(case):
         logs = sorted(_longest_logs(case, workload), key=lambda log: len(log.lines))
@@ -39,7 +39,7 @@ def idle_replicas(case: Case) -> Iterator[Finding]:
                     f"{workload.ref} is overloaded while {len(idle)} of its {len(logs)} pods log no work: clients "
                     "keep their gRPC connections open, and a Service balances only new connections"
                 ),
-                evidence=[citing.of_log(log, log.lines[-1]) for log in (logs[-1], idle[-1]) if log.lines],
+                evidence=[citing.cite_log(log, log.lines[-1]) for log in (logs[-1], idle[-1]) if log.lines],
                 facts={
                     "remedy": (
                         "Use client-side load balancing (a headless Service, dns:/// and round_robin), or limit "

@@ -14,7 +14,7 @@ from incident_commander.api import kinds
 from incident_commander.api.quantity import format_cpu, format_memory
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.ports import Object
 
 Resource = Literal["cpu", "memory"]
@@ -61,7 +61,7 @@ def find_limit_origin(
     changed_fields = [(obj, path) for obj, path in workload.differences(container.name) if path.endswith(".resources")]
     change = f"lowered from {_format_quantity(before, resource)}" if before is not None else "introduced"
     description = f"which the newest revision {change}"
-    return Origin(description, tuple(citing.of_object(obj, path) for obj, path in changed_fields), before=before)
+    return Origin(description, tuple(citing.cite_object(obj, path) for obj, path in changed_fields), before=before)
 
 
 def attribute_to_autoscaler(finding: Finding, set_by: Origin | None) -> Finding:
@@ -69,7 +69,7 @@ def attribute_to_autoscaler(finding: Finding, set_by: Origin | None) -> Finding:
     if set_by is None or set_by.autoscaler is None:
         return finding
     ref = reference(set_by.autoscaler)
-    return replace(finding, object=target_of(set_by.autoscaler), about=finding.about | {ref})
+    return replace(finding, object=build_target_ref(set_by.autoscaler), about=finding.about | {ref})
 
 
 def _find_vpa_origin(
@@ -92,10 +92,10 @@ def _find_vpa_origin(
         if template_limit is not None
         else ""
     )
-    cited = [citing.of_object(pod, "metadata.annotations")]
+    cited = [citing.cite_object(pod, "metadata.annotations")]
     for n, recommendation in enumerate(fields.items(vpa, "status", "recommendation", "containerRecommendations")):
         if vpa is not None and fields.text(recommendation, "containerName") == container.name:
-            cited.append(citing.of_object(vpa, f"status.recommendation.containerRecommendations[{n}].target"))
+            cited.append(citing.cite_object(vpa, f"status.recommendation.containerRecommendations[{n}].target"))
     return Origin(
         f"set by VerticalPodAutoscaler {name}{instead}",
         tuple(cited),
@@ -125,13 +125,13 @@ def _find_limit_range_origin(
                 fields.namespace(limit_range) == workload.namespace
                 and fields.quantity(item, "default", resource) == limit
             ):
-                source = source or (limit_range, citing.of_object(limit_range, f"spec.limits[{n}].default"))
+                source = source or (limit_range, citing.cite_object(limit_range, f"spec.limits[{n}].default"))
     name = f"LimitRange {fields.name(source[0])}" if source is not None else "a LimitRange"
     unlimited_pods = [p for p in workload.ready if not _has_limit(p, container.name, resource)]
     older = ", which older pods do not have" if unlimited_pods else ""
     return Origin(
         f"the default of {name} for containers that set no limit{older}",
-        (citing.of_object(pod, "metadata.annotations"), *((source[1],) if source is not None else ())),
+        (citing.cite_object(pod, "metadata.annotations"), *((source[1],) if source is not None else ())),
         avoid="deleting pods that run without that limit: their replacements will get it" if unlimited_pods else "",
     )
 

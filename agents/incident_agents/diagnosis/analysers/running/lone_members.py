@@ -12,14 +12,14 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
 
-_ALONE, _TOGETHER = phrases("StartedAlone"), phrases("MembersTogether")
-_FORBIDDEN = phrases("Forbidden", "PermissionDenied")
+_ALONE, _TOGETHER = get_phrases("StartedAlone"), get_phrases("MembersTogether")
+_FORBIDDEN = get_phrases("Forbidden", "PermissionDenied")
 
 
-def lone_members(case: Case) -> Iterator[Finding]:
+def detect_isolated_members(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload whose pods all log that they found no peers."""
     for workload in case.workloads:
         messages = [_find_standalone_message(case, log) for pod in workload.ready for log in list(case.logs(pod))[-1:]]
@@ -54,9 +54,9 @@ def _build_finding(case: Case, workload: Workload, messages: list[tuple[Log, str
         confidence=74,
         summary=(
             f"the {len(messages)} pods of {workload.ref} did not find each other, so each runs standalone and they "
-            f"do not share sessions: {gist(line, 200)}{reason}"
+            f"do not share sessions: {extract_message(line, 200)}{reason}"
         ),
-        evidence=[citing.of_log(*message) for message in messages[:3]],
+        evidence=[citing.cite_log(*message) for message in messages[:3]],
         facts={"remedy": remedy},
     )
 

@@ -9,7 +9,7 @@ from incident_agents.diagnosis.finding import Finding, Needs, Question, build_wo
 from incident_agents.diagnosis.symptoms.progress import find_progress_line
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, pods
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 QUESTION = Question(
     topic="long-running startup tasks",
@@ -47,6 +47,9 @@ def analyse(case: Case) -> Iterator[Finding]:
                 [pod],
                 container.name,
                 confidence=88,
-                summary=f"container {container.name} is still starting and is making progress: {gist(line, 200)}",
-                evidence=[citing.of_log(log, line), citing.of_object(pod, f"{container.path}.state.running.startedAt")],
+                summary=f"container {container.name} is still starting and is making progress: {extract_message(line, 200)}",
+                evidence=[
+                    citing.cite_log(log, line),
+                    citing.cite_object(pod, f"{container.path}.state.running.startedAt"),
+                ],
             )

@@ -23,13 +23,13 @@ from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.working_sets import Cite, working_set
-from incident_agents.diagnosis.topology.injectors import annotation
+from incident_agents.diagnosis.topology.injectors import get_annotation
 from incident_agents.diagnosis.topology.nodes import was_killed_by_node_oom
 from incident_agents.diagnosis.workload import Workload, describe_parts
 from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import format_memory, parse_quantity
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.series import Growth, Points, changes, growths, inline, samples
+from incident_commander.evidence.series import Growth, Points, detect_change, inline, measure_growth, to_arrays
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -122,7 +122,7 @@ def _build_node_oom_finding(usage: _MemoryUsage) -> Finding:
         name,
         confidence=76,
         summary=f"container {name} has no memory limit, and was killed (OOMKilled) because {node} ran out of memory",
-        evidence=[citing.of_object(usage.pod, path) for path in cited_paths],
+        evidence=[citing.cite_object(usage.pod, path) for path in cited_paths],
         facts={
             "exitCode": str(_SIGKILL_EXIT_CODE),
             "remedy": (
@@ -146,8 +146,8 @@ def _collect_usage(case: Case) -> Iterator[_MemoryUsage]:
                 points, cite = working_set(case, workload, pod, container.name)
                 if killed or len(points):
                     limit = int(fields.quantity(container.spec, "resources", "limits", "memory") or 0) or None
-                    peak = int(max(samples(points)[1].tolist(), default=0)) or None
-                    trends = growths(points)
+                    peak = int(max(to_arrays(points)[1].tolist(), default=0)) or None
+                    trends = measure_growth(points)
                     yield _MemoryUsage(workload, pod, container, limit, killed, uptime, trends, peak, points, cite)
 
 
@@ -236,8 +236,8 @@ def _classify_near_limit(usage: _MemoryUsage) -> list[_Verdict]:
 
 def _growth_since_change(points: Points) -> Growth | None:
     """Return the growth since the series' change point, ignoring stable usage before a leak began."""
-    change = changes(points)
-    trends = growths([(at, value) for at, value in points if at >= change.at]) if change is not None else ()
+    change = detect_change(points)
+    trends = measure_growth([(at, value) for at, value in points if at >= change.at]) if change is not None else ()
     return trends[-1] if trends else None
 
 
@@ -258,14 +258,14 @@ def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding
     name = usage.container.name
     changed = "resources" in usage.workload.changed(name) and usage.workload.recent_rollout
     termination_fields = ("reason", "finishedAt") if usage.killed else ()
-    evidence = [citing.of_object(usage.pod, f"{usage.killed}.{part}") for part in termination_fields]
+    evidence = [citing.cite_object(usage.pod, f"{usage.killed}.{part}") for part in termination_fields]
     if usage.limit is not None:
-        evidence.append(citing.of_object(usage.pod, f"{usage.container.spec_path}.resources.limits.memory"))
-    evidence.append(citing.of_object(usage.pod, f"{usage.container.path}.restartCount"))
+        evidence.append(citing.cite_object(usage.pod, f"{usage.container.spec_path}.resources.limits.memory"))
+    evidence.append(citing.cite_object(usage.pod, f"{usage.container.path}.restartCount"))
     if usage.cite is not None and usage.peak is not None:
         growth_rate = f", {_format_mib(verdict.trend.per_hour)}/h" if verdict.trend is not None else ""
         evidence.append(usage.cite(f"peak {_format_mib(usage.peak)}{growth_rate} ({name}) {inline(usage.points)}"))
-    limit_annotation = annotation(name, "limits.memory") if not usage.workload.template_of(name) else ""
+    limit_annotation = get_annotation(name, "limits.memory") if not usage.workload.template_of(name) else ""
     injected = usage.workload.lacks(name) or bool(limit_annotation)
     facts = {
         "memoryLimit": format_memory(usage.limit) if usage.limit is not None else "",

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from datetime import timedelta
 from decimal import Decimal
 
-from incident_agents.diagnosis.analysers.running.java_heaps import heap_of
-from incident_agents.diagnosis.analysers.running.raised_settings import raised_setting
+from incident_agents.diagnosis.analysers.running.java_heaps import find_max_heap
+from incident_agents.diagnosis.analysers.running.raised_settings import find_raised_setting
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.workload import Workload
@@ -17,7 +17,7 @@ from incident_commander.api import kinds
 from incident_commander.api.quantity import format_memory
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 
@@ -56,7 +56,7 @@ def find_memory_consumer(
     )
 
 
-_STARTED = phrases("WorkerStarted")
+_STARTED = get_phrases("WorkerStarted")
 _MAX_DEFAULT_WORKERS = 6
 """Up to this many workers is a plausible fixed default."""
 _MAX_LINE_GAP = 3
@@ -106,13 +106,13 @@ def _count_workers(case: Case, pod: Object, container: str) -> tuple[int, tuple[
         for remark in case.listen(log).heard(_STARTED):
             match = _STARTED.search(remark.line)
             if match is not None and match.groupdict().get("count"):
-                return int(match["count"]), (citing.of_log(log, remark.line),)
+                return int(match["count"]), (citing.cite_log(log, remark.line),)
             count = 1
             for previous, index in zip(remark.places, remark.places[1:], strict=False):
                 if index - previous > _MAX_LINE_GAP:
                     break
                 count += 1
-            return count, (citing.of_log(log, log.lines[remark.places[count - 1]]),)
+            return count, (citing.cite_log(log, log.lines[remark.places[count - 1]]),)
     return None
 
 
@@ -123,17 +123,17 @@ def _node_cores(case: Case, pod: Object) -> int:
 
 def _check_raised_setting(workload: Workload, container: pods.Container) -> MemoryConsumer | None:
     """Detect a batch size, concurrency or similar setting that the newest revision increased."""
-    setting = raised_setting(workload, container.name)
+    setting = find_raised_setting(workload, container.name)
     if setting is None:
         return None
     return MemoryConsumer(
         f"the newest revision raised {setting.name} from {setting.before} to {setting.now}",
         f"Set {setting.name} back to {setting.before}, or raise the memory limit to support {setting.now}.",
-        tuple(citing.of_object(obj, path) for obj, path in workload.differences(container.name)[:4]),
+        tuple(citing.cite_object(obj, path) for obj, path in workload.differences(container.name)[:4]),
     )
 
 
-_UNLIMITED_OPEN_FILES = phrases("OpenFilesUnbounded")
+_UNLIMITED_OPEN_FILES = get_phrases("OpenFilesUnbounded")
 _STARTUP_WINDOW = timedelta(seconds=30)
 
 
@@ -146,8 +146,8 @@ def _check_open_files_limit(case: Case, pod: Object, container: pods.Container) 
     started, finished = fields.moment(terminated, "startedAt"), fields.moment(terminated, "finishedAt")
     if started is None or finished is None or finished - started > _STARTUP_WINDOW:
         return None
-    lines = [(citing.of_note(note, line), line) for note in case.evidence.notes for line in note.lines]
-    lines += [(citing.of_log(log, line), line) for log in case.logs(pod) for line in log.lines]
+    lines = [(citing.cite_note(note, line), line) for note in case.evidence.notes for line in note.lines]
+    lines += [(citing.cite_log(log, line), line) for log in case.logs(pod) for line in log.lines]
     for cited, line in lines:
         if _UNLIMITED_OPEN_FILES.match(line):
             return MemoryConsumer(
@@ -164,7 +164,7 @@ def _check_open_files_limit(case: Case, pod: Object, container: pods.Container) 
 
 def _check_jvm_heap(case: Case, pod: Object, container: pods.Container, limit: int) -> MemoryConsumer | None:
     """Detect a JVM that does not support the node's cgroup version and sizes its heap from the node's memory."""
-    heap = heap_of(case, pod, container.name)
+    heap = find_max_heap(case, pod, container.name)
     if heap is None or heap[0] <= limit:
         return None
     return MemoryConsumer(
@@ -204,7 +204,7 @@ def _check_memory_backed_volume(
             "counts against that limit and is not cleared when the container restarts",
             f"Give emptyDir {name} a sizeLimit well below the memory limit, or keep it on disk (without medium: "
             f"Memory). Only a new pod empties it: kubectl delete pod {fields.name(pod)} -n {workload.namespace}",
-            (citing.of_object(pod, f"spec.volumes[{n}].emptyDir"),),
+            (citing.cite_object(pod, f"spec.volumes[{n}].emptyDir"),),
             avoid=(
                 "restarting the container, or a higher limit alone: the volume keeps its contents and continues to grow"
             ),
@@ -240,7 +240,7 @@ def _check_memory_setting(pod: Object, container: pods.Container, limit: int) ->
                     "the process",
                     f"Reduce {match[0]} to at most 75% of the memory limit, or raise the limit to "
                     f"{_format_limit_with_headroom(size)}.",
-                    (citing.of_object(pod, f"{container.spec_path}.{path}"),),
+                    (citing.cite_object(pod, f"{container.spec_path}.{path}"),),
                     needs=size * 4 // 3,
                 )
     return None
@@ -273,13 +273,13 @@ def _check_redis_maxmemory(workload: Workload, pod: Object, container: pods.Cont
     """Detect Redis without maxmemory. Instances with a configuration file are skipped because it may be set there."""
     settings = " ".join(text for _, text in _list_args_and_env(container)).lower()
     mounted = any(fields.mapping(volume, "configMap") for volume in fields.items(pod, "spec", "volumes"))
-    if stores.kind_of(workload) != "redis" or "maxmemory" in settings or mounted or ".conf" in settings:
+    if stores.detect_datastore(workload) != "redis" or "maxmemory" in settings or mounted or ".conf" in settings:
         return None
     return MemoryConsumer(
         "its dataset is unbounded (it has no maxmemory)",
         "Set maxmemory to 75% of the memory limit. If it is only a cache, also set maxmemory-policy allkeys-lru to "
         "evict the least recently used keys.",
-        (citing.of_object(pod, container.spec_path),),
+        (citing.cite_object(pod, container.spec_path),),
         avoid="a higher limit alone: the dataset will grow to fill it",
         hidden=True,
     )
@@ -300,7 +300,7 @@ def _check_node_os(case: Case, workload: Workload, pod: Object) -> MemoryConsume
         "HAProxy, MySQL) uses far more if the open files limit is a billion",
         "Update the runtime (at least Java 8u372, 11.0.16 or 15, .NET 5, Node 20), or cap its heap: -Xmx, "
         "--max-old-space-size. If it is killed at startup, limit open files: ulimit -n 65536, ERL_MAX_PORTS.",
-        (citing.of_object(pod, "spec.nodeName"),),
+        (citing.cite_object(pod, "spec.nodeName"),),
         avoid="a higher limit alone: it would use all of the node's memory",
         hidden=True,
     )
@@ -313,7 +313,7 @@ def _node_info(case: Case, pod: Object, field: str) -> str:
     return f"kernel {'.'.join(value.split('.')[:2])}" if field == "kernelVersion" and value else value
 
 
-_REPLAYING, _FORKED = phrases("SeriesReplayed"), phrases("SnapshotForked")
+_REPLAYING, _FORKED = get_phrases("SeriesReplayed"), get_phrases("SnapshotForked")
 
 
 def _check_last_activity(case: Case, pod: Object, container: pods.Container) -> MemoryConsumer | None:
@@ -332,7 +332,7 @@ def _check_last_activity(case: Case, pod: Object, container: pods.Container) -> 
             return MemoryConsumer(
                 "it is killed while saving a snapshot: pages modified during the save are duplicated (copy-on-write)",
                 "Keep maxmemory at about half of the container's limit, or save less often.",
-                (citing.of_log(log, line),),
+                (citing.cite_log(log, line),),
             )
     return None
 
@@ -341,4 +341,4 @@ def cite_wal_replay(case: Case, pod: Object, container: pods.Container) -> Citat
     """Cite a WAL replay message among the container's last log lines, or return None."""
     log = next(case.logs(pod, container.name), None)
     lines = log.lines[-5:] if log is not None else ()
-    return next((citing.of_log(log, line) for line in reversed(lines) if log and _REPLAYING.match(line)), None)
+    return next((citing.cite_log(log, line) for line in reversed(lines) if log and _REPLAYING.match(line)), None)

@@ -10,12 +10,12 @@ from incident_agents.diagnosis.finding import Finding, build_object_finding
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.logs.gist import extract_message
 
 _CONFIDENCE = 80
 
 
-def missing_members(case: Case) -> Iterator[Finding]:
+def detect_missing_members(case: Case) -> Iterator[Finding]:
     """Yield a finding for each recently scaled-down StatefulSet if an unhealthy pod logs errors about a removed
     member.
     """
@@ -36,12 +36,12 @@ def missing_members(case: Case) -> Iterator[Finding]:
                     confidence=_CONFIDENCE,
                     summary=(
                         f"{stateful_set.ref} was scaled down to {replicas}, but {caller.short} expects {needed} "
-                        f"members: {gist(cited.value, 200)}"
+                        f"members: {extract_message(cited.value, 200)}"
                     ),
                     evidence=[
                         cited,
-                        citing.of_object(stateful_set.object, "spec.replicas"),
-                        citing.of_event(deletions[0]),
+                        citing.cite_object(stateful_set.object, "spec.replicas"),
+                        citing.cite_event(deletions[0]),
                     ],
                     facts={
                         "dependency": stateful_set.name,

@@ -72,7 +72,7 @@ def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
                 f"pods of {workload.ref} run {len(builds)} different builds of the same tag {image}: it was moved "
                 f"to another image before {fields.name(minority[0][0])} started"
             ),
-            evidence=[citing.of_object(pairs[0][0], _image_id_path(pairs[0][0], name)) for pairs in builds.values()],
+            evidence=[citing.cite_object(pairs[0][0], _image_id_path(pairs[0][0], name)) for pairs in builds.values()],
             facts={
                 "remedy": (
                     f"Pin the working build in {workload.short} by its digest or an immutable tag, so that all pods "

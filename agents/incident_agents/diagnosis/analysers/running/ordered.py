@@ -41,7 +41,7 @@ def _check_quorum_deadlock(case: Case, workload: Workload) -> Iterator[Finding]:
     """Yield a finding if a pod needs a quorum to become ready, but its peers are only created once it is ready."""
     spec, living = workload.object, workload.living
     replicas = fields.integer(spec, "spec", "replicas") or 1
-    if not living or 2 * len(living) > replicas or any(pods.ready(pod) for pod in living):
+    if not living or 2 * len(living) > replicas or any(pods.is_ready(pod) for pod in living):
         return
     pod = living[-1]
     created_at = fields.created(pod)
@@ -50,7 +50,7 @@ def _check_quorum_deadlock(case: Case, workload: Workload) -> Iterator[Finding]:
     for parsed_log in map(case.listen, case.logs(pod)):
         for remark in parsed_log.holding(_QUORUM_KEYWORDS):
             if _WAITING_FOR_PEERS.search(remark.line) and parsed_log.recency(remark.last) >= RECENCY_RECENT:
-                yield _build_deadlock_finding(workload, pod, replicas, citing.of_log(parsed_log.log, remark.line))
+                yield _build_deadlock_finding(workload, pod, replicas, citing.cite_log(parsed_log.log, remark.line))
                 return
 
 
@@ -71,8 +71,8 @@ def _build_deadlock_finding(workload: Workload, pod: Object, replicas: int, log_
         ),
         evidence=[
             log_line,
-            citing.of_object(workload.object, "spec.podManagementPolicy"),
-            citing.of_object(workload.object, "status.replicas"),
+            citing.cite_object(workload.object, "spec.podManagementPolicy"),
+            citing.cite_object(workload.object, "status.replicas"),
         ],
         facts={
             "reason": "WaitsForOthers",
@@ -95,8 +95,8 @@ def _check_outdated_pod(case: Case, workload: Workload) -> Iterator[Finding]:
         labels = fields.strings(pod, "metadata", "labels")
         created_at = fields.created(pod)
         if (
-            pods.ready(pod)
-            or pods.terminating(pod)
+            pods.is_ready(pod)
+            or pods.is_terminating(pod)
             or labels.get(_REVISION_LABEL, update_revision) == update_revision
             or _is_below_partition(spec, pod)
         ):
@@ -132,9 +132,9 @@ def _build_outdated_pod_finding(workload: Workload, pod: Object, revision: str, 
             f"blocks the update to {update_revision}: it continues once {name} is deleted"
         ),
         evidence=[
-            citing.of_object(workload.object, "status.updateRevision"),
-            citing.of_object(pod, "metadata.labels"),
-            citing.of_object(pod, "status.phase"),
+            citing.cite_object(workload.object, "status.updateRevision"),
+            citing.cite_object(pod, "metadata.labels"),
+            citing.cite_object(pod, "status.phase"),
         ],
         facts={
             "reason": "PodOfOldRevision",

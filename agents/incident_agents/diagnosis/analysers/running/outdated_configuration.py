@@ -17,11 +17,11 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.addresses import Address, hosts, is_ip
+from incident_commander.evidence.addresses import Address, is_ip, parse_hosts
 from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.levels import level_of
+from incident_commander.evidence.logs.levels import get_level
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
 from incident_commander.ports import Object
 
@@ -72,10 +72,10 @@ def _build_finding(
             f"configuration{detail}"
         ),
         evidence=(
-            *([citing.of_log(stale_host[1], stale_host[2])] if stale_host is not None else []),
-            *([citing.of_object(source, edit.path)] if edit is not None else []),
+            *([citing.cite_log(stale_host[1], stale_host[2])] if stale_host is not None else []),
+            *([citing.cite_object(source, edit.path)] if edit is not None else []),
             *(
-                citing.of_object(workload.living[0], f"{container.path}.state.running.startedAt")
+                citing.cite_object(workload.living[0], f"{container.path}.state.running.startedAt")
                 for container in list(pods.containers(workload.living[0]))[:1]
             ),
         ),
@@ -107,17 +107,17 @@ def _find_subpath_config_maps(case: Case, workload: Workload) -> Iterator[Object
 def _find_stale_host(case: Case, workload: Workload, source: Object) -> tuple[str, Log, str] | None:
     """Return a host from current error logs that the ConfigMap does not contain, although it lists other hosts."""
     text = " ".join(fields.strings(source, "data").values()).lower()
-    configured = {address.host for line in text.split() for address in hosts(line)}
+    configured = {address.host for line in text.split() for address in parse_hosts(line)}
     if not configured:
         return None
     for parsed_log in case.listen_to(workload):
         for remark in reversed(parsed_log.remarks):
             if (
                 parsed_log.recency(remark.last) < RECENCY_CURRENT
-                or level_of(remark.line.encode("utf-8", "replace")) < Level.WARN
+                or get_level(remark.line.encode("utf-8", "replace")) < Level.WARN
             ):
                 continue
-            for address in hosts(remark.line):
+            for address in parse_hosts(remark.line):
                 if address.host not in text and (
                     _is_missing_service(case, workload, address)
                     or any(_is_same_domain_or_network(address.host, host) for host in configured)

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import timedelta
 
-from incident_agents.diagnosis.analysers.custom.reconcile_errors import subject
+from incident_agents.diagnosis.analysers.custom.reconcile_errors import build_logged_resource
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.symptoms.exit_reason import ExitReason, exit_reason
@@ -19,9 +19,9 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.evidence import build_target_ref
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.heads import level_in
+from incident_commander.evidence.logs.heads import get_level
 from incident_commander.ports import Object
 
 _CONCLUSIVE_CONFIDENCE, _INCONCLUSIVE_CONFIDENCE = 70, 60
@@ -59,7 +59,7 @@ def _has_recovered(case: Case, workload: Workload, error: KnownError) -> bool:
 
 
 def _is_below_warning(reason: ExitReason) -> bool:
-    return Level.UNKNOWN < level_in(reason.cited.value) < Level.WARN
+    return Level.UNKNOWN < get_level(reason.cited.value) < Level.WARN
 
 
 def _build_finding(workload: Workload, pod: Object, container: str, reason: ExitReason, error: KnownError) -> Finding:
@@ -78,5 +78,5 @@ def _build_finding(workload: Workload, pod: Object, container: str, reason: Exit
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         about=[workload, pod],
     )
-    reconciled = subject(reason.known.said.string) if reason.known is not None else None
-    return replace(finding, object=target_of(reconciled)) if reconciled is not None else finding
+    reconciled = build_logged_resource(reason.known.said.string) if reason.known is not None else None
+    return replace(finding, object=build_target_ref(reconciled)) if reconciled is not None else finding

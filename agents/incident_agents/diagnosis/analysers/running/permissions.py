@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from incident_agents.diagnosis.analysers.running.rbac_rules import cluster_scope_advice, find_missing_permission
-from incident_agents.diagnosis.case import Case, claim_of
+from incident_agents.diagnosis.case import Case, find_claim
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.exit_reason import exit_reason
@@ -17,9 +17,9 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import Phrases, filter_lines_containing
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.structured import get_message
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -28,9 +28,9 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_DENIED = phrases("PermissionDenied", "FileDenied", "FileSystemReadOnly")
-_READ_ONLY = phrases("FileSystemReadOnly")
-_UNWRITABLE = phrases("FileSystemReadOnly", "NoTemporaryFiles")
+_DENIED = get_phrases("PermissionDenied", "FileDenied", "FileSystemReadOnly")
+_READ_ONLY = get_phrases("FileSystemReadOnly")
+_UNWRITABLE = get_phrases("FileSystemReadOnly", "NoTemporaryFiles")
 _NON_FILE_DENIAL = re.compile(
     r"for user|publickey|dial tcp|socket: permission|bind: permission|bind\(\)|to (?:table|database|schema)"
     r"|for (?:table|relation|sequence)|rpc error|\barn:aws|not authorized to perform",
@@ -38,7 +38,7 @@ _NON_FILE_DENIAL = re.compile(
 )
 """Permission errors from databases, SSH, sockets and remote services rather than files."""
 _PATH = re.compile(r"(?<![\w.])/[\w.@%+-]{1,80}(?:/[\w.@%+-]{1,80}){0,12}")
-_FORBIDDEN = phrases("ApiForbidden")
+_FORBIDDEN = get_phrases("ApiForbidden")
 _MIN_DENIALS = 3
 """Recent denials needed to report a healthy container, where only the requests that need the files fail."""
 _ISOLATED_DENIAL_CONFIDENCE = 40
@@ -85,8 +85,8 @@ def _check_notes(case: Case) -> Iterator[Finding]:
                 account,
                 _NOTE_CONFIDENCE,
                 f"ServiceAccount {name} in namespace {namespace} lacks permission to {verb} {resource}: "
-                f"{message_of(line, 300)}",
-                (citing.of_note(note, line),),
+                f"{get_message(line, 300)}",
+                (citing.cite_note(note, line),),
                 {
                     "serviceAccount": name,
                     "verb": verb,
@@ -120,12 +120,12 @@ def _check_volume_access(case: Case, workload: Workload, pod: Object, container:
         return None
     n = fields.items(container.spec, "volumeMounts").index(mount)
     evidence = [
-        citing.of_log(log, line),
-        citing.of_object(pod, f"{container.spec_path}.volumeMounts[{n}].mountPath"),
-        citing.of_object(pod, f"{container.path}.restartCount"),
+        citing.cite_log(log, line),
+        citing.cite_object(pod, f"{container.spec_path}.volumeMounts[{n}].mountPath"),
+        citing.cite_object(pod, f"{container.path}.restartCount"),
     ]
     if fields.mapping(pod, "spec", "securityContext"):
-        evidence.append(citing.of_object(pod, "spec.securityContext"))
+        evidence.append(citing.cite_object(pod, "spec.securityContext"))
     path = fields.text(mount, "mountPath")
     return build_workload_finding(
         Cause.VOLUME_PERMISSION_DENIED,
@@ -133,11 +133,11 @@ def _check_volume_access(case: Case, workload: Workload, pod: Object, container:
         [pod],
         container.name,
         confidence=76 if healthy else 90 if path_matches else 80,
-        summary=f"container {container.name} is denied access to the volume at {path}: {message_of(line, 300)}",
+        summary=f"container {container.name} is denied access to the volume at {path}: {get_message(line, 300)}",
         evidence=evidence,
         facts={
             "path": path,
-            "claim": claim_of(pod, fields.text(mount, "name")),
+            "claim": find_claim(pod, fields.text(mount, "name")),
             "remedy": _read_only_advice(pod, mount)
             if _READ_ONLY.search(line) and (path_matches or not _PATH.search(line))
             else "",
@@ -199,11 +199,11 @@ def _check_read_only_root(
         container.name,
         confidence=88,
         summary=f"container {container.name} writes to its root file system, which is read-only, and no volume is "
-        f"mounted there: {message_of(denial[1], 300)}",
+        f"mounted there: {get_message(denial[1], 300)}",
         evidence=[
-            citing.of_log(*denial),
-            citing.of_object(pod, f"{container.spec_path}.securityContext.readOnlyRootFilesystem"),
-            citing.of_object(pod, f"{container.path}.restartCount"),
+            citing.cite_log(*denial),
+            citing.cite_object(pod, f"{container.spec_path}.securityContext.readOnlyRootFilesystem"),
+            citing.cite_object(pod, f"{container.path}.restartCount"),
         ],
         facts={"path": path},
     )
@@ -244,9 +244,9 @@ def _check_rbac(case: Case, workload: Workload, pod: Object, container: pods.Con
         summary=f"ServiceAccount {match['account']} lacks permission to {match['verb']} {match['resource']}"
         f"{missing.words if missing is not None else ''}",
         evidence=[
-            citing.of_log(*denial),
+            citing.cite_log(*denial),
             *(missing.cited if missing is not None else ()),
-            citing.of_object(pod, "spec.serviceAccountName"),
+            citing.cite_object(pod, "spec.serviceAccountName"),
         ],
         facts={
             "serviceAccount": match["account"],

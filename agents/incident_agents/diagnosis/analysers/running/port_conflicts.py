@@ -12,7 +12,7 @@ from incident_agents.diagnosis.symptoms.log_matches import find_last_match
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -21,7 +21,7 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_IN_USE = phrases("AddressInUse")
+_IN_USE = get_phrases("AddressInUse")
 _PORT = re.compile(r"(?::|[Pp]ort[ =:]{1,2}|\]:|', )(?P<port>\d{2,5})\b")
 _TIMESTAMP = re.compile(r"\d{2}:\d{2}:\d{2}(?:[+-]\d{2}:\d{2})?")
 _SOCKET = re.compile(r"\bunix[ :]{1,3}/|/[\w.-]{1,100}\.sock(?:et)?\b")
@@ -57,8 +57,8 @@ def _check_container(case: Case, workload: Workload, pod: Object, container: pod
     if bind_error is None and not (other and container.restarts):
         return None
     confidence = 58 if bind_error is None else 84 + (10 if other else 0)
-    evidence = [citing.of_log(*bind_error)] if bind_error is not None else []
-    evidence += [citing.of_object(pod, part) for part in (path, f"{container.path}.restartCount") if part]
+    evidence = [citing.cite_log(*bind_error)] if bind_error is not None else []
+    evidence += [citing.cite_object(pod, part) for part in (path, f"{container.path}.restartCount") if part]
     port_label = f"port {port}" if port is not None else "its port"
     tail = f", which container {other} also uses" if other else ""
     return build_workload_finding(

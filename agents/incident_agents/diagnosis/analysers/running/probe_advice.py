@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe, handler, kind_of
+from incident_agents.diagnosis.analysers.running.probe_details import FailingProbe, get_handler, get_probe_type
 from incident_agents.diagnosis.analysers.running.probe_redirects import REDIRECTED, TO_HTTPS
 from incident_commander.evidence import fields
 
@@ -19,7 +19,7 @@ _LISTENING_PORT_PATTERN = re.compile(rf"{re.escape(LISTENS_ON)} (\d+)$")
 _DECLARED_PORTS_PATTERN = re.compile(rf"\({re.escape(DECLARED_PORTS)} ([\d, ]+)\)")
 
 
-def correction(failing: FailingProbe, problem: str, words: str) -> str:
+def advise_on_probe(failing: FailingProbe, problem: str, words: str) -> str:
     """Return advice for the ``problem`` fact and the summary clause ``words``. Empty if the probe is correct."""
     name = failing.container.name
     probe_label, probed_port = f"the {failing.probe} probe of container {name}", port_text(failing.spec)
@@ -37,7 +37,7 @@ def correction(failing: FailingProbe, problem: str, words: str) -> str:
             f"Give the container more time to start: add a startupProbe, or raise initialDelaySeconds of {probe_label}."
         )
     if REDIRECTED in words:
-        path = fields.text(handler(failing.spec), "path")[:60] or "/"
+        path = fields.text(get_handler(failing.spec), "path")[:60] or "/"
         alternative = (
             "send X-Forwarded-Proto: https (httpGet.httpHeaders)" if TO_HTTPS in words else "use a path without one"
         )
@@ -48,13 +48,13 @@ def correction(failing: FailingProbe, problem: str, words: str) -> str:
         return f"Set scheme: HTTPS in httpGet of {probe_label}."
     if problem == "Protocol":
         return f"Change {probe_label} to the protocol that port {probed_port} serves: httpGet, grpc or tcpSocket."
-    if problem == "Path" and kind_of(failing.spec) == "httpGet":
-        path = fields.text(handler(failing.spec), "path")[:80] or "the current path"
+    if problem == "Path" and get_probe_type(failing.spec) == "httpGet":
+        path = fields.text(get_handler(failing.spec), "path")[:80] or "the current path"
         return f"Point {probe_label} at a path that returns 200 without authentication, instead of {path}."
     return f"Change {probe_label} to a command that exists in the image." if problem == "Path" else ""
 
 
 def port_text(spec: dict[str, Any]) -> str:
     """Return the probe's port number or name as written in its spec."""
-    port = handler(spec).get("port")
+    port = get_handler(spec).get("port")
     return str(port)[:64] if isinstance(port, (int, str)) and not isinstance(port, bool) else ""

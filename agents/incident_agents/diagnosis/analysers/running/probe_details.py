@@ -12,7 +12,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.owners import selects
 from incident_commander.ports import Object
 
@@ -56,7 +56,7 @@ class FailingProbe:
         return fields.integer(self.spec, "timeoutSeconds") or 1
 
 
-def handler(spec: dict[str, Any]) -> dict[str, Any]:
+def get_handler(spec: dict[str, Any]) -> dict[str, Any]:
     """Return the probe's httpGet, tcpSocket or grpc handler. Empty for an exec probe."""
     return next((spec[h] for h in ("httpGet", "tcpSocket", "grpc") if isinstance(spec.get(h), dict)), {})
 
@@ -69,7 +69,7 @@ def known_ports(case: Case, failing: FailingProbe) -> set[int]:
         if fields.text(variable, "name").upper().endswith("PORT"):
             ports.add(resolve_port(spec, fields.text(variable, "value")) or 0)
     if failing.container.ready and failing.probe != "readiness":
-        ports.add(resolve_port(spec, handler(fields.mapping(spec, "readinessProbe")).get("port")) or 0)
+        ports.add(resolve_port(spec, get_handler(fields.mapping(spec, "readinessProbe")).get("port")) or 0)
     labels = fields.strings(failing.pod, "metadata", "labels")
     for service in case.services(fields.namespace(failing.pod)):
         if selects(fields.strings(service, "spec", "selector"), labels):
@@ -78,15 +78,17 @@ def known_ports(case: Case, failing: FailingProbe) -> set[int]:
     return ports - {0}
 
 
-def other_protocol(case: Case, failing: FailingProbe, port: int | None) -> str:
+def describe_protocol_mismatch(case: Case, failing: FailingProbe, port: int | None) -> str:
     """Describe a protocol mismatch on the probed port, or return an empty string.
 
     A mismatch is indicated by the port's name, or by a probe of another type that passes on the same port. If a
     liveness failure is only inferred, the other probe is assumed to pass.
     """
-    probe_type = kind_of(failing.spec)
+    probe_type = get_probe_type(failing.spec)
     other_probes = (fields.mapping(failing.container.spec, f"{p}Probe") for p in _PROBES if p != failing.probe)
-    confirmed = any(kind_of(spec) == probe_type and handler(spec).get("port") == port for spec in other_probes)
+    confirmed = any(
+        get_probe_type(spec) == probe_type and get_handler(spec).get("port") == port for spec in other_probes
+    )
     for declared in fields.items(failing.container.spec, "ports") if not confirmed else ():
         name = fields.text(declared, "name").lower()
         mismatch = (probe_type == "grpc" and name.startswith(_HTTP_PORT_PREFIXES)) or (
@@ -98,13 +100,13 @@ def other_protocol(case: Case, failing: FailingProbe, port: int | None) -> str:
         spec = fields.mapping(failing.container.spec, f"{other}Probe")
         # gRPC reports a closed port and a wrong protocol alike, so a passing tcpSocket probe distinguishes them.
         inconclusive = ("exec", "") if probe_type == "grpc" else ("exec", "tcpSocket", "")
-        if not spec or other == failing.probe or kind_of(spec) in (probe_type, *inconclusive):
+        if not spec or other == failing.probe or get_probe_type(spec) in (probe_type, *inconclusive):
             continue
         inferred = failing.event is None and failing.probe == "liveness"
         outlived = not failing.container.restarts and _has_outlived_probe(case, failing.container, spec)
         passes = inferred or (failing.container.ready if other == "readiness" else outlived)
-        if passes and resolve_port(failing.container.spec, handler(spec).get("port")) == port:
-            return f"uses {probe_type} on port {port}, where the {other} probe succeeds with {kind_of(spec)}"
+        if passes and resolve_port(failing.container.spec, get_handler(spec).get("port")) == port:
+            return f"uses {probe_type} on port {port}, where the {other} probe succeeds with {get_probe_type(spec)}"
     return ""
 
 
@@ -147,7 +149,7 @@ def _status_suggests_failure(container: pods.Container, probe: str) -> bool:
     return container.restarts > 0 and (killed or graceful)
 
 
-def kind_of(spec: dict[str, Any]) -> str:
+def get_probe_type(spec: dict[str, Any]) -> str:
     """Return the probe type: ``httpGet``, ``tcpSocket``, ``grpc`` or ``exec``."""
     return next((h for h in ("httpGet", "tcpSocket", "grpc", "exec") if h in spec), "")
 
@@ -235,27 +237,27 @@ def premature_kill_confidence(failing: FailingProbe) -> int:
 _SLACK_SECONDS = 3
 
 
-def takes_tls(case: Case, failing: FailingProbe) -> bool:
+def targets_tls_port(case: Case, failing: FailingProbe) -> bool:
     """Return True if the log or another probe shows that this plain HTTP probe targets a TLS port."""
-    probe_handler = handler(failing.spec)
+    probe_handler = get_handler(failing.spec)
     if fields.text(probe_handler, "scheme") == "HTTPS":
         return False
-    others = (handler(fields.mapping(failing.container.spec, f"{p}Probe")) for p in _PROBES if p != failing.probe)
+    others = (get_handler(fields.mapping(failing.container.spec, f"{p}Probe")) for p in _PROBES if p != failing.probe)
     if any(fields.text(o, "scheme") == "HTTPS" and o.get("port") == probe_handler.get("port") for o in others):
         return True
     logs = case.logs(failing.pod, failing.container.name)
     return any(case.listen(log).heard(_PLAIN_HTTP) for log in logs)
 
 
-_PLAIN_HTTP = phrases("PlainHttp")
+_PLAIN_HTTP = get_phrases("PlainHttp")
 
 
-def difference(before: dict[str, Any], now: dict[str, Any], *, known: bool) -> str:
+def classify_probe_change(before: dict[str, Any], now: dict[str, Any], *, known: bool) -> str:
     """Classify the change between two versions of a probe as a value of the ``problem`` fact.
 
     ``known`` means that the new port is used elsewhere, so a changed probe type is the more likely mistake.
     """
-    old, new, type_changed = handler(before), handler(now), kind_of(before) != kind_of(now)
+    old, new, type_changed = get_handler(before), get_handler(now), get_probe_type(before) != get_probe_type(now)
     if old.get("port") != new.get("port") and not (type_changed and known):
         return "Port"
     if type_changed or old.get("scheme") != new.get("scheme"):

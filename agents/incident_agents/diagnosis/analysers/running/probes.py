@@ -12,27 +12,31 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.running import probe_details
-from incident_agents.diagnosis.analysers.running.failed_checks import FailedCheck, failed_check, find_unreachable_host
+from incident_agents.diagnosis.analysers.running.failed_checks import (
+    FailedCheck,
+    find_failed_check,
+    find_unreachable_host,
+)
 from incident_agents.diagnosis.analysers.running.probe_advice import (
     DECLARED_PORTS,
     HTTP_TO_TLS_PORT,
     HTTPS_TO_PLAIN_PORT,
     LISTENS_ON,
-    correction,
+    advise_on_probe,
     port_text,
 )
 from incident_agents.diagnosis.analysers.running.probe_details import (
     FailingProbe,
-    difference,
-    handler,
+    classify_probe_change,
+    describe_protocol_mismatch,
+    get_handler,
     iter_listening_ports,
     known_ports,
     listening_ports,
-    other_protocol,
     passed_before_kill,
     premature_kill_confidence,
     resolve_port,
-    takes_tls,
+    targets_tls_port,
     was_available,
     was_ready,
 )
@@ -40,7 +44,7 @@ from incident_agents.diagnosis.analysers.running.probe_redirects import describe
 from incident_agents.diagnosis.analysers.running.slow_starts import (
     SlowStart,
     describe_startup_task,
-    slow_start,
+    explain_slow_start,
     was_killed_before_listening,
 )
 from incident_agents.diagnosis.case import Case, exited_before_probes, group_by, probe_kills
@@ -55,8 +59,8 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -67,8 +71,8 @@ QUESTION = Question(
 
 _FAILED = re.compile(r"^(?P<probe>Liveness|Readiness|Startup) probe (failed|errored)[^:]*: ?(?P<why>.*)", re.DOTALL)
 _STATUS = re.compile(r"statuscode: (?P<code>\d{3})")
-_SCHEME, _NO_TLS = phrases("OtherProtocol", "PlainHttp"), phrases("PlainHttpAnswer")
-_REFUSED = phrases("ConnectionRefused", "ConnectionReset", "NetworkUnreachable")
+_SCHEME, _NO_TLS = get_phrases("OtherProtocol", "PlainHttp"), get_phrases("PlainHttpAnswer")
+_REFUSED = get_phrases("ConnectionRefused", "ConnectionReset", "NetworkUnreachable")
 _UNREACHABLE = re.compile(r"no route to host|network is unreachable|i/o timeout")
 """Network errors. They imply nothing about the application, because a closed port is refused immediately."""
 _NO_SUCH_PORT = re.compile(r'parsing "[^"]*": invalid syntax|couldn\'t find port|named port')
@@ -229,12 +233,12 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: _Verdict) -> 
     failing = group[0]
     workload, pod, container = failing.workload, failing.pod, failing.container
     verdict = _adjust_for_probe_change(case, failing, verdict, [f.pod for f in group])
-    probe_fix = correction(failing, verdict.problem, verdict.description) if verdict.check is None else ""
+    probe_fix = advise_on_probe(failing, verdict.problem, verdict.description) if verdict.check is None else ""
     path = f"{failing.container.spec_path}.{failing.probe}Probe"
-    evidence = [citing.of_event(e) for e in (failing.event, *failing.kills[:1]) if e is not None]
-    evidence += [citing.of_object(pod, path), citing.of_object(pod, f"{container.path}.ready")]
+    evidence = [citing.cite_event(e) for e in (failing.event, *failing.kills[:1]) if e is not None]
+    evidence += [citing.cite_object(pod, path), citing.cite_object(pod, f"{container.path}.ready")]
     if failing.event is None and container.restarts:
-        evidence.append(citing.of_object(pod, f"{container.path}.lastState.terminated.exitCode"))
+        evidence.append(citing.cite_object(pod, f"{container.path}.lastState.terminated.exitCode"))
     evidence += verdict.start.cited if verdict.start is not None else verdict.cited
     evidence += quote(case, pod, container.name, at_least=COMPLAINT)
     cause = _select_cause(verdict)
@@ -302,7 +306,7 @@ def _adjust_for_slow_start(case: Case, failing: FailingProbe, verdict: _Verdict)
         description = f"{verdict.description} because the application is still starting: {work}"
         return replace(verdict, description=description, remedy=verdict.remedy or _WAIT_ADVICE, still_starting=True)
     may_kill = bool(failing.kills) or failing.event is None
-    start = slow_start(case, failing) if may_kill and verdict.problem in ("", "Timing") else None
+    start = explain_slow_start(case, failing) if may_kill and verdict.problem in ("", "Timing") else None
     if (
         start is None
         and may_kill
@@ -354,8 +358,10 @@ def _classify_failure(case: Case, failing: FailingProbe) -> _Verdict:
         return _classify_connection_failure(case, failing)
     if _TIMEOUT.search(message):
         return _classify_timeout(failing)
-    if "httpGet" in failing.spec and stores.kind_of(failing.workload) in _NON_HTTP_DATABASES:
-        return _Verdict(84, f"sends HTTP to {stores.kind_of(failing.workload)}, which does not serve HTTP", "Protocol")
+    if "httpGet" in failing.spec and stores.detect_datastore(failing.workload) in _NON_HTTP_DATABASES:
+        return _Verdict(
+            84, f"sends HTTP to {stores.detect_datastore(failing.workload)}, which does not serve HTTP", "Protocol"
+        )
     return _Verdict(56, "fails")
 
 
@@ -369,7 +375,7 @@ def _classify_http_status(case: Case, failing: FailingProbe, code: int) -> _Verd
             "Path",
             _AUTHENTICATION_ADVICE if code in (401, 403) else "",
         )
-    if code == 400 and takes_tls(case, failing):
+    if code == 400 and targets_tls_port(case, failing):
         return _Verdict(88, HTTP_TO_TLS_PORT, "Protocol")
     if code == 400 and (host := _host_header(failing)):
         description = f"gets HTTP 400, probably because the application rejects the host {host}"
@@ -381,7 +387,7 @@ def _classify_http_status(case: Case, failing: FailingProbe, code: int) -> _Verd
             "the probe's httpGet.httpHeaders.",
         )
     prefix, report = f"gets HTTP {code}: the application reports that", "it is unhealthy"
-    if (check := failed_check(case, failing)) is None:
+    if (check := find_failed_check(case, failing)) is None:
         return _Verdict(72, f"{prefix} {report}", quote=report)
     address = format_address(check.missed.host, check.missed.port) if check.missed is not None else ""
     report = f"{report} because its check {check.name} fails{f' to reach {address}' if address else ''}"
@@ -421,7 +427,7 @@ def _classify_exec_failure(failing: FailingProbe) -> _Verdict:
         if signature is not None:
             return _Verdict(
                 72,
-                f"runs a command that fails: {gist(signature.said[0])}{signature.meaning}",
+                f"runs a command that fails: {extract_message(signature.said[0])}{signature.meaning}",
                 "",
                 signature.advice["remedy"],
             )
@@ -440,7 +446,7 @@ _NON_HTTP_DATABASES = frozenset({"redis", "memcached", "mysql", "postgresql"})
 
 def _classify_connection_failure(case: Case, failing: FailingProbe) -> _Verdict:
     """Classify a probe that cannot connect, because the port is closed or serves another protocol."""
-    port = resolve_port(failing.container.spec, handler(failing.spec).get("port"))
+    port = resolve_port(failing.container.spec, get_handler(failing.spec).get("port"))
     known = known_ports(case, failing)
     open_ports = listening_ports(case, failing.pod, failing.container.name)
     if port is not None and open_ports and port not in open_ports:
@@ -461,7 +467,7 @@ def _classify_connection_failure(case: Case, failing: FailingProbe) -> _Verdict:
     if port in open_ports and _is_loopback_only(case, failing, port):
         description = f"cannot connect to the pod IP: the application listens only on 127.0.0.1, port {port}"
         return _Verdict(84, description, remedy=_BIND_ADDRESS_ADVICE)
-    if (description := other_protocol(case, failing, port)) != "":
+    if (description := describe_protocol_mismatch(case, failing, port)) != "":
         return _Verdict(80, description, "Protocol")
     may_kill = bool(failing.kills) or (failing.event is None and failing.probe != "readiness")
     if may_kill and (confidence := premature_kill_confidence(failing)):
@@ -485,7 +491,7 @@ def _is_loopback_only(case: Case, failing: FailingProbe, port: int) -> bool:
         for open_port, _, line in iter_listening_ports(case, failing.pod, failing.container.name)
         if open_port == port
     ]
-    return not fields.text(handler(failing.spec), "host") and all(_LOOPBACK.search(line) for line in lines)
+    return not fields.text(get_handler(failing.spec), "host") and all(_LOOPBACK.search(line) for line in lines)
 
 
 def _has_ip_family_mismatch(case: Case, failing: FailingProbe, port: int) -> bool:
@@ -495,7 +501,7 @@ def _has_ip_family_mismatch(case: Case, failing: FailingProbe, port: int) -> boo
         for open_port, _, line in iter_listening_ports(case, failing.pod, failing.container.name)
         if open_port == port
     ]
-    probed_host = fields.text(handler(failing.spec), "host") or fields.text(failing.pod, "status", "podIP")
+    probed_host = fields.text(get_handler(failing.spec), "host") or fields.text(failing.pod, "status", "podIP")
     return ":" in probed_host and all(f"0.0.0.0:{port}" in line for line in lines)
 
 
@@ -527,7 +533,7 @@ def _adjust_for_probe_change(case: Case, failing: FailingProbe, verdict: _Verdic
         return verdict
     if changed != ["probes"]:
         return replace(verdict, confidence=verdict.confidence + (8 if verdict.problem else -4))
-    known = resolve_port(failing.container.spec, handler(failing.spec).get("port")) in known_ports(case, failing)
-    problem = verdict.problem or difference(before, failing.spec, known=known)
+    known = resolve_port(failing.container.spec, get_handler(failing.spec).get("port")) in known_ports(case, failing)
+    problem = verdict.problem or classify_probe_change(before, failing.spec, known=known)
     description = f"{verdict.description}; the newest revision changed only the probe"
     return _Verdict(max(90, verdict.confidence + 4), description, problem)

@@ -29,7 +29,9 @@ class Raised:
     now: str
 
 
-def raised_setting(workload: Workload, container: str, names: re.Pattern[str] = _SIZE_SETTING_NAME) -> Raised | None:
+def find_raised_setting(
+    workload: Workload, container: str, names: re.Pattern[str] = _SIZE_SETTING_NAME
+) -> Raised | None:
     """Return the setting that a recent rollout increased most, or None if none increased substantially."""
     if not workload.recent_rollout:
         return None

@@ -88,7 +88,7 @@ def find_missing_permission(
     return MissingPermission(
         f", because its {name} has no such rule",
         Remedy(f"Add to {name}: {rule}.", target=reference(role)),
-        (citing.of_object(role, "rules"), citing.of_object(binding, "roleRef")),
+        (citing.cite_object(role, "rules"), citing.cite_object(binding, "roleRef")),
     )
 
 
@@ -111,7 +111,7 @@ def _describe_wrong_namespace(binding: Object, subject_namespace: str, namespace
             f"Correct the subject of {name}: its ServiceAccount is in namespace {namespace}, not {subject_namespace}.",
             target=reference(binding),
         ),
-        (citing.of_object(binding, "subjects"),),
+        (citing.cite_object(binding, "subjects"),),
     )
 
 
@@ -126,7 +126,7 @@ def _describe_missing_role(case: Case, binding: Object) -> MissingPermission | N
         Remedy(
             f"Recreate {kind} {name}: {binding_name} still references it.", target=f"{kind}/{name}", creates_target=True
         ),
-        (citing.of_object(binding, "roleRef"),),
+        (citing.cite_object(binding, "roleRef"),),
     )
 
 

@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 from statistics import median
 
 from incident_agents.diagnosis.analysers.routing.slow import find_timeouts_by_service
-from incident_agents.diagnosis.analysers.running.changed_formats import changed_formats
+from incident_agents.diagnosis.analysers.running.changed_formats import detect_format_changes
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import (
     MAX_FACT_LENGTH,
@@ -19,7 +19,7 @@ from incident_agents.diagnosis.finding import (
     build_workload_finding,
 )
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
-from incident_agents.diagnosis.metrics.movements import Movement, find_error_ratios, movements
+from incident_agents.diagnosis.metrics.movements import Movement, find_error_ratios, list_metric_changes
 from incident_agents.diagnosis.ranking import CONFIDENCE_THRESHOLD
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts
 from incident_agents.diagnosis.symptoms.config_edits import find_config_edit
@@ -28,15 +28,15 @@ from incident_agents.diagnosis.symptoms.last_change import find_alert_after_chan
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import NOT_THERE
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees
-from incident_agents.diagnosis.topology.stores import find_service_backend, kind_of
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees
+from incident_agents.diagnosis.topology.stores import detect_datastore, find_service_backend
 from incident_agents.diagnosis.workload import Workload, describe_parts
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.times import find_time
 
 QUESTION = Question(
     topic="errors",
@@ -74,15 +74,15 @@ class _Regression:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload with healthy pods whose errors or latency began with its newest revision."""
-    yield from changed_formats(case)
+    yield from detect_format_changes(case)
     ratios = group_by(find_error_ratios(case), lambda m: m.subject)
-    latencies = (m for m in movements(case) if m.measure is Measure.LATENCY and not m.alerted)
+    latencies = (m for m in list_metric_changes(case) if m.measure is Measure.LATENCY and not m.alerted)
     delays = group_by(latencies, lambda m: m.subject)
     failing_refs = {ref for ref, metrics in ratios.items() if _current_max(case, metrics) >= _MIN_ERROR_RATIO_INCREASE}
     slow_refs = {ref for ref, metrics in delays.items() if any(m.rose >= _ROLLBACK_SLOWDOWN_FACTOR for m in metrics)}
     for workload in case.workloads:
         living = list(workload.living)
-        if not living or any(not pods.ready(p) or case.unwell(p) for p in living):
+        if not living or any(not pods.is_ready(p) or case.unwell(p) for p in living):
             continue
         if not workload.revisions or not workload.only_newest(living):
             continue
@@ -104,11 +104,13 @@ def analyse(case: Case) -> Iterator[Finding]:
         ):
             continue  # the revision only restarted pods for a ConfigMap edit; see config_changes.py
         if regression is not None:
-            yield _build_finding(case, workload, regression, calls(case).get(workload.ref, frozenset()) & failing_refs)
+            yield _build_finding(
+                case, workload, regression, build_call_graph(case).get(workload.ref, frozenset()) & failing_refs
+            )
         elif slowdown := _check_latency(workload, workload_latencies):
-            callees = calls(case).get(workload.ref, frozenset())
+            callees = build_call_graph(case).get(workload.ref, frozenset())
             # Slow databases do not clear the revision: its queries may be the cause.
-            databases = {w.ref for w in case.workloads if w.ref in callees and kind_of(w)}
+            databases = {w.ref for w in case.workloads if w.ref in callees and detect_datastore(w)}
             finding = _build_finding(case, workload, slowdown, slow_callees := (callees & slow_refs) - databases)
             # A revision can change behaviour without any visible change to its containers.
             confidence = (
@@ -145,7 +147,7 @@ def _is_resource_constrained(case: Case, workload: Workload) -> bool:
     """Return True if resources changed, or throttling rose without more CPU usage, so the code is not the cause."""
     if "resources" in {part for c in _container_names(workload) for part in workload.changed(c)}:
         return True
-    rose = {m.measure: m.rose for m in movements(case) if m.subject == workload.ref and m.change is not None}
+    rose = {m.measure: m.rose for m in list_metric_changes(case) if m.subject == workload.ref and m.change is not None}
     return (
         rose.get(Measure.THROTTLING, 1.0) >= _MIN_SLOWDOWN_FACTOR and rose.get(Measure.CPU, 1.0) < _MIN_SLOWDOWN_FACTOR
     )
@@ -190,7 +192,7 @@ def _check_error_alerts(case: Case, workload: Workload, since: datetime) -> _Reg
         if subject.ref == workload.ref and is_error_alert and timedelta(0) <= delay <= _MAX_ONSET_DELAY:
             minutes = max(1, round(delay.total_seconds() / 60))
             return _Regression(
-                f"alert {alert.name} began {minutes} min later", [citing.of_alert(alert)], _ALERT_CONFIDENCE
+                f"alert {alert.name} began {minutes} min later", [citing.cite_alert(alert)], _ALERT_CONFIDENCE
             )
     return None
 
@@ -205,14 +207,18 @@ def _check_logs(case: Case, workload: Workload, since: datetime) -> _Regression 
         or (failures := measure_failures(case, workload)) is None
     ):
         return None
-    if kind_of(workload) and find_recent_matches(case, workload, NOT_THERE):
+    if detect_datastore(workload) and find_recent_matches(case, workload, NOT_THERE):
         return None
     description, excerpt = (
         f"{failures.share:.0%} of its log lines are failures",
-        f": {gist(failures.said[0].value, 200)}",
+        f": {extract_message(failures.said[0].value, 200)}",
     )
-    graph = calls(case)
-    stores = {ref for ref in graph[workload.ref] if kind_of(case.by_ref[ref]) or case.by_ref[ref].kind == "StatefulSet"}
+    graph = build_call_graph(case)
+    stores = {
+        ref
+        for ref in graph[workload.ref]
+        if detect_datastore(case.by_ref[ref]) or case.by_ref[ref].kind == "StatefulSet"
+    }
     for other in (
         w for w in case.workloads if workload.ref in graph[w.ref] or stores & transitive_callees(graph, w.ref)
     ):
@@ -234,14 +240,14 @@ def _check_caller_timeouts(case: Case, workload: Workload, since: datetime) -> _
         if find_service_backend(case, service) is not workload:
             continue
         timeouts = [timeout for _, group in callers.values() for timeout in group]
-        times = [at for timeout in timeouts if (at := time_in(timeout.line.encode())) is not None]
-        log_starts = [at for timeout in timeouts if (at := time_in(timeout.log.lines[0].encode())) is not None]
+        times = [at for timeout in timeouts if (at := find_time(timeout.line.encode())) is not None]
+        log_starts = [at for timeout in timeouts if (at := find_time(timeout.log.lines[0].encode())) is not None]
         if (
             len(times) == len(timeouts)
             and log_starts
             and min(log_starts) < since <= min(times) <= since + _MAX_ONSET_DELAY
         ):
-            cited = [citing.of_log(timeout.log, timeout.line) for timeout in timeouts[-2:]]
+            cited = [citing.cite_log(timeout.log, timeout.line) for timeout in timeouts[-2:]]
             return _Regression(
                 f"it is slow: {', '.join(callers)} timed out waiting for it", cited, _MEASURED_CONFIDENCE
             )
@@ -283,8 +289,8 @@ def _build_finding(case: Case, workload: Workload, regression: _Regression, fail
         f"{regression.description}{tail}",
         evidence=[
             *regression.cited,
-            citing.of_object(newest.source, "metadata.creationTimestamp"),
-            *(citing.of_object(source, path) for source, path in workload.differences(container)[:4]),
+            citing.cite_object(newest.source, "metadata.creationTimestamp"),
+            *(citing.cite_object(source, path) for source, path in workload.differences(container)[:4]),
             *quote(case, pod, most=2, at_least=COMPLAINT),
         ],
         facts={"changed": ",".join(changed.get(container, ()))},

@@ -11,18 +11,18 @@ from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.planned_work import describe_maintenance
 from incident_agents.diagnosis.symptoms.presumed_callers import find_callers_by_log, presumed_callers
-from incident_agents.diagnosis.topology.calls import calls, transitive_callees, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callees, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.rescalings import Rescaling, find_recent_scaling
 from incident_commander.ports import Object
 
 _SCALE_DOWN_CONFIDENCE, _SCALE_UP_CONFIDENCE = 80, 72
 """Lower for a scale-up, which is often a response to the load that is the real cause."""
-_NO_CONNECTION = phrases("TooManyConnections")
+_NO_CONNECTION = get_phrases("TooManyConnections")
 
 
 def find_manual_scalings(case: Case) -> Iterator[Finding]:
@@ -47,7 +47,7 @@ def find_manual_scalings(case: Case) -> Iterator[Finding]:
 
 def _find_dependents(case: Case, workload: Workload, change: Rescaling) -> list[Workload]:
     """Return the workload and its callers, except callers whose errors are only about other Services."""
-    callers = [w for w in case.workloads if w.ref in transitive_callers(calls(case), workload.ref)]
+    callers = [w for w in case.workloads if w.ref in transitive_callers(build_call_graph(case), workload.ref)]
     with_errors = [w for w in callers if any(case.is_behind(workload, s) for s in _services_in_errors(case, w))]
     without_errors = [w for w in callers if not case.complaints[w.ref]]
     presumed = presumed_callers(case, workload.namespace, change.at) or find_callers_by_log(case, workload, change.at)
@@ -60,7 +60,7 @@ def _services_in_errors(case: Case, caller: Workload) -> Iterator[Object]:
 
 def _find_competing_clients(case: Case, workload: Workload) -> list[Workload]:
     """Return workloads that share a dependency with this one and, if logs were collected, hit a connection limit."""
-    graph = calls(case)
+    graph = build_call_graph(case)
     competitors = [w for w in case.workloads if w is not workload and graph[w.ref] & graph[workload.ref]]
     return [w for w in competitors if not case.evidence.logs or find_recent_matches(case, w, _NO_CONNECTION)]
 
@@ -68,9 +68,10 @@ def _find_competing_clients(case: Case, workload: Workload) -> list[Workload]:
 def _has_no_other_cause(case: Case, affected: Workload, scaled: Workload) -> bool:
     """Return True if the affected workload is unchanged and its other dependencies are unchanged and healthy."""
     dependencies = [
-        case.by_ref[ref] for ref in transitive_callees(calls(case), affected.ref) - {affected.ref, scaled.ref}
+        case.by_ref[ref]
+        for ref in transitive_callees(build_call_graph(case), affected.ref) - {affected.ref, scaled.ref}
     ]
-    upstream = transitive_callers(calls(case), scaled.ref)
+    upstream = transitive_callers(build_call_graph(case), scaled.ref)
     healthy = all(
         dependency.ref in upstream or (dependency.ready and not case.sick_of(dependency)) for dependency in dependencies
     )
@@ -80,7 +81,7 @@ def _has_no_other_cause(case: Case, affected: Workload, scaled: Workload) -> boo
 def _build_finding(case: Case, workload: Workload, change: Rescaling, affected: list[Workload]) -> Finding:
     """Build the finding for failures that began after the workload was scaled."""
     scaled_down, first = change.after < change.before, affected[0]
-    shared = [] if scaled_down else sorted(calls(case)[workload.ref] & calls(case)[first.ref])
+    shared = [] if scaled_down else sorted(build_call_graph(case)[workload.ref] & build_call_graph(case)[first.ref])
     relation = f", which also calls {case.by_ref[shared[0]].name}," if shared else ""
     facts = {
         "replicasBefore": str(change.before),
@@ -94,8 +95,8 @@ def _build_finding(case: Case, workload: Workload, change: Rescaling, affected: 
         confidence=_SCALE_DOWN_CONFIDENCE if scaled_down else _SCALE_UP_CONFIDENCE,
         summary=f"{workload.ref} was scaled from {change.before} to {change.after} at {change.at:%H:%M:%S} UTC, and "
         f"{'it' if first is workload else first.short}{relation} has been failing since"
-        + "".join(f": {gist(cited.value, 200)}" for cited in log_lines),
-        evidence=[citing.of_object(workload.object, "spec.replicas"), *log_lines],
+        + "".join(f": {extract_message(cited.value, 200)}" for cited in log_lines),
+        evidence=[citing.cite_object(workload.object, "spec.replicas"), *log_lines],
         facts=workload.facts() | {name: value for name, value in facts.items() if value},
         about=[*affected, *(pod for other in affected for pod in case.sick_of(other)), *shared],
     )

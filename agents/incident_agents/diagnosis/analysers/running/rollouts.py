@@ -11,7 +11,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.custom import tools
-from incident_agents.diagnosis.analysers.custom.relations import resources
+from incident_agents.diagnosis.analysers.custom.relations import get_resources
 from incident_agents.diagnosis.analysers.running.ordered import check_ordered_rollout
 from incident_agents.diagnosis.analysers.running.slow_shutdown import check_slow_shutdown
 from incident_agents.diagnosis.case import Case
@@ -23,8 +23,8 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.owners import controller
-from incident_commander.evidence.revisions import in_newest
+from incident_commander.evidence.owners import find_controller
+from incident_commander.evidence.revisions import is_in_newest_revision
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
@@ -84,7 +84,7 @@ def _check_update_strategy(workload: Workload) -> Iterator[Finding]:
     reason = (
         "its updateStrategy is OnDelete" if on_delete else f"partition {partition} of its updateStrategy excludes them"
     )
-    old_pod = next((p for p in workload.living if in_newest(p, obj, workload.revisions) is False), None)
+    old_pod = next((p for p in workload.living if is_in_newest_revision(p, obj, workload.revisions) is False), None)
     command = (
         f"kubectl delete pod {fields.name(old_pod)} -n {workload.namespace}"
         if old_pod is not None
@@ -96,7 +96,7 @@ def _check_update_strategy(workload: Workload) -> Iterator[Finding]:
         [old_pod] if old_pod is not None else [],
         confidence=84,
         summary=f"{total - updated} of {total} pods of {workload.ref} still use an older template: {reason}",
-        evidence=[citing.of_object(obj, "spec.updateStrategy"), citing.of_object(obj, f"status.{count_fields[0]}")],
+        evidence=[citing.cite_object(obj, "spec.updateStrategy"), citing.cite_object(obj, f"status.{count_fields[0]}")],
         facts={
             "reason": "ReplacedByHand",
             "remedy": (
@@ -121,7 +121,7 @@ def _check_paused(case: Case, workload: Workload) -> Iterator[Finding]:
             workload,
             confidence=84 if _has_rollout_alert(case, workload) else 44,
             summary=f"{workload.ref} is paused: {updated} of {replicas} pods use its newest template",
-            evidence=[citing.of_object(obj, "spec.paused"), citing.of_object(obj, "status.updatedReplicas")],
+            evidence=[citing.cite_object(obj, "spec.paused"), citing.cite_object(obj, "status.updatedReplicas")],
             facts={
                 "reason": "Paused",
                 "remedy": f"If the pause is no longer needed: kubectl rollout resume deployment {workload.name} -n "
@@ -151,23 +151,23 @@ def _check_readiness_gates(case: Case, workload: Workload) -> list[Finding]:
         gate = next(
             (g for g in gates if g not in indexes or fields.text(conditions[indexes[g]], "status") != "True"), ""
         )
-        evidence = [citing.of_object(pod, f"status.conditions[{ready_index}].message")]
+        evidence = [citing.cite_object(pod, f"status.conditions[{ready_index}].message")]
         reason = "no controller has set it"
         if gate in indexes:
             parts = [part for part in ("reason", "message") if fields.text(conditions[indexes[gate]], part)]
             reason = ", ".join(fields.text(conditions[indexes[gate]], part) for part in parts) or "no reason is given"
             evidence += [
-                citing.of_object(pod, f"status.conditions[{indexes[gate]}].{part}") for part in parts or ["status"]
+                citing.cite_object(pod, f"status.conditions[{indexes[gate]}].{part}") for part in parts or ["status"]
             ]
         else:
-            evidence.append(citing.of_object(pod, "spec.readinessGates"))
+            evidence.append(citing.cite_object(pod, "spec.readinessGates"))
         state = reason if gate in indexes else "<unset>"  # the lookup key for tools.toml
         if gate not in indexes and (paused := _find_paused_owner(case, pod)) is not None:
             owner, path = paused
             reason += f", and its {fields.text(owner, 'kind')} {fields.name(owner)} is paused"
             state += f" paused={fields.text(owner, 'kind')} {fields.name(owner)}"
-            evidence.append(citing.of_object(owner, path))
-        advice = tools.advice("ReadinessGate", pod, f"{gate}: {state}")
+            evidence.append(citing.cite_object(owner, path))
+        advice = tools.build_advice_facts("ReadinessGate", pod, f"{gate}: {state}")
         # Pasted evidence has no reliable age, so known permanent failures skip the timeout.
         since = fields.moment(pod, "status", "conditions", ready_index, "lastTransitionTime")
         if (
@@ -179,7 +179,7 @@ def _check_readiness_gates(case: Case, workload: Workload) -> list[Finding]:
         warning = _find_gate_warning(case, gate)
         if warning is not None:
             message = clean_line(fields.text(warning, "message"))
-            reason, evidence = f"{reason}; its controller reports: {message}", [citing.of_event(warning), *evidence]
+            reason, evidence = f"{reason}; its controller reports: {message}", [citing.cite_event(warning), *evidence]
             remedy = f"Fix the error reported by the gate's controller: {message}"[:256]
         else:
             remedy = advice.get("remedy", _DEFAULT_GATE_ADVICE)
@@ -209,9 +209,9 @@ def _check_readiness_gates(case: Case, workload: Workload) -> list[Finding]:
 
 def _find_paused_owner(case: Case, pod: Object) -> tuple[Object, str] | None:
     """Return the pod's owning custom resource and its pause field path, if its updates are paused."""
-    owner_ref = controller(pod)
+    owner_ref = find_controller(pod)
     owner = (
-        resources(case).get(f"{owner_ref.kind}/{fields.namespace(pod)}/{owner_ref.name}")
+        get_resources(case).get(f"{owner_ref.kind}/{fields.namespace(pod)}/{owner_ref.name}")
         if owner_ref is not None
         else None
     )
@@ -238,8 +238,8 @@ def _check_finalizers(case: Case, workload: Workload) -> list[Finding]:
             confidence=82 if workload.kind == "StatefulSet" else 56,
             summary=f"pod {name} is stuck in Terminating: its finalizer {finalizer} has not been removed",
             evidence=[
-                citing.of_object(pod, "metadata.finalizers"),
-                citing.of_object(pod, "metadata.deletionTimestamp"),
+                citing.cite_object(pod, "metadata.finalizers"),
+                citing.cite_object(pod, "metadata.deletionTimestamp"),
             ],
             facts={
                 "reason": "FinalizerLeft",
@@ -251,7 +251,7 @@ def _check_finalizers(case: Case, workload: Workload) -> list[Finding]:
                     "force-deleting the pod or removing its finalizer before you know what that controller cleans up"
                 ),
             }
-            | tools.advice("Finalizer", pod, " ".join(fields.get_strings(pod, "metadata", "finalizers"))),
+            | tools.build_advice_facts("Finalizer", pod, " ".join(fields.get_strings(pod, "metadata", "finalizers"))),
         )
     ]
 
@@ -284,11 +284,11 @@ def _check_progress_deadline(case: Case, workload: Workload) -> Iterator[Finding
         unhealthy = case.sick_of(workload)
         failure = next((m for m, c in enumerate(conditions) if c.get("type") == "ReplicaFailure"), None)
         indexes = [index for index in (n, failure) if index is not None]
-        evidence = [citing.of_object(workload.object, f"status.conditions[{index}].message") for index in indexes]
+        evidence = [citing.cite_object(workload.object, f"status.conditions[{index}].message") for index in indexes]
         reason = fields.text(conditions[indexes[-1]], "message") or "its new pods did not become ready in time"
         for pod, index in _find_gated_pod(workload):
             reason = fields.text(pod, "status", "conditions", index, "message")
-            evidence.append(citing.of_object(pod, f"status.conditions[{index}].message"))
+            evidence.append(citing.cite_object(pod, f"status.conditions[{index}].message"))
         yield build_workload_finding(
             Cause.ROLLOUT_STUCK,
             workload,

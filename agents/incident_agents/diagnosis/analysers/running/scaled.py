@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from incident_agents.diagnosis.analysers.routing.services import find_active_version
-from incident_agents.diagnosis.analysers.running.missing_members import missing_members
+from incident_agents.diagnosis.analysers.running.missing_members import detect_missing_members
 from incident_agents.diagnosis.analysers.running.rescaled import find_manual_scalings
-from incident_agents.diagnosis.analysers.stores.lagging import backlogs
+from incident_agents.diagnosis.analysers.stores.lagging import get_backlogs
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.alerts import find_workload_alerts, is_scrape_alert
@@ -19,7 +19,7 @@ from incident_agents.diagnosis.symptoms.planned_work import describe_maintenance
 from incident_agents.diagnosis.symptoms.presumed_callers import describe_presumed_caller, presumed_callers
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.callers import find_client_errors, find_configured_services
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.topology.custom_owners import find_replica_controllers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -44,7 +44,7 @@ _UNUSED_CONFIDENCE = 46
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for harmful replica changes and for each Deployment or StatefulSet with zero replicas."""
     yield from find_manual_scalings(case)
-    yield from missing_members(case)
+    yield from detect_missing_members(case)
     for workload in case.workloads:
         at_zero = (
             workload.kind in ("Deployment", "StatefulSet") and fields.integer(workload.object, "spec", "replicas") == 0
@@ -59,14 +59,20 @@ def _build_finding(case: Case, workload: Workload) -> Finding:
     # If another version is running, the problem is the Service's outdated selector.
     namespace_services = case.services(workload.namespace)
     selecting = [s for s in namespace_services if selects(fields.strings(s, "spec", "selector"), workload.labels)]
-    services = [s for s in selecting if not endpoints.ready(case, s) and not find_active_version(case, s)]
+    services = [
+        s for s in selecting if not endpoints.count_ready_endpoints(case, s) and not find_active_version(case, s)
+    ]
     quotes = [(caller, quote) for s in services for caller, quote in find_client_errors(case, s)]
     refs = {reference(s) for s in services}
     callers = [w for w in case.workloads if w is not workload and refs & find_configured_services(case, w).keys()]
     events = case.events(workload.object, "ScalingReplicaSet", "SuccessfulDelete")
     # Intent is not observable. Dependents are, and so is a scale-down shortly before the incident.
     recently_serving = bool(services and events) and (bool(case.alerts) or case.evidence.target is not None)
-    queues = {ref: backlog for ref, backlog in backlogs(case).items() if ref in calls(case).get(workload.ref, ())}
+    queues = {
+        ref: backlog
+        for ref, backlog in get_backlogs(case).items()
+        if ref in build_call_graph(case).get(workload.ref, ())
+    }
     # Only Services without endpoints matter, because another workload may back the same Service.
     alerts = (
         [a.name for a, about in find_workload_alerts(case) if about is workload and not is_scrape_alert(a)]
@@ -105,10 +111,10 @@ def _build_finding(case: Case, workload: Workload) -> Finding:
         confidence=confidence,
         summary=f"{workload.ref} is scaled to zero{tail}",
         evidence=(
-            citing.of_object(workload.object, "spec.replicas"),
+            citing.cite_object(workload.object, "spec.replicas"),
             *(quote for _, quote in quotes[:3]),
             *(c for s in services[:2] for c in endpoints.cite_endpoints(case, s)[:1]),
-            *(citing.of_event(e) for e in events[:1]),
+            *(citing.cite_event(e) for e in events[:1]),
             *(backlog.citation for backlog in list(queues.values())[:1]),
         ),
         facts=workload.facts() | {name: value for name, value in facts.items() if value},

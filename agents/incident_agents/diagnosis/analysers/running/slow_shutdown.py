@@ -23,7 +23,7 @@ _CONFIDENCE = 84
 def check_slow_shutdown(case: Case, workload: Workload) -> Iterator[Finding]:
     """Yield at most one finding for a container that keeps running after others in its terminating pod have exited."""
     for pod in workload.pods if workload.kind != "Job" else ():
-        if not pods.terminating(pod) or pods.is_stuck_terminating(pod, case.now):
+        if not pods.is_terminating(pod) or pods.is_stuck_terminating(pod, case.now):
             continue
         containers = [container for container in pods.containers(pod) if not container.init]
         exit_times = [at for container in containers if (at := _finished_at(container)) is not None]
@@ -42,8 +42,8 @@ def check_slow_shutdown(case: Case, workload: Workload) -> Iterator[Finding]:
                 f"exited, blocks its replacement until its grace period of {grace} s expires"
             ),
             evidence=[
-                citing.of_object(pod, f"{running[0].path}.state.running.startedAt"),
-                citing.of_object(pod, "metadata.deletionTimestamp"),
+                citing.cite_object(pod, f"{running[0].path}.state.running.startedAt"),
+                citing.cite_object(pod, "metadata.deletionTimestamp"),
             ],
             facts={
                 "reason": "SignalIgnored",

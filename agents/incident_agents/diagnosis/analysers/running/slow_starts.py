@@ -19,12 +19,12 @@ from incident_commander.api.quantity import format_cpu
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.logs.times import find_time
 
-_MIGRATION, _STARTUP_TASK = phrases("Migrating"), phrases("LongStart", "SeriesReplayed")
-_UNAVAILABLE = phrases("Unavailable")
+_MIGRATION, _STARTUP_TASK = get_phrases("Migrating"), get_phrases("LongStart", "SeriesReplayed")
+_UNAVAILABLE = get_phrases("Unavailable")
 _KNOWN_REASON_CONFIDENCE, _PROGRESS_CONFIDENCE = 84, 76
 _AVOID_DURING_MIGRATION = "a restart or rollback during the migration: the data is only partly migrated"
 _AVOID_DURING_RECOVERY = "a restart, which starts recovery again, or deleting its log or volume: recovery needs them"
@@ -51,7 +51,7 @@ class SlowStart:
     migrates: bool = False
 
 
-def slow_start(case: Case, failing: FailingProbe) -> SlowStart | None:
+def explain_slow_start(case: Case, failing: FailingProbe) -> SlowStart | None:
     """Explain a probe kill by slow startup.
 
     Return None if the container was serving, logged errors or shows no reason.
@@ -90,7 +90,7 @@ def describe_startup_task(case: Case, failing: FailingProbe) -> str:
     if log is None or pods.was_oom_killed(failing.pod) or _has_logged_errors(case, failing):
         return ""
     last = next((line for line in reversed(log.lines[-3:]) if _MIGRATION.match(line) or _STARTUP_TASK.match(line)), "")
-    return gist(last, 160) if last else ""
+    return extract_message(last, 160) if last else ""
 
 
 def _describe_throttled_start(failing: FailingProbe, limit_origin: Origin) -> SlowStart:
@@ -124,7 +124,9 @@ def _find_interrupted_task(failing: FailingProbe, log: Log) -> SlowStart | None:
 def _describe_interrupted_task(failing: FailingProbe, log: Log, line: str, *, migrates: bool) -> SlowStart:
     """Describe a probe kill of a container that was still making startup progress."""
     detail = (
-        f", interrupting a startup task: {gist(line, 160)}" if line else " listening, although it is making progress"
+        f", interrupting a startup task: {extract_message(line, 160)}"
+        if line
+        else " listening, although it is making progress"
     )
     remedy = (
         f"Give container {failing.container.name} a startupProbe that allows enough time (periodSeconds 10 and "
@@ -138,11 +140,11 @@ def _describe_interrupted_task(failing: FailingProbe, log: Log, line: str, *, mi
         _KNOWN_REASON_CONFIDENCE if line else _PROGRESS_CONFIDENCE,
         f"kills the container before it has started{detail}",
         remedy,
-        (citing.of_log(log, line),) if line else (),
+        (citing.cite_log(log, line),) if line else (),
         avoid=_AVOID_DURING_MIGRATION
         if migrates
         else _AVOID_DURING_RECOVERY
-        if stores.kind_of(failing.workload)
+        if stores.detect_datastore(failing.workload)
         else "a restart: its progress would be lost",
         migrates=migrates,
     )
@@ -158,4 +160,4 @@ def _was_making_progress(failing: FailingProbe, log: Log) -> bool:
 
 
 def _parse_timestamp(line: str) -> datetime | None:
-    return time_in(line[:80].encode("utf-8", "replace"))
+    return find_time(line[:80].encode("utf-8", "replace"))

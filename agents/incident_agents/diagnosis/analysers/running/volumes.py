@@ -18,9 +18,9 @@ from incident_commander.api.quantity import format_memory
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.transcript import RECENCY_RECENT
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -29,7 +29,7 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.PERSISTENT_VOLUME_CLAIM,), queries=("volume_used", "volume_inodes_ratio")),
 )
 
-_NO_SPACE, _WATCHES = phrases("DiskFull"), phrases("TooManyWatches")
+_NO_SPACE, _WATCHES = get_phrases("DiskFull"), get_phrases("TooManyWatches")
 _FULL_RATIO = 0.95
 _NEARLY_FULL_RATIO = 0.88
 _INODE_ADVICE = Remedy(
@@ -67,9 +67,9 @@ def _usage_from_alerts(case: Case, claim: Object) -> Iterator[VolumeUsage]:
             continue
         if (match := _FREE_PERCENT.search(" ".join(alert.annotations.values()))) is not None:
             resource = INODES if match["inodes"] or match["free"] else BYTES
-            yield VolumeUsage(1 - float(match[1]) / 100, citing.of_alert(alert), resource)
+            yield VolumeUsage(1 - float(match[1]) / 100, citing.cite_alert(alert), resource)
         elif _VOLUME_ALERT_NAME.search(alert.name):
-            yield VolumeUsage(_NEARLY_FULL_RATIO, citing.of_alert(alert), f"alert {alert.name}", measured=False)
+            yield VolumeUsage(_NEARLY_FULL_RATIO, citing.cite_alert(alert), f"alert {alert.name}", measured=False)
 
 
 def _check_claim(case: Case, claim: Object) -> Finding | None:
@@ -89,7 +89,7 @@ def _check_claim(case: Case, claim: Object) -> Finding | None:
     out_of_inodes = fill is not None and fill.what == INODES
     if fill is None:
         # Without usage data, an error can be attributed only if the pods have a single claim.
-        if not errors or any(len(claims_of(p)) != 1 for p in users):
+        if not errors or any(len(list_claims(p)) != 1 for p in users):
             return None
         confidence, problem = 60, "seems full: its pods report that no space is left"
     elif fill.ratio >= _FULL_RATIO:
@@ -106,8 +106,8 @@ def _check_claim(case: Case, claim: Object) -> Finding | None:
     else:
         return None
     evidence = [reading.cited for reading in sorted(readings, key=lambda reading: -reading.ratio)[:2]]
-    evidence += [citing.of_log(log, line) for log, line in errors[:3]]
-    evidence.append(citing.of_object(claim, "status.capacity.storage"))
+    evidence += [citing.cite_log(log, line) for log, line in errors[:3]]
+    evidence.append(citing.cite_object(claim, "status.capacity.storage"))
     facts = {"claim": fields.name(claim)}
     if out_of_inodes:
         facts["remedy"] = _INODE_ADVICE
@@ -141,7 +141,7 @@ def _capacity_facts(case: Case, claim: Object) -> tuple[dict[str, str], list[Cit
         if storage_class is not None:
             expandable = fields.flag(storage_class, "allowVolumeExpansion") is True
             facts["expandable"] = "true" if expandable else "false"
-            evidence.append(citing.of_object(storage_class, "allowVolumeExpansion"))
+            evidence.append(citing.cite_object(storage_class, "allowVolumeExpansion"))
     return facts, evidence
 
 

@@ -17,13 +17,13 @@ from incident_agents.diagnosis.finding import Finding, Needs, Question, build_ob
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import match_product_error
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
-from incident_agents.diagnosis.topology.controllers import find_controllers, title
+from incident_agents.diagnosis.topology.controllers import build_search_text, find_controllers
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 
@@ -116,13 +116,13 @@ def _explain_node_name(case: Case, claim: Object) -> _Explanation | None:
     for workload in case.workloads:
         template = fields.mapping(workload.object, "spec", "template")
         node = fields.text(template, "spec", "nodeName")
-        if node and workload.namespace == fields.namespace(claim) and fields.name(claim) in claims_of(template):
+        if node and workload.namespace == fields.namespace(claim) and fields.name(claim) in list_claims(template):
             return _Explanation(
                 "NodeNameSet",
                 f"it is waiting for the scheduler, which {workload.ref} bypasses by setting nodeName",
                 90,
                 "",
-                (citing.of_object(workload.object, "spec.template.spec.nodeName"),),
+                (citing.cite_object(workload.object, "spec.template.spec.nodeName"),),
                 Remedy(
                     f"Remove nodeName from {workload.short}, and use nodeSelector: kubernetes.io/hostname: {node}.",
                     target=workload.short,
@@ -177,8 +177,8 @@ def _check_unbound_claim(case: Case, claim: Object, phase: str) -> Finding | Non
         ),
     )
     evidence = [
-        citing.of_object(claim, "status.phase"),
-        *(citing.of_event(e) for e in failures[:2]),
+        citing.cite_object(claim, "status.phase"),
+        *(citing.cite_event(e) for e in failures[:2]),
         *explanation.evidence,
     ]
     workloads = [w for p in consumers if (w := case.workload_of(p)) is not None]
@@ -221,7 +221,7 @@ def _infer_waiting_pods(case: Case, claim: Object) -> list[Object]:
         for workload in (case.workloads if case.evidence.pasted else ())
         if workload.namespace == namespace and (is_only_pending or f"-{workload.name}-" in f"-{fields.name(claim)}-")
         for pod in workload.living
-        if not claims_of(pod) and fields.condition(pod, "PodScheduled").get("status") == "False"
+        if not list_claims(pod) and fields.condition(pod, "PodScheduled").get("status") == "False"
         if any(_UNBOUND.search(fields.text(event, "message")) for event in case.events(pod, "FailedScheduling")[:1])
     ]
 
@@ -263,8 +263,8 @@ def _explain_static_binding(case: Case, claim: Object) -> _Explanation | None:
         return missing  # even the closest volume was not meant for this claim
     name, entries = fields.name(volume), [_MISMATCHES[reason] for reason in reasons]
     detail = "; ".join(f"{text} of volume {name}" for text, _, _ in entries)
-    evidence = [citing.of_object(claim, path) for _, path, _ in entries if path]
-    evidence += [citing.of_object(volume, path) for _, _, path in entries]
+    evidence = [citing.cite_object(claim, path) for _, path, _ in entries if path]
+    evidence += [citing.cite_object(volume, path) for _, _, path in entries]
     remedy = _RELEASED_VOLUME_REMEDY.format(volume=name) if reasons == ["VolumeReleased"] else ""
     return _Explanation(reasons[0], detail, 93 if len(reasons) == 1 else 82, name, tuple(evidence), remedy)
 
@@ -295,7 +295,7 @@ def _explain_missing_driver(case: Case, claim: Object) -> _Explanation | None:
     events = case.events(claim, "ExternalProvisioning")
     match = _EXTERNAL_PROVISIONER.search(fields.text(events[0], "message")) if events else None
     driver = match["driver"] if match is not None else ""
-    is_running = any(driver.partition(".")[0] in title(case, workload) for workload in case.workloads)
+    is_running = any(driver.partition(".")[0] in build_search_text(case, workload) for workload in case.workloads)
     messages = (fields.text(event, "message") for event in case.events(claim, "Provisioning", "ProvisioningFailed"))
     responded = any(map(_DRIVER_ACTIVITY.search, messages))
     # Drivers run in their own namespace or in kube-system.
@@ -314,7 +314,7 @@ def _explain_missing_driver(case: Case, claim: Object) -> _Explanation | None:
         else f"the driver {driver} is not responding, usually because it is not installed",
         88 if confirmed else 76,
         "",
-        (citing.of_event(events[0]),),
+        (citing.cite_event(events[0]),),
         f"Install the CSI driver {driver}: {install_hint}. The claim is then provisioned automatically.",
     )
 
@@ -325,7 +325,7 @@ def _explain_missing_class(case: Case, claim: Object, class_name: str) -> _Expla
     reported = any(not_found in fields.text(e, "message") for e in case.events(claim, "ProvisioningFailed"))
     if not class_name or not (reported or is_fully_listed(case.evidence, kinds.STORAGE_CLASS)):
         return None
-    cited = (citing.of_object(claim, "spec.storageClassName"),)
+    cited = (citing.cite_object(claim, "spec.storageClassName"),)
     remedy = Remedy(
         f"Create StorageClass {class_name}, or delete and recreate the claim with an existing class (kubectl get "
         "storageclass). A claim's class is immutable.",
@@ -356,7 +356,7 @@ def _explain_missing_default(case: Case, claim: Object) -> _Explanation | None:
         f"it names no storage class, and none of the cluster's ({names}) is the default",
         92,
         "",
-        (citing.of_object(classes[0], "metadata.name"),),
+        (citing.cite_object(classes[0], "metadata.name"),),
         f'Mark a StorageClass as the default (annotation {_DEFAULT_CLASS_ANNOTATION}: "true"). Pending claims then '
         "use it automatically.",
     )

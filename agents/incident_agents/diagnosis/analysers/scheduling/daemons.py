@@ -53,8 +53,8 @@ def _check_excluded_nodes(case: Case, workload: Workload) -> Iterator[Finding]:
         confidence=_NO_PODS_CONFIDENCE if all_excluded else _TARGET_CONFIDENCE if is_target else _DEFAULT_CONFIDENCE,
         summary=f"{workload.ref} has no pod on {names}: it does not tolerate the taint {taint}",
         evidence=[
-            citing.of_object(node, "spec.taints"),
-            citing.of_object(workload.object, "status.desiredNumberScheduled"),
+            citing.cite_object(node, "spec.taints"),
+            citing.cite_object(workload.object, "status.desiredNumberScheduled"),
         ],
         facts={"taint": taint},
     )

@@ -14,11 +14,11 @@ from decimal import Decimal
 from typing import Any
 
 from incident_agents.diagnosis.absence import is_known_absent
-from incident_agents.diagnosis.analysers.scheduling.messages import CORDONED, Reason, reason_of
+from incident_agents.diagnosis.analysers.scheduling.messages import CORDONED, Reason, parse_reason
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, placement, pods
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 
@@ -40,7 +40,9 @@ def run_filters(case: Case, pod: Object) -> Filtered:
     rejections = {
         fields.name(node): next(_iter_rejections(case, pod, node), "") for node in case.evidence.of(kinds.NODE)
     }
-    reasons = (reason_of(message, count) for message, count in Counter(filter(None, rejections.values())).most_common())
+    reasons = (
+        parse_reason(message, count) for message, count in Counter(filter(None, rejections.values())).most_common()
+    )
     return Filtered(
         tuple(r for r in reasons if r is not None), tuple(node for node, message in rejections.items() if not message)
     )
@@ -49,21 +51,21 @@ def run_filters(case: Case, pod: Object) -> Filtered:
 def _check_claims(case: Case, pod: Object) -> Reason | None:
     """Return a reason if one of the pod's claims is missing, or is unbound and needs immediate binding."""
     namespace = fields.namespace(pod)
-    for name in claims_of(pod):
+    for name in list_claims(pod):
         claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, name)
         if is_known_absent(case.evidence, kinds.PERSISTENT_VOLUME_CLAIM, namespace, name):
-            return reason_of(f'persistentvolumeclaim "{name}" not found', 0)
+            return parse_reason(f'persistentvolumeclaim "{name}" not found', 0)
         class_ = case.find(kinds.STORAGE_CLASS, "", fields.text(claim, "spec", "storageClassName"))
         binds_late = fields.text(class_, "volumeBindingMode") == "WaitForFirstConsumer"
         if fields.text(claim, "status", "phase") == "Pending" and not binds_late:
-            return reason_of("pod has unbound immediate PersistentVolumeClaims", 0)
+            return parse_reason("pod has unbound immediate PersistentVolumeClaims", 0)
     return None
 
 
 @cached_per_case
 def _group_pods_by_node(case: Case) -> Mapping[str, Sequence[Object]]:
     """Return scheduled, non-terminal pods, keyed by node name."""
-    placed = (p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.finished(p))
+    placed = (p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.is_finished(p))
     return group_by(placed, lambda pod: fields.text(pod, "spec", "nodeName"))
 
 
@@ -171,7 +173,7 @@ def find_insufficient_resources(case: Case, pod: Object, node: Object) -> Iterat
 
 def can_attach_volumes(case: Case, pod: Object, node: Object) -> bool:
     """Return True if the volumes of the pod's bound claims can be used on the node."""
-    for name in claims_of(pod):
+    for name in list_claims(pod):
         claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), name)
         volume = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(claim, "spec", "volumeName"))
         terms = fields.items(volume, "spec", "nodeAffinity", "required", "nodeSelectorTerms")
@@ -193,7 +195,7 @@ def describe_volume_location(case: Case, namespace: str, name: str) -> str:
 
 
 def _get_domain(node: Object, key: str) -> str | None:
-    return placement.labels_of(node).get(key)
+    return placement.get_labels(node).get(key)
 
 
 def _check_topology_spread(case: Case, pod: Object, node: Object) -> Iterator[str]:

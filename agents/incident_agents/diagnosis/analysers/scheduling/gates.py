@@ -44,7 +44,7 @@ def find_gated_pods(case: Case) -> Iterator[Finding]:
             blocked,
             confidence=_STUCK_CONFIDENCE if waited >= _STUCK_AFTER and not queued else _DEFAULT_CONFIDENCE,
             summary=f"{reason} has blocked pod {fields.name(blocked[0])} for {waited // timedelta(minutes=1)} min",
-            evidence=[citing.of_object(blocked[0], "spec.schedulingGates[0].name")],
+            evidence=[citing.cite_object(blocked[0], "spec.schedulingGates[0].name")],
             facts={
                 "reason": reason,
                 "remedy": remedy,

@@ -38,12 +38,12 @@ def parse(message: str) -> list[Reason]:
     reasons = []
     for clause in _CLAUSE.finditer(head.split("nodes are available:", 1)[-1].strip()):
         text, nodes = clause["why"].strip(" ."), int(clause["count"] or 0)
-        if text and "nodes are available" not in text and (reason := reason_of(text, nodes)) is not None:
+        if text and "nodes are available" not in text and (reason := parse_reason(text, nodes)) is not None:
             reasons.append(reason)
     return reasons
 
 
-def reason_of(why: str, nodes: int) -> Reason | None:
+def parse_reason(why: str, nodes: int) -> Reason | None:
     """Parse one clause of a scheduler message. Return None if it is not recognised."""
     taint = TAINT.search(why)
     taint_text = taint["taint"] if taint is not None else ""

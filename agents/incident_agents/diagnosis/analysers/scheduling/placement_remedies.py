@@ -60,7 +60,7 @@ def find_missing_topology_key(case: Case, pod: Object) -> str:
 
     https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/#implicit-conventions
     """
-    labels = [placement.labels_of(node) for node in case.evidence.of(kinds.NODE)]
+    labels = [placement.get_labels(node) for node in case.evidence.of(kinds.NODE)]
     rules = fields.items(pod, "spec", "topologySpreadConstraints")
     keys = (fields.text(rule, "topologyKey") for rule in rules if rule.get("whenUnsatisfiable") != "ScheduleAnyway")
     return next((key for key in keys if any(labels) and not any(key in node_labels for node_labels in labels)), "")
@@ -109,7 +109,7 @@ def _advise_on_node_selector(nodes: Sequence[Object], selector: Mapping[str, str
     if not nodes:
         return ""
     for key, value in selector.items():
-        if any(placement.labels_of(node).get(key) == value for node in nodes):
+        if any(placement.get_labels(node).get(key) == value for node in nodes):
             continue
         if (replacement := RENAMED.get(key)) is not None:
             return Remedy(

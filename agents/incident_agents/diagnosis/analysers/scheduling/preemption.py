@@ -49,7 +49,7 @@ def find_preemption(case: Case, workload: Workload) -> Preemption | None:
     owner = case.workload_of(preemptor)
     preemptor_ref = owner.ref if owner is not None else f"pod {fields.name(preemptor)}"
     name, created_at = fields.name(class_), fields.created(class_)
-    cited = (*cited, citing.of_object(class_, "value"))
+    cited = (*cited, citing.cite_object(class_, "value"))
     detail = f"an earlier pod was preempted by {preemptor_ref}, which has a higher priority (PriorityClass {name})"
     if not fields.flag(class_, "globalDefault"):
         return Preemption(
@@ -65,7 +65,7 @@ def find_preemption(case: Case, workload: Workload) -> Preemption | None:
         f"{detail}; that class is the global default{age_note}",
         f"PriorityClass {name} lets every new pod preempt running pods. Recreate it without globalDefault, use it "
         f"only for critical workloads, and give {workload.short} its own class.",
-        (*cited, citing.of_object(class_, "globalDefault")),
+        (*cited, citing.cite_object(class_, "globalDefault")),
         class_,
     )
 
@@ -77,7 +77,7 @@ def _find_in_conditions(case: Case, workload: Workload) -> tuple[tuple[Citation,
             if condition.get("type") == "DisruptionTarget" and condition.get("reason") == _REASON and is_recent:
                 events = case.events(pod, "Preempted")
                 message = fields.text(events[0], "message") if events else fields.text(condition, "message")
-                return (citing.of_object(pod, f"status.conditions[{n}].reason"),), message
+                return (citing.cite_object(pod, f"status.conditions[{n}].reason"),), message
     return None
 
 
@@ -85,4 +85,4 @@ def _find_in_events(case: Case, workload: Workload) -> tuple[tuple[Citation, ...
     pod_name = re.compile(rf"{re.escape(workload.name)}-[a-z0-9-]{{1,17}}")
     events = case.events_of("Pod", workload.namespace, "Preempted")
     matches = (e for e in events if pod_name.fullmatch(fields.text(e, "involvedObject", "name")))
-    return next((((citing.of_event(e),), fields.text(e, "message")) for e in matches), None)
+    return next((((citing.cite_event(e),), fields.text(e, "message")) for e in matches), None)

@@ -72,7 +72,7 @@ def _check_scheduler_bypass(workload: Workload, rejected: list[Object]) -> Findi
         f"what uses {resource} on the node outside the scheduler's control (static pods, a second scheduler).",
         target=workload.short,
     )
-    evidence = [citing.of_object(pod, "status.reason") for pod in rejected[-2:]]
+    evidence = [citing.cite_object(pod, "status.reason") for pod in rejected[-2:]]
     if pinned_node:
         summary += ": nodeName assigns them there, bypassing the scheduler"
         remedy = Remedy(
@@ -80,7 +80,7 @@ def _check_scheduler_bypass(workload: Workload, rejected: list[Object]) -> Findi
             f"its pods. If they must run on node {pinned_node}, free {resource} there or request less.",
             target=workload.short,
         )
-        evidence.insert(0, citing.of_object(workload.object, "spec.template.spec.nodeName"))
+        evidence.insert(0, citing.cite_object(workload.object, "spec.template.spec.nodeName"))
     return build_workload_finding(
         Cause.UNSCHEDULABLE_RESOURCES,
         workload,
@@ -122,7 +122,7 @@ def _build_finding(node: Object, workloads: list[Workload], rejected: list[Objec
         node,
         confidence=_IMPACT_CONFIDENCE if has_impact else _REPLACED_CONFIDENCE,
         summary=f"node {name} rejects pods scheduled on it ({workload_refs[:200]}): {reason}: {message[:300]}",
-        evidence=[citing.of_object(pod, "status.message") for pod in rejected[-3:]],
+        evidence=[citing.cite_object(pod, "status.message") for pod in rejected[-3:]],
         facts={"node": name, "reason": reason, **facts},
         about=workloads,
     )

@@ -82,7 +82,7 @@ class ScaleUp:
     evidence: Citation
 
 
-def scale_up(case: Case, pod: Object) -> ScaleUp | None:
+def find_scale_up(case: Case, pod: Object) -> ScaleUp | None:
     """Return the latest scale-up outcome from the pod's autoscaler events, or None if there is none."""
     outcome: ScaleUp | None = None
     for event in sorted(case.events(pod, *_SCALE_UP_REASONS, *_NO_SCALE_UP_REASONS), key=event_time, reverse=True):
@@ -90,7 +90,7 @@ def scale_up(case: Case, pod: Object) -> ScaleUp | None:
             return (
                 outcome
                 or _check_provision_timeout(case, event)
-                or ScaleUp("", _IN_PROGRESS_TEXT, "Wait for the new node.", citing.of_event(event))
+                or ScaleUp("", _IN_PROGRESS_TEXT, "Wait for the new node.", citing.cite_event(event))
             )
         match = match_failure_mode(fields.text(event, "message"), _FAILURES)
         # Prefer the cloud provider's error to the backoff that follows it.
@@ -104,7 +104,7 @@ def scale_up(case: Case, pod: Object) -> ScaleUp | None:
                 failure.reason,
                 detail,
                 _SCALE_FROM_ZERO_REMEDY if lacks_storage else failure.remedy,
-                citing.of_event(event),
+                citing.cite_event(event),
             )
     return outcome
 
@@ -138,6 +138,6 @@ def _check_provision_timeout(case: Case, event: Object) -> ScaleUp | None:
         for line in note.lines:
             if (match := _LAUNCH_ERROR.search(line)) is not None:
                 remedy = f"Fix the node group's launch error, for example in its launch template: {match['why']}"
-                return ScaleUp("MachineRefused", f"{detail}: {match['why']}", remedy, citing.of_note(note, line))
+                return ScaleUp("MachineRefused", f"{detail}: {match['why']}", remedy, citing.cite_note(note, line))
     remedy = "Check the node group's activity history at the cloud provider to see why no instance was launched."
-    return ScaleUp("MachineRefused", detail, remedy, citing.of_event(event))
+    return ScaleUp("MachineRefused", detail, remedy, citing.cite_event(event))

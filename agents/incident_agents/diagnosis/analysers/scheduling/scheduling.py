@@ -8,7 +8,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.scheduling import filters
-from incident_agents.diagnosis.analysers.scheduling.messages import MISSING_CLAIM, TAINT, Reason, parse, reason_of
+from incident_agents.diagnosis.analysers.scheduling.messages import MISSING_CLAIM, TAINT, Reason, parse, parse_reason
 from incident_agents.diagnosis.analysers.scheduling.placement_remedies import (
     advise_on_constraint,
     advise_on_renamed_taint,
@@ -16,7 +16,7 @@ from incident_agents.diagnosis.analysers.scheduling.placement_remedies import (
 )
 from incident_agents.diagnosis.analysers.scheduling.preemption import find_preemption
 from incident_agents.diagnosis.analysers.scheduling.rejected import find_kubelet_rejections
-from incident_agents.diagnosis.analysers.scheduling.scale_ups import scale_up
+from incident_agents.diagnosis.analysers.scheduling.scale_ups import find_scale_up
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
@@ -33,8 +33,8 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, placement, pods
-from incident_commander.evidence.evidence import target_of
-from incident_commander.evidence.owners import claims_of, controller
+from incident_commander.evidence.evidence import build_target_ref
+from incident_commander.evidence.owners import find_controller, list_claims
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -126,7 +126,7 @@ def _build_findings(case: Case, workload: Workload, waiting: list[Object]) -> It
             yield from _report_cordoned_node(case, workload, waiting, confidence, evidence)
             continue
         note, facts, citations = _explain_reason(case, pod, reason)
-        autoscaling = scale_up(case, pod) if rank == 0 else None
+        autoscaling = find_scale_up(case, pod) if rank == 0 else None
         preemption = find_preemption(case, workload) if reason.cause is Cause.UNSCHEDULABLE_RESOURCES else None
         if preemption is not None:
             note, citations = f"{note}; {preemption.words}", [*citations, *preemption.cited]
@@ -159,7 +159,7 @@ def _build_findings(case: Case, workload: Workload, waiting: list[Object]) -> It
             depends_on=_list_dependencies(case, pod, reason),
         )
         default_class = preemption.by_default if preemption is not None else None
-        yield finding if default_class is None else replace(finding, object=target_of(default_class))
+        yield finding if default_class is None else replace(finding, object=build_target_ref(default_class))
 
 
 def _simulate_filters(case: Case, pod: Object) -> tuple[list[Reason], int]:
@@ -168,7 +168,7 @@ def _simulate_filters(case: Case, pod: Object) -> tuple[list[Reason], int]:
     If a node passes every filter, assume that uncollected pods use its capacity.
     """
     result = filters.run_filters(case, pod)
-    if not result.passed and not result.reasons and scale_up(case, pod) is not None:  # no nodes were collected
+    if not result.passed and not result.reasons and find_scale_up(case, pod) is not None:  # no nodes were collected
         return [Reason(Cause.UNSCHEDULABLE_RESOURCES, 0, "Insufficient room")], _SIMULATED_PENALTY
     if not result.passed:
         return list(result.reasons), _SIMULATED_PENALTY
@@ -187,7 +187,9 @@ def _add_taint_keys(case: Case, pod: Object, reasons: list[Reason]) -> list[Reas
             n for n in case.evidence.of(kinds.NODE) if unnamed and not fields.flag(n, "spec", "unschedulable")
         ]
         counts = Counter(taints[0] for n in schedulable if (taints := placement.find_untolerated_taints(pod, n)))
-        with_keys = [reason_of(f"node(s) had untolerated taint {{{taint}}}", nodes) for taint, nodes in counts.items()]
+        with_keys = [
+            parse_reason(f"node(s) had untolerated taint {{{taint}}}", nodes) for taint, nodes in counts.items()
+        ]
         expanded += [r for r in with_keys if r is not None] or [reason]
     return expanded
 
@@ -201,7 +203,7 @@ def _mark_background(case: Case, pod: Object, reasons: list[Reason]) -> list[Rea
     """
     nodes = case.evidence.of(kinds.NODE)
     eligible = _find_eligible_nodes(case, pod)
-    owner = controller(pod)
+    owner = find_controller(pod)
     is_daemon = owner is not None and owner.kind == kinds.DAEMON_SET.kind  # each DaemonSet pod targets one node
     accepted = eligible if is_daemon else [n for n in eligible if not _is_dedicated_control_plane(n, nodes)]
     narrowed = len(accepted) < len([n for n in nodes if not _is_dedicated_control_plane(n, nodes)])
@@ -254,10 +256,10 @@ def _get_scheduler_message(case: Case, pod: Object) -> tuple[str, list[Citation]
         case.events(pod, "FailedScheduling"), key=lambda event: _lacks_scheduler_text(fields.text(event, "message"))
     )
     if not _lacks_scheduler_text(message) or (message and not events):
-        return message, [citing.of_object(pod, f"status.conditions[{index}].message")]
+        return message, [citing.cite_object(pod, f"status.conditions[{index}].message")]
     if events:
-        return fields.text(events[0], "message"), [citing.of_event(events[0])]
-    return "", [citing.of_object(pod, f"status.conditions[{index}].reason")]
+        return fields.text(events[0], "message"), [citing.cite_event(events[0])]
+    return "", [citing.cite_object(pod, f"status.conditions[{index}].reason")]
 
 
 def _lacks_scheduler_text(message: str) -> bool:
@@ -285,7 +287,7 @@ _MIN_GROUP_PODS = 10
 def _describe_reservations(case: Case, pod: Object, resource: str) -> str:
     """Return a summary suffix if many similar pods, such as previews or CI runs, reserve much of the resource."""
     total = sum(fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.of(kinds.NODE))
-    placed = [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.finished(p)]
+    placed = [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.is_finished(p)]
     for prefix, group in sorted(group_by(placed, _get_name_prefix).items(), key=lambda item: -len(item[1]))[:1]:
         reserved = sum(filters.compute_request(p, resource) for p in group)
         if (
@@ -351,7 +353,7 @@ def _explain_reason(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[
         return note, {"constraint": constraint, "remedy": advise_on_constraint(case, pod, constraint)}, cited
     if reason.cause is Cause.UNSCHEDULABLE_VOLUME:
         missing = MISSING_CLAIM.search(reason.detail)
-        claims = claims_of(pod)
+        claims = list_claims(pod)
         pending = [c for c in claims if _get_claim_phase(case, pod, c) not in ("Bound", "")]
         claim = missing["claim"] if missing is not None else next(iter(pending or claims), "")
         remedy = _advise_on_volume(case, pod, reason)
@@ -417,26 +419,26 @@ def _find_largest_request(pod: Object, resource: str) -> tuple[str, list[Citatio
     path = f"spec.containers[{n}].resources.requests"
     raw_value = fields.value(pod, "spec", "containers", n, "resources", "requests", resource)
     plain = resource.isalnum()
-    return str(raw_value)[:64], [citing.of_object(pod, f"{path}.{resource}" if plain else path)]
+    return str(raw_value)[:64], [citing.cite_object(pod, f"{path}.{resource}" if plain else path)]
 
 
 def _identify_constraint(pod: Object, detail: str, nodes: Sequence[Object]) -> tuple[str, list[Citation]]:
     """Return the name and citations of the pod constraint that excludes all nodes."""
     text = detail.lower()
     if "topology spread" in text:
-        return "topologySpreadConstraints", [citing.of_object(pod, "spec.topologySpreadConstraints")]
+        return "topologySpreadConstraints", [citing.cite_object(pod, "spec.topologySpreadConstraints")]
     if "free ports" in text:
         return "hostPort", []
     if "anti-affinity" in text:
-        return "podAntiAffinity", [citing.of_object(pod, "spec.affinity")]
+        return "podAntiAffinity", [citing.cite_object(pod, "spec.affinity")]
     if "pod affinity" in text:
-        return "podAffinity", [citing.of_object(pod, "spec.affinity")]
+        return "podAffinity", [citing.cite_object(pod, "spec.affinity")]
     selector = bool(fields.mapping(pod, "spec", "nodeSelector"))
     if selector and placement.required_terms(pod) and any(placement.matches_node_selector(pod, n) for n in nodes):
         selector = False  # a node matches the selector, so the affinity is the cause
     if selector:
-        return "nodeSelector", [citing.of_object(pod, "spec.nodeSelector")]
-    return "nodeAffinity", [citing.of_object(pod, "spec.affinity")]
+        return "nodeSelector", [citing.cite_object(pod, "spec.nodeSelector")]
+    return "nodeAffinity", [citing.cite_object(pod, "spec.affinity")]
 
 
 def _get_claim_phase(case: Case, pod: Object, claim: str) -> str:
@@ -474,7 +476,7 @@ def _iter_capacity_controllers(case: Case) -> Iterator[Workload]:
 
 def _list_reason_dependencies(case: Case, pod: Object, reason: Reason) -> list[str]:
     if reason.cause is Cause.UNSCHEDULABLE_VOLUME:
-        return [f"PersistentVolumeClaim/{fields.namespace(pod)}/{c}" for c in claims_of(pod)]
+        return [f"PersistentVolumeClaim/{fields.namespace(pod)}/{c}" for c in list_claims(pod)]
     if reason.cause is Cause.UNSCHEDULABLE_RESOURCES and "/" in reason.detail:
         return [w.ref for w in find_controllers(case, reason.detail.split()[-1])]  # the device plugin
     if reason.cause is Cause.UNSCHEDULABLE_TAINT and f"{{{_NODE_TAINT_PREFIX}" in reason.detail:
@@ -508,7 +510,7 @@ def _report_cordoned_node(
 ) -> Iterator[Finding]:
     """Yield a finding about the node to uncordon. Confidence is lower unless exactly one ready node qualifies."""
     ready = _find_cordoned_nodes(case, waiting[0])
-    objects = [target_of(n) for n in ready]
+    objects = [build_target_ref(n) for n in ready]
     names, verb = ", ".join(o.name for o in objects) or "a node", "are" if len(objects) > 1 else "is"
     finding = build_workload_finding(
         Cause.NODE_CORDONED,
@@ -516,7 +518,7 @@ def _report_cordoned_node(
         waiting,
         confidence=confidence if len(objects) == 1 else confidence - 5,
         summary=f"pod {fields.name(waiting[0])} is unschedulable: {names} could run it, but {verb} cordoned",
-        evidence=[*evidence, *(citing.of_object(n, "spec.unschedulable") for n in ready[:3])],
+        evidence=[*evidence, *(citing.cite_object(n, "spec.unschedulable") for n in ready[:3])],
         about=[str(o) for o in objects[:1]],
         depends_on=[str(o) for o in objects],
     )

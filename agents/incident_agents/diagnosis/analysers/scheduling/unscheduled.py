@@ -17,7 +17,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import citing, fields, placement, pods
-from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.evidence import build_target_ref, reference
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -40,7 +40,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 
 def _is_ignored(case: Case, pod: Object) -> bool:
-    if pods.phase(pod) != "Pending" or fields.text(pod, "spec", "nodeName") or pods.terminating(pod):
+    if pods.phase(pod) != "Pending" or fields.text(pod, "spec", "nodeName") or pods.is_terminating(pod):
         return False
     if fields.condition(pod, "PodScheduled") or fields.items(pod, "spec", "schedulingGates"):
         return False
@@ -57,16 +57,16 @@ def _build_finding(case: Case, scheduler: str, ignored: list[tuple[Workload, Obj
     later_binding = _find_later_binding(case, since) if scheduler == _DEFAULT_SCHEDULER else None
     object_, facts = _find_scheduler_node(case, scheduler)
     names = ", ".join(fields.name(p) for p in pending[:3])
-    evidence = [citing.of_object(p, "status.phase") for p in pending[:3]]
-    evidence += [citing.of_object(p, "metadata.creationTimestamp") for p in pending[:2]]
+    evidence = [citing.cite_object(p, "status.phase") for p in pending[:3]]
+    evidence += [citing.cite_object(p, "metadata.creationTimestamp") for p in pending[:2]]
     lease = case.find(kinds.LEASE, "kube-system", "kube-scheduler")
     if lease is not None and scheduler == _DEFAULT_SCHEDULER:
-        evidence.append(citing.of_object(lease, "spec.renewTime"))
+        evidence.append(citing.cite_object(lease, "spec.renewTime"))
     waited = int((case.now - since).total_seconds())
     summary = f"{scheduler} has not processed {names}: no node assigned and no reason reported for {waited} s"
     if later_binding is not None:
         summary += "; but it has bound other pods since"
-        evidence.append(citing.of_event(later_binding))
+        evidence.append(citing.cite_event(later_binding))
     return Finding(
         cause=Cause.SCHEDULER_DOWN,
         object=object_,
@@ -106,5 +106,5 @@ def _find_scheduler_node(case: Case, scheduler: str) -> tuple[TargetRef | None, 
         [n for n in nodes if placement.is_control_plane(n)],
     ):
         if candidates:
-            return target_of(candidates[0]), {"node": fields.name(candidates[0])}
+            return build_target_ref(candidates[0]), {"node": fields.name(candidates[0])}
     return None, {}

@@ -73,17 +73,17 @@ def _find_in_kubelet_messages(case: Case, pod: Object) -> Iterator[tuple[_Missin
     """Yield (missing configuration, container name, citation) from container statuses and Events."""
     for container in pods.containers(pod):
         if container.waiting == "CreateContainerConfigError":
-            cited = citing.of_object(pod, f"{container.path}.state.waiting.message")
+            cited = citing.cite_object(pod, f"{container.path}.state.waiting.message")
             for missing in _parse_message(container.waiting_message, pod):
                 yield missing, container.name, cited
             # The status holds only the latest message and may be incomplete, so check the events too.
             for event in case.events(pod, "Failed")[:6]:
                 for missing in _parse_message(fields.text(event, "message"), pod):
-                    yield missing, container.name, citing.of_event(event)
+                    yield missing, container.name, citing.cite_event(event)
     if pods.phase(pod) == "Pending":
         for event in case.events(pod, "FailedMount"):
             for missing in _parse_message(fields.text(event, "message"), pod):
-                yield missing, "", citing.of_event(event)
+                yield missing, "", citing.cite_event(event)
 
 
 def _infer_from_spec(case: Case, pod: Object) -> Iterator[tuple[_Missing, str, Citation]]:
@@ -92,13 +92,13 @@ def _infer_from_spec(case: Case, pod: Object) -> Iterator[tuple[_Missing, str, C
         for n, volume in enumerate(fields.items(pod, "spec", "volumes")):
             for use in iter_volume_references(volume):
                 if use.name not in _BUILT_IN_CONFIG_MAPS and _is_required_and_missing(case, pod, use):
-                    yield _Missing(use.kind, use.name, ""), "", citing.of_object(pod, f"spec.volumes[{n}].{use.path}")
+                    yield _Missing(use.kind, use.name, ""), "", citing.cite_object(pod, f"spec.volumes[{n}].{use.path}")
     for container in pods.containers(pod):
         if container.waiting != "CreateContainerConfigError":
             continue
         for use in iter_env_references(container.spec):
             if _is_required_and_missing(case, pod, use):
-                cited = citing.of_object(pod, f"{container.spec_path}.{use.path}")
+                cited = citing.cite_object(pod, f"{container.spec_path}.{use.path}")
                 yield _Missing(use.kind, use.name, ""), container.name, cited
 
 
@@ -110,7 +110,7 @@ def _is_required_and_missing(case: Case, pod: Object, use: Use) -> bool:
     return use.needed and is_known_absent(case.evidence, use.kind, fields.namespace(pod), use.name)
 
 
-def absent(evidence: Evidence, namespace: str, spec: dict[str, Any]) -> Iterator[tuple[Kind, str]]:
+def iter_missing_sources(evidence: Evidence, namespace: str, spec: dict[str, Any]) -> Iterator[tuple[Kind, str]]:
     """Yield the ConfigMaps and Secrets that the pod spec requires and that are known not to exist."""
     uses = [use for volume in fields.items(spec, "volumes") for use in iter_volume_references(volume)]
     for container in all_containers(spec):

@@ -91,13 +91,13 @@ def uses_node_credentials(case: Case, pod: Object, image: str) -> bool:
     return not pull_secrets(pod) and bool(peers) and not any(pull_secrets(p) for p in peers)
 
 
-def problem(image: str) -> str:
-    """Return the likely ``problem`` fact for an unreachable registry: DNS, unless the registry is well known."""
+def guess_registry_problem(image: str) -> str:
+    """Return the likely ``guess_registry_problem`` fact for an unreachable registry: DNS, unless the registry is well known."""
     return "Network" if _WELL_KNOWN_REGISTRY.search(parse_image(image).host) else "DNS"
 
 
 @cached_per_case
-def registries(case: Case) -> list[str]:
+def list_registries(case: Case) -> list[str]:
     """Return the registry hosts of all successfully pulled images."""
     return sorted({parse_image(image).host for image in _pulled_images(case)})
 
@@ -111,7 +111,7 @@ _MISSING_SECRETS_MESSAGE = re.compile(r"image pull secrets \((?P<names>[^)]{1,50
 """https://github.com/kubernetes/kubernetes: pkg/kubelet/kubelet_pods.go, makePodPullSecrets"""
 
 
-def absent_secrets(case: Case, pod: Object, events: Iterable[Object]) -> list[str]:
+def list_missing_pull_secrets(case: Case, pod: Object, events: Iterable[Object]) -> list[str]:
     """Return the pod's missing pull Secrets, according to kubelet events or the collected Secrets."""
     matches = (_MISSING_SECRETS_MESSAGE.search(fields.text(event, "message")) for event in events)
     reported = [name.strip() for match in matches if match is not None for name in match["names"].split(",")]

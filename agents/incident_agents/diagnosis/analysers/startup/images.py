@@ -14,20 +14,20 @@ from incident_agents.diagnosis.analysers.startup.pull_failures import (
     OF_KUBELET,
     REFUSED,
     PullFailure,
-    failure_of,
-    mirror,
+    find_mirror,
+    match_pull_failure,
 )
 from incident_agents.diagnosis.case import Case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
-from incident_agents.diagnosis.topology.names import nearest
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
+from incident_agents.diagnosis.topology.names import find_closest_name
 from incident_agents.diagnosis.topology.registries import find_registry_workloads
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -52,7 +52,7 @@ _REASONS = frozenset(
         "ImageInspectError",
     }
 )
-_DISK_FULL = phrases("DiskFull")
+_DISK_FULL = get_phrases("DiskFull")
 _FAILURE_EVENTS = ("Failed", "InspectFailed", "ErrImageNeverPull")
 _IMAGE_IN_MESSAGE = re.compile(r'\bimage (?:tag )?"(?P<image>[^"\s]{1,512})"')
 """https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/images/image_manager.go"""
@@ -88,18 +88,18 @@ def _build_findings(
             yield _build_disk_full_finding(workload, unhealthy, image, events)
         return
     secret_missing = case.events(pod, "FailedToRetrieveImagePullSecret")
-    absent = image_reference.absent_secrets(case, pod, secret_missing)
+    absent = image_reference.list_missing_pull_secrets(case, pod, secret_missing)
     previous = fields.text(workload.previous_container(container.name), "image")
     changed = bool(previous) and previous != image
 
-    evidence = [citing.of_object(pod, f"{container.path}.state.waiting.reason")]
+    evidence = [citing.cite_object(pod, f"{container.path}.state.waiting.reason")]
     if container.waiting_message:
-        evidence.append(citing.of_object(pod, f"{container.path}.state.waiting.message"))
-    evidence += [citing.of_event(e) for e in events[:2] + secret_missing[:1]]
+        evidence.append(citing.cite_object(pod, f"{container.path}.state.waiting.message"))
+    evidence += [citing.cite_event(e) for e in events[:2] + secret_missing[:1]]
 
     no_credentials = bool(secret_missing) or image_reference.without_login(case, pod, image)
     placeholders = _build_placeholders(case, workload, pod, image, absent)
-    if mirror_host := mirror(message):
+    if mirror_host := find_mirror(message):
         placeholders["host"] = f"mirror {mirror_host}"
     failures = [
         (candidate, _describe_failure(candidate, placeholders, message, absent))
@@ -107,7 +107,9 @@ def _build_findings(
     ]
     failures = failures or [
         (
-            PullFailure("", description, cause=cause, sure=confidence, problem=image_reference.problem(image)),
+            PullFailure(
+                "", description, cause=cause, sure=confidence, problem=image_reference.guess_registry_problem(image)
+            ),
             f"{_INFERRED_SUMMARIES[cause]}: {description}",
         )
         for cause, confidence, description in (
@@ -126,7 +128,7 @@ def _build_findings(
                 explanation="The publisher moved this image.",
                 action=f"Use {new_image[:120]}, a copy in your own registry, or a newer image.",
             )
-        advice = advice_about(message)
+        advice = advise_on_message(message)
         yield build_workload_finding(
             failure.cause,
             workload,
@@ -167,7 +169,7 @@ def _build_disk_full_finding(workload: Workload, unhealthy: list[Object], image:
         unhealthy,
         confidence=80,
         summary=f"the node of pod {name} does not have enough disk space for {image or 'its image'}",
-        evidence=[citing.of_event(event) for event in events[:2]],
+        evidence=[citing.cite_event(event) for event in events[:2]],
         facts={
             "reason": "NoSpaceLeft",
             "condition": "DiskPressure",
@@ -192,7 +194,7 @@ def _classify_failure(reason: str, message: str, *, no_credentials: bool) -> lis
     """
     if reason in OF_KUBELET:
         return [OF_KUBELET[reason]]
-    failure = failure_of(message)
+    failure = match_pull_failure(message)
     if no_credentials and (failure is None or failure in (AMBIGUOUS, REFUSED)):
         return [replace(REFUSED, sure=70 if failure is None else 90)]
     if failure is AMBIGUOUS:
@@ -207,7 +209,7 @@ def _describe_failure(failure: PullFailure, placeholders: dict[str, str], messag
             f"cannot be pulled without credentials, and its pull Secret {' or '.join(absent)} does not exist in its "
             f"namespace{placeholders['elsewhere']}"
         )
-    mirror_note = f"; the node used {placeholders['host']}" if failure in NETWORK and mirror(message) else ""
+    mirror_note = f"; the node used {placeholders['host']}" if failure in NETWORK and find_mirror(message) else ""
     similar_host_note = (
         f"; other images come from {placeholders['near']}"
         if failure.reason == "DNSFailure" and placeholders["near"]
@@ -240,11 +242,11 @@ def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str,
             f"as a copy of the one in {namespaces[0]}" if namespaces else f"with credentials for {reference.host}"
         )
         login = f"Create pull Secret {absent[0]} in namespace {workload.namespace}, {contents}."
-    hosts = [host for host in image_reference.registries(case) if host != reference.host]
+    hosts = [host for host in image_reference.list_registries(case) if host != reference.host]
     return {
         "image": image,
         "host": reference.host,
-        "near": nearest(reference.host, hosts),
+        "near": find_closest_name(reference.host, hosts),
         "node": f"node {fields.name(node)}" if node is not None else "the node",
         "platform": fields.text(node, "metadata", "labels", "kubernetes.io/arch") or "the node's platform",
         "token": f"the token in pull Secret {secrets}" if secrets else "the nodes' token",

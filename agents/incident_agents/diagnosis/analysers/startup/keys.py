@@ -17,7 +17,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.logs.matcher import SEARCHED
 from incident_commander.ports import Object
 
@@ -27,7 +27,7 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.CONFIG_MAP,), logs=True),
 )
 
-_VARIABLE_MISSING, _FILE_MISSING = phrases("VariableMissing"), phrases("FileMissing")
+_VARIABLE_MISSING, _FILE_MISSING = get_phrases("VariableMissing"), get_phrases("FileMissing")
 _ENV_VAR_NAME = re.compile(r"[A-Z][A-Z0-9]*_[A-Z0-9_]{1,80}")
 _PATH = re.compile(r"(?<![\w.])/[\w.@%+-]{1,80}(?:/[\w.@%+-]{1,80}){0,12}")
 _KINDS = {"ConfigMap": ("configMap", kinds.CONFIG_MAP), "Secret": ("secret", kinds.SECRET)}
@@ -85,11 +85,11 @@ def _check_subpaths(case: Case, pod: Object, container: pods.Container) -> Itera
         sources, sub_path = _mount_sources(case, pod, mount), fields.text(mount, "subPath")
         if sub_path and sources and all(s.names is not None and sub_path not in s.names for s in sources):
             error = find_last_match(case, pod, container.name, _FILE_MISSING)
-            cited = citing.of_object(pod, f"{container.spec_path}.volumeMounts[{n}].subPath")
+            cited = citing.cite_object(pod, f"{container.spec_path}.volumeMounts[{n}].subPath")
             yield _MissingKey(
                 f"file {sub_path}",
                 sources,
-                [*([citing.of_log(*error)] if error else []), cited],
+                [*([citing.cite_log(*error)] if error else []), cited],
                 fields.text(mount, "mountPath"),
             )
 
@@ -102,8 +102,8 @@ def _check_files(case: Case, pod: Object, container: pods.Container) -> Iterator
         file = next((path.removeprefix(directory) for path in paths if path.startswith(directory)), "")
         sources = _mount_sources(case, pod, mount) if file else []
         if error is not None and sources and not any(file in (s.names or ()) for s in sources):
-            cited = citing.of_object(pod, f"{container.spec_path}.volumeMounts[{n}].mountPath")
-            yield _MissingKey(f"file {file}", sources, [citing.of_log(*error), cited])
+            cited = citing.cite_object(pod, f"{container.spec_path}.volumeMounts[{n}].mountPath")
+            yield _MissingKey(f"file {file}", sources, [citing.cite_log(*error), cited])
 
 
 def _check_variables(case: Case, pod: Object, container: pods.Container) -> Iterator[_MissingKey]:
@@ -113,8 +113,8 @@ def _check_variables(case: Case, pod: Object, container: pods.Container) -> Iter
     env_from = fields.items(container.spec, "envFrom")
     sources = [source for entry in env_from for source in _resolve_sources(case, pod, entry, "Ref")]
     if error is not None and _ENV_VAR_NAME.fullmatch(name) and sources and not has_variable(case, pod, container, name):
-        cited = citing.of_object(pod, f"{container.spec_path}.envFrom")
-        yield _MissingKey(f"variable {name}", sources, [citing.of_log(*error), cited])
+        cited = citing.cite_object(pod, f"{container.spec_path}.envFrom")
+        yield _MissingKey(f"variable {name}", sources, [citing.cite_log(*error), cited])
 
 
 def has_variable(case: Case, pod: Object, container: pods.Container, name: str) -> bool:
@@ -176,6 +176,6 @@ def _build_finding(workload: Workload, pod: Object, container: pods.Container, m
         summary=(
             f"container {container.name} exits because {missing.what} is missing: {source.kind} {source.name} {detail}"
         ),
-        evidence=[*missing.evidence, citing.of_object(pod, f"{container.path}.restartCount")],
+        evidence=[*missing.evidence, citing.cite_object(pod, f"{container.path}.restartCount")],
         facts={_KINDS[source.kind][0]: source.name, "key": key, "remedy": remedy},
     )

@@ -8,13 +8,13 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.analysers.startup.startup import waits_for_start
-from incident_agents.diagnosis.case import Case, claim_of, group_by
+from incident_agents.diagnosis.case import Case, find_claim, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_object_finding, build_workload_finding
 from incident_agents.diagnosis.remedy import Remedy
-from incident_agents.diagnosis.symptoms.known_errors import advice_about
+from incident_agents.diagnosis.symptoms.known_errors import advise_on_message
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, match_failure_mode
 from incident_agents.diagnosis.topology.controllers import find_controllers
-from incident_agents.diagnosis.topology.file_servers import server_of, server_of_volume
+from incident_agents.diagnosis.topology.file_servers import find_server, server_of_volume
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -22,9 +22,9 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import Address
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.owners import list_claims
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -42,7 +42,7 @@ _MOUNT_TIMEOUT = timedelta(minutes=2)
 _VOLUME = re.compile(r'volume "(?P<volume>[^"]{1,253})"|volumes=\[(?P<list>[^\]\s]{1,253})')
 _PREFIXES = re.compile(r'Output: |desc = |for volume "[^"]{1,253}" ?:? ')
 """Prefixes that precede the underlying error in a kubelet message."""
-_DENIED = phrases("PermissionDenied", "Forbidden")
+_DENIED = get_phrases("PermissionDenied", "Forbidden")
 
 _OWNERSHIP_EVENT = "VolumePermissionChangeInProgress"
 _ALL_NODES = "the nodes"
@@ -211,7 +211,7 @@ def _check_nodes(case: Case) -> Iterator[Finding]:
                 f"{problem}, while node {fields.text(peer, 'spec', 'nodeName')} mounts the same volume: "
                 f"{clean_line(_PREFIXES.split(fields.text(event, 'message'))[-1])}"
             ),
-            evidence=[*(citing.of_event(e) for _, e, _ in failures[:3]), citing.of_object(peer, "spec.nodeName")],
+            evidence=[*(citing.cite_event(e) for _, e, _ in failures[:3]), citing.cite_object(peer, "spec.nodeName")],
             facts={
                 "node": name,
                 "reason": failure.reason,
@@ -226,10 +226,14 @@ _NODE_CONFIDENCE = 90
 
 def _find_ready_peer(case: Case, pod: Object, node: str) -> Object | None:
     """Return a ready pod on another node that shares a claim or workload with this pod."""
-    claims, workload = {*claims_of(pod)}, case.workload_of(pod)
-    running = (p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == fields.namespace(pod) and pods.ready(p))
+    claims, workload = {*list_claims(pod)}, case.workload_of(pod)
+    running = (
+        p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == fields.namespace(pod) and pods.is_ready(p)
+    )
     others = (p for p in running if fields.text(p, "spec", "nodeName") not in ("", node))
-    return next((p for p in others if claims & {*claims_of(p)} or (workload and case.workload_of(p) is workload)), None)
+    return next(
+        (p for p in others if claims & {*list_claims(p)} or (workload and case.workload_of(p) is workload)), None
+    )
 
 
 def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
@@ -261,14 +265,14 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
     pv_name = _persistent_volume_name(case, pod, volume, claim)
     storage_error = _find_storage_error(case, pv_name) if unknown and volume else None
     if storage_error is not None:
-        failure, raw_message = storage_error[0], gist(storage_error[1].value)
+        failure, raw_message = storage_error[0], extract_message(storage_error[1].value)
     server = _find_file_server(case, pod, volume, pv_name)
     service = case.service_at(Address(server, None), fields.namespace(pod)) if server else None
     storage_label = f"file server {server}" if server else "its storage or its driver"
     storage_label += f" (Service {fields.name(service)})" if service is not None else ""
     host = fields.text(pod, "spec", "nodeName")
     placeholders = {"node": f"node {host}" if host else "its node", "storage": storage_label, **captures}
-    advice = advice_about(message)
+    advice = advise_on_message(message)
     cloud_advice = tools.advise_on_cloud_error(pod, message) if failure is None or failure.reason == "Timeout" else {}
     denied = failure is None and not (cloud_advice or advice) and _DENIED.search(raw_message) is not None
     reason, problem, remedy = fields.text(events[0], "reason"), message, ""
@@ -302,7 +306,10 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
         [pod],
         confidence=64 if generic else 86,
         summary=f"volume {volume or '?'} of pod {fields.name(pod)} cannot be mounted: {problem}",
-        evidence=[*(citing.of_event(e) for e in events[:3]), *(storage_error[1:] if storage_error is not None else ())],
+        evidence=[
+            *(citing.cite_event(e) for e in events[:3]),
+            *(storage_error[1:] if storage_error is not None else ()),
+        ],
         facts={"claim": claim} if denied else facts,
         depends_on=[
             *([f"PersistentVolumeClaim/{fields.namespace(pod)}/{claim}"] if claim else []),
@@ -325,11 +332,13 @@ def _persistent_volume_name(case: Case, pod: Object, volume: str, claim: str) ->
 def _find_storage_error(case: Case, name: str) -> tuple[Failure, Citation] | None:
     """Return a known failure for the volume from storage logs or a saved node journal, with a citation."""
     lines = [
-        (remark.line, citing.of_log(log, remark.line))
+        (remark.line, citing.cite_log(log, remark.line))
         for log in case.evidence.logs
         for remark in reversed(list(case.listen(log).holding([name.lower()])))
     ]
-    lines += [(line, citing.of_note(note, line)) for note in case.evidence.notes for line in note.lines if name in line]
+    lines += [
+        (line, citing.cite_note(note, line)) for note in case.evidence.notes for line in note.lines if name in line
+    ]
     for line, cited in lines:
         if (match := match_failure_mode(line, _FAILURES)) is not None and not match[1]:
             return match[0], cited
@@ -343,7 +352,7 @@ def _find_file_server(case: Case, pod: Object, volume: str, pv_name: str) -> str
         {},
     )
     pv = case.find(kinds.PERSISTENT_VOLUME, "", pv_name)
-    return server_of(case, pod, pod_volume) or server_of_volume(pv) or _describe_efs(pv)
+    return find_server(case, pod, pod_volume) or server_of_volume(pv) or _describe_efs(pv)
 
 
 def _describe_efs(pv: Object | None) -> str:
@@ -357,20 +366,20 @@ def _find_claim(case: Case, pod: Object, volume: str) -> str:
     """Return the claim for a pod volume name or PersistentVolume name."""
     bound = (
         name
-        for name in claims_of(pod)
+        for name in list_claims(pod)
         if (claim := case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), name)) is not None
         and fields.text(claim, "spec", "volumeName") == volume
     )
-    only_claim = claims_of(pod) if len(claims_of(pod)) == 1 and volume.startswith("pvc-") else []
-    return claim_of(pod, volume) or next(bound, "") or next(iter(only_claim), "")
+    only_claim = list_claims(pod) if len(list_claims(pod)) == 1 and volume.startswith("pvc-") else []
+    return find_claim(pod, volume) or next(bound, "") or next(iter(only_claim), "")
 
 
 def _find_pod_holding_claim(case: Case, pod: Object, claim: str) -> Object | None:
     """Return an active pod on another node that uses the claim."""
     namespace, node = fields.namespace(pod), fields.text(pod, "spec", "nodeName")
     for other in case.evidence.of(kinds.POD) if claim else ():
-        elsewhere = fields.text(other, "spec", "nodeName") not in ("", node) and not pods.finished(other)
-        if elsewhere and fields.namespace(other) == namespace and claim in claims_of(other):
+        elsewhere = fields.text(other, "spec", "nodeName") not in ("", node) and not pods.is_finished(other)
+        if elsewhere and fields.namespace(other) == namespace and claim in list_claims(other):
             return other
     return None
 

@@ -230,7 +230,7 @@ MISSING = (
 )
 
 
-def failure_of(said: str) -> PullFailure | None:
+def match_pull_failure(said: str) -> PullFailure | None:
     """Return the failure that a pull error message matches, or None."""
     match = match_failure_mode(said, (*FAILURES, AMBIGUOUS, *NETWORK, REFUSED, *MISSING))
     return match[0] if match is not None else None
@@ -240,7 +240,7 @@ _MIRROR = re.compile(r"https?://(?P<mirror>[^/\s\"]{1,253})/v2/[^\s\"]{0,500}\?n
 """containerd adds the upstream registry to mirror URLs as the ``ns`` parameter."""
 
 
-def mirror(said: str) -> str:
+def find_mirror(said: str) -> str:
     """Return the registry mirror in a pull error message, or an empty string."""
     match = _MIRROR.search(said)
     return match["mirror"] if match is not None else ""

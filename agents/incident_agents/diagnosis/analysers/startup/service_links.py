@@ -23,10 +23,10 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import Address
 from incident_commander.evidence.evidence import Log
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.evidence.owners import selects
-from incident_commander.evidence.revisions import releases
+from incident_commander.evidence.revisions import merge_restart_revisions
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -35,7 +35,11 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.SERVICE,), logs=True),
 )
 
-_QUOTED, _UNUSABLE, _REJECTED = phrases("ServiceLinkTaken"), phrases("PortUnusable"), phrases("LinkRejected")
+_QUOTED, _UNUSABLE, _REJECTED = (
+    get_phrases("ServiceLinkTaken"),
+    get_phrases("PortUnusable"),
+    get_phrases("LinkRejected"),
+)
 _NO_LOGS_CONFIDENCE = 64
 """Confidence without logs, slightly below that of a generic crash loop."""
 _MIN_HEALTHY_UPTIME = timedelta(minutes=1)
@@ -80,7 +84,7 @@ def _find_new_service(case: Case, workload: Workload, container: pods.Container)
     service = max(linked, key=lambda candidate: fields.created(candidate) or case.now, default=None)
     created_at, released = (
         fields.created(service),
-        next((revision.since for revision in releases(workload.revisions)), None),
+        next((revision.since for revision in merge_restart_revisions(workload.revisions)), None),
     )
     terminated = (container.termination() or ("", {}))[1]
     if (
@@ -142,7 +146,7 @@ def _build_inferred_finding(
         summary=f"container {container.name} keeps exiting since it starts with "
         f"{_link_variable(service)}={_link_value(service)}, "
         f"which Kubernetes sets for the new Service {fields.name(service)}",
-        evidence=[citing.of_object(service, "metadata.creationTimestamp")],
+        evidence=[citing.cite_object(service, "metadata.creationTimestamp")],
         facts={
             "variable": _link_variable(service),
             "linkedPort": _intended_port(workload, container, service),
@@ -233,8 +237,11 @@ def _build_finding(
         container.name,
         confidence=collision.confidence,
         summary=f"{source}: Kubernetes sets it to {collision.link}, and container {container.name} "
-        f"mistakes it for a setting of its own: {gist(collision.log_line[1], 200)}",
-        evidence=[citing.of_log(*collision.log_line), citing.of_object(unhealthy[0], f"{container.path}.restartCount")],
+        f"mistakes it for a setting of its own: {extract_message(collision.log_line[1], 200)}",
+        evidence=[
+            citing.cite_log(*collision.log_line),
+            citing.cite_object(unhealthy[0], f"{container.path}.restartCount"),
+        ],
         facts={
             "variable": collision.variable,
             "address": collision.link,
@@ -243,9 +250,9 @@ def _build_finding(
             if new_service is not None and fixable
             else "",
             "problem": "Port",
-            "protocol": stores.kind_of_service(case, collision.service)
+            "protocol": stores.detect_service_datastore(case, collision.service)
             if collision.service is not None
-            else stores.kind_at(collision.port),
+            else stores.get_datastore_for_port(collision.port),
             "remedy": f"Disable service links, or set the variable{variable_note} in the pod: {command}",
             "avoid": "a rollback or a restart: Kubernetes sets that variable in each new container",
         },

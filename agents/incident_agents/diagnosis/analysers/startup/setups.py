@@ -12,7 +12,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.lines import clean_line
-from incident_commander.evidence.logs.lexicon import phrases
+from incident_commander.evidence.logs.lexicon import get_phrases
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -21,7 +21,7 @@ QUESTION = Question(
     needs=Needs(events=True),
 )
 
-_MOUNT_ERROR, _NON_ROOT_ERROR = phrases("MountRefused"), phrases("RootRefused")
+_MOUNT_ERROR, _NON_ROOT_ERROR = get_phrases("MountRefused"), get_phrases("RootRefused")
 _VOLUME = re.compile(r'(?:volumeMount|volume) "(?P<volume>[^"]{1,253})"')
 _MOUNT_ADVICE = "Correct subPath and mountPath: both must be files or both directories, and subPath must exist."
 _NON_NUMERIC_USER = re.compile(r"non-numeric user \((?P<user>[^)]{1,60})\)")
@@ -69,16 +69,16 @@ def _attribute_to_release(workload: Workload, pod: Object, container: pods.Conta
             confidence=_UNKNOWN_ERROR_CONFIDENCE,
             summary=f"container {container.name} of the newest revision cannot be set up: "
             f"{clean_line(container.waiting_message) or container.waiting}",
-            evidence=[citing.of_object(pod, f"{container.path}.state.waiting")],
+            evidence=[citing.cite_object(pod, f"{container.path}.state.waiting")],
         )
 
 
 def _kubelet_messages(case: Case, pod: Object, container: pods.Container) -> Iterator[tuple[str, Citation]]:
-    yield container.waiting_message, citing.of_object(pod, f"{container.path}.state.waiting.message")
+    yield container.waiting_message, citing.cite_object(pod, f"{container.path}.state.waiting.message")
     if (termination := container.termination()) is not None:
-        yield fields.text(termination[1], "message"), citing.of_object(pod, f"{termination[0]}.message")
+        yield fields.text(termination[1], "message"), citing.cite_object(pod, f"{termination[0]}.message")
     for event in case.events(pod, "Failed")[:6]:
-        yield fields.text(event, "message"), citing.of_event(event)
+        yield fields.text(event, "message"), citing.cite_event(event)
 
 
 _STALE_SUBPATH_ADVICE = (
@@ -118,6 +118,6 @@ def _classify_message(
         container.name,
         confidence=90,
         summary=f"container {container.name} cannot be set up: {problem}: {clean_line(text)}",
-        evidence=[cited, citing.of_object(pod, f"{container.path}.state.waiting.reason")],
+        evidence=[cited, citing.cite_object(pod, f"{container.path}.state.waiting.reason")],
         facts=facts,
     )

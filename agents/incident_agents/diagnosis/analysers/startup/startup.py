@@ -11,7 +11,7 @@ from incident_agents.diagnosis.analysers.infrastructure import node_signatures
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.symptoms.platform_failures import Failure
-from incident_agents.diagnosis.topology.sandbox_failures import sandbox_failure
+from incident_agents.diagnosis.topology.sandbox_failures import classify_sandbox_failure
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -54,22 +54,24 @@ def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | Non
         (e, fields.text(e, "message")) for e in case.events(pod, "FailedCreatePodSandBox", "FailedCreatePodContainer")
     ]
     failed_starts = [c for c in pods.containers(pod) if c.waiting in ("RunContainerError", "CreateContainerError")]
-    oom_statuses = [citing.of_object(pod, path) for path in _find_init_oom_messages(pod)]
+    oom_statuses = [citing.cite_object(pod, path) for path in _find_init_oom_messages(pod)]
     oom_events = [e for e, message in errors if _OOM.search(message)]
     oom_events += [e for e in case.events(pod, "Failed") if failed_starts and _OOM.search(fields.text(e, "message"))]
     if oom_events or oom_statuses:
-        return _build_memory_finding(workload, pod, [*(citing.of_event(e) for e in oom_events[:2]), *oom_statuses[:2]])
+        return _build_memory_finding(
+            workload, pod, [*(citing.cite_event(e) for e in oom_events[:2]), *oom_statuses[:2]]
+        )
     if not errors and (undersized := _find_undersized_container(case, pod)):
-        return replace(_build_memory_finding(workload, pod, [citing.of_object(pod, undersized)]), confidence=66)
+        return replace(_build_memory_finding(workload, pod, [citing.cite_object(pod, undersized)]), confidence=66)
     if not errors or not waits_for_start(pod):
         return None
     message, node = clean_line(errors[0][1]), fields.text(pod, "spec", "nodeName")
-    failure = sandbox_failure(errors[0][1], node)
+    failure = classify_sandbox_failure(errors[0][1], node)
     node_error = node_signatures.match_node_error(message) if failure is None else None
     if node_error is not None:
         node_label = f"node {node}" if node else "its node"
         failure = Failure(
-            node_error.name, f"{node_label} {node_error.words}", node_signatures.remedy_on(node_error, node)
+            node_error.name, f"{node_label} {node_error.words}", node_signatures.format_node_remedy(node_error, node)
         )
     problem = failure.words if failure is not None else message
     return build_workload_finding(
@@ -78,7 +80,7 @@ def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | Non
         [pod],
         confidence=84 if failure is not None else 74,
         summary=f"the sandbox of pod {fields.name(pod)} cannot be set up: {problem}",
-        evidence=[citing.of_event(e) for e, _ in errors[:3]],
+        evidence=[citing.cite_event(e) for e, _ in errors[:3]],
         facts={
             "node": node,
             "reason": message,
@@ -129,7 +131,7 @@ def _build_memory_finding(workload: Workload, pod: Object, evidence: list[Citati
     if smallest is not None:
         spec = fields.items(pod, "spec", "containers")[smallest[1]]
         name, limit_text = fields.text(spec, "name"), fields.text(spec, "resources", "limits", "memory")
-        evidence = [*evidence, citing.of_object(pod, f"spec.containers[{smallest[1]}].resources.limits.memory")]
+        evidence = [*evidence, citing.cite_object(pod, f"spec.containers[{smallest[1]}].resources.limits.memory")]
     return build_workload_finding(
         Cause.MEMORY_LIMIT_TOO_LOW,
         workload,

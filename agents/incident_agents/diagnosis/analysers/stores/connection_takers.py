@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from incident_agents.diagnosis.analysers.running.raised_settings import raised_setting
+from incident_agents.diagnosis.analysers.running.raised_settings import find_raised_setting
 from incident_agents.diagnosis.analysers.stores.sessions import attribute_to_session_holder
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.scalings import list_scale_ups
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -24,13 +24,15 @@ def attribute_connection_usage(case: Case, finding: Finding, store: Workload | N
     """Attribute a connection exhaustion finding to the client whose usage grew just before it."""
     if finding.cause is not Cause.DATABASE_CONNECTIONS_EXHAUSTED or store is None:
         return finding
-    clients = [w for w in case.workloads if store.ref in calls(case).get(w.ref, ())]
+    clients = [w for w in case.workloads if store.ref in build_call_graph(case).get(w.ref, ())]
     # A database address is often in a Secret, whose data is not collected.
-    possible_clients = [w for w in case.workloads if w.namespace == store.namespace and not calls(case).get(w.ref)]
+    possible_clients = [
+        w for w in case.workloads if w.namespace == store.namespace and not build_call_graph(case).get(w.ref)
+    ]
     for caller in (w for w in (*clients, *possible_clients) if w is not store):
         for container in fields.items(caller.object, "spec", "template", "spec", "containers"):
             name = fields.text(container, "name")
-            increase = raised_setting(caller, name, _POOL_SETTING)
+            increase = find_raised_setting(caller, name, _POOL_SETTING)
             if increase is None:
                 continue
             pods = len(caller.living)
@@ -43,7 +45,7 @@ def attribute_connection_usage(case: Case, finding: Finding, store: Workload | N
                 ),
                 evidence=(
                     *finding.evidence[:2],
-                    *(citing.of_object(obj, path) for obj, path in caller.differences(name)[:4]),
+                    *(citing.cite_object(obj, path) for obj, path in caller.differences(name)[:4]),
                     *finding.evidence[2:],
                 ),
                 facts={
@@ -70,7 +72,7 @@ def _attribute_to_scale_up(case: Case, finding: Finding, caller: Workload, datab
     return replace(
         finding,
         summary=f"{finding.summary}; {caller.ref} was scaled from {before} to {now} pods, each with its own pool",
-        evidence=(*finding.evidence[:2], citing.of_event(scale_ups[0].event), *finding.evidence[2:]),
+        evidence=(*finding.evidence[:2], citing.cite_event(scale_ups[0].event), *finding.evidence[2:]),
         facts={
             **finding.facts,
             "remedy": Remedy(

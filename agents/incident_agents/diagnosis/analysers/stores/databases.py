@@ -14,7 +14,7 @@ from functools import partial
 
 from incident_agents.diagnosis.analysers.performance.suspects import find_slow_workloads
 from incident_agents.diagnosis.analysers.stores.connection_takers import attribute_connection_usage
-from incident_agents.diagnosis.analysers.stores.lagging import backlogs
+from incident_agents.diagnosis.analysers.stores.lagging import get_backlogs
 from incident_agents.diagnosis.analysers.stores.nightly_users import attribute_to_job
 from incident_agents.diagnosis.analysers.stores.rotated_credentials import (
     find_rotation,
@@ -24,7 +24,7 @@ from incident_agents.diagnosis.analysers.stores.rotated_credentials import (
 from incident_agents.diagnosis.analysers.stores.sessions import find_session_leaks
 from incident_agents.diagnosis.case import Case, cached_per_case, group_by
 from incident_agents.diagnosis.finding import Finding, Needs, Question, add_rollback_advice, build_workload_finding
-from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_agents.diagnosis.symptoms.alerts import is_firing
 from incident_agents.diagnosis.symptoms.dead_threads import find_dead_thread, find_lost_connection
@@ -33,17 +33,17 @@ from incident_agents.diagnosis.symptoms.known_errors import match_known_error
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS, POOL, RELATIONAL
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_agents.diagnosis.topology.calls import calls, transitive_callers
+from incident_agents.diagnosis.topology.calls import build_call_graph, transitive_callers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs import Level
-from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.levels import level_of
+from incident_commander.evidence.logs.gist import extract_message
+from incident_commander.evidence.logs.levels import get_level
 from incident_commander.evidence.logs.transcript import RECENCY_CURRENT, RECENCY_RECENT, RECENCY_RESOLVED
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.structured import get_message
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -157,9 +157,9 @@ def _find_dead_consumers(case: Case) -> Iterator[Finding]:
             confidence=_STALLED_CONFIDENCE,
             summary=(
                 f"{workload.ref} has stopped consuming messages: an exception killed its thread {dead.name}, and it "
-                f"has logged nothing for {dead.minutes} min: {gist(dead.reason, 160)}"
+                f"has logged nothing for {dead.minutes} min: {extract_message(dead.reason, 160)}"
             ),
-            evidence=[citing.of_log(dead.log, dead.reason)],
+            evidence=[citing.cite_log(dead.log, dead.reason)],
             facts={
                 "dependency": server.name if server is not None else "",
                 "remedy": f"Restart {workload.name}, and make it handle messages like the one that killed its thread.",
@@ -185,7 +185,7 @@ def _find_disconnected_consumers(case: Case) -> Iterator[Finding]:
     for workload in case.workloads if alerts else ():
         disconnect = (
             find_lost_connection(case, workload)
-            if namespaces & {workload.namespace, None} and not stores.kind_of(workload)
+            if namespaces & {workload.namespace, None} and not stores.detect_datastore(workload)
             else None
         )
         if disconnect is None:
@@ -197,10 +197,10 @@ def _find_disconnected_consumers(case: Case) -> Iterator[Finding]:
             disconnect.log.container or "",
             confidence=_STALLED_CONFIDENCE,
             summary=f"{workload.ref} has stopped consuming: it lost its broker connection and has logged nothing for "
-            f"{disconnect.minutes} min: {gist(disconnect.reason, 160)}",
+            f"{disconnect.minutes} min: {extract_message(disconnect.reason, 160)}",
             evidence=[
-                citing.of_log(disconnect.log, disconnect.reason),
-                *(citing.of_alert(alert) for alert in alerts[:1]),
+                citing.cite_log(disconnect.log, disconnect.reason),
+                *(citing.cite_alert(alert) for alert in alerts[:1]),
             ],
             facts={
                 "remedy": f"Restart {workload.name}: kubectl rollout restart {workload.kind}/{workload.name} -n "
@@ -215,7 +215,7 @@ _Server = tuple[Object | None, Workload | None]
 
 def _is_from_server(errors: _ErrorGroup) -> bool:
     """Return True if the errors come from the server itself rather than a client."""
-    return stores.kind_of(errors.workload) == errors.kind
+    return stores.detect_datastore(errors.workload) == errors.kind
 
 
 def _is_server_login_error(errors: _ErrorGroup) -> bool:
@@ -280,7 +280,7 @@ _ERRORS_BY_KIND = {kind: tuple(e for e in ERRORS if e.kind == kind) for kind in 
 def _collect_errors(case: Case, workload: Workload) -> dict[tuple[Cause, str], _ErrorGroup]:
     """Group the workload's database errors by cause and database type."""
     groups: dict[tuple[Cause, str], _ErrorGroup] = {}
-    server_kind = stores.kind_of(workload)
+    server_kind = stores.detect_datastore(workload)
     messages = list(_list_messages(case, workload))
     text = "\n".join(message.line for message in messages).lower()
     possible = [
@@ -326,12 +326,12 @@ def _list_messages(case: Case, workload: Workload) -> Iterator[_Message]:
             for line_group in indexed_log.remarks:
                 at, citation = (
                     partial(indexed_log.recency, line_group.last),
-                    partial(citing.of_log, log, line_group.line),
+                    partial(citing.cite_log, log, line_group.line),
                 )
                 yield _Message(line_group.line, line_group.count, at, citation)
-        if not pods.ready(pod):
+        if not pods.is_ready(pod):
             for event in case.events(pod, "Unhealthy"):
-                yield _Message(fields.text(event, "message"), 1, lambda: 1.0, partial(citing.of_event, event))
+                yield _Message(fields.text(event, "message"), 1, lambda: 1.0, partial(citing.cite_event, event))
 
 
 def _build_finding(
@@ -344,7 +344,7 @@ def _build_finding(
         errors, bool(unhealthy), has_server=server is not None or service is not None, is_client_pool=is_client_pool
     )
     evidence = [citation for citation, _ in errors.samples] + [
-        citing.of_object(p, "status.phase") for p in unhealthy[:1]
+        citing.cite_object(p, "status.phase") for p in unhealthy[:1]
     ]
     name = server.name if server is not None else fields.name(service) or _describe_unknown_server(errors.kind)
     dependent = "" if from_server else workload.short
@@ -356,7 +356,9 @@ def _build_finding(
         find_rotation(case, workload, [citation.ref for citation, _ in errors.samples]) if is_login_error else None
     )
     detail = f"; {changed.name} was changed after the client started and is read only at startup" if changed else ""
-    servers = [server] if server is not None else [case.by_ref[ref] for ref in sorted(calls(case)[workload.ref])]
+    servers = (
+        [server] if server is not None else [case.by_ref[ref] for ref in sorted(build_call_graph(case)[workload.ref])]
+    )
     rotations = (
         infer_rotation(case, workload, candidate)
         for candidate in servers
@@ -379,20 +381,22 @@ def _build_finding(
     if errors.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED and server is not None and not is_client_pool:
         newest = _find_newest_caller(case, server)
         detail = f"; newest client: {newest.ref} (pods: {len(newest.living)})" if newest is not None else ""
-        evidence += [citing.of_object(newest.object, "metadata.creationTimestamp")] if newest is not None else []
+        evidence += [citing.cite_object(newest.object, "metadata.creationTimestamp")] if newest is not None else []
     if target is not workload:
         confidence += 2
     if errors.cause is Cause.DATABASE_LOCK_CONTENTION and errors.last >= RECENCY_RECENT and errors.count >= _MIN_ERRORS:
         confidence = max(
             confidence, _BLOCKING_CONFIDENCE if server is not None and _has_slowed_clients(case, server) else 0
         )
-    server_objects = [service, *(p for p in server.living if not pods.ready(p))] if server is target and server else []
+    server_objects = (
+        [service, *(p for p in server.living if not pods.is_ready(p))] if server is target and server else []
+    )
     finding = build_workload_finding(
         errors.cause,
         target,
         unhealthy if target is workload else [],
         confidence=min(confidence + (6 if changed else 0), 94),
-        summary=f"{statement} {callers}: {message_of(errors.samples[-1][1])}{detail}",
+        summary=f"{statement} {callers}: {get_message(errors.samples[-1][1])}{detail}",
         evidence=evidence,
         facts={
             "dependency": name,
@@ -443,7 +447,7 @@ def _find_newest_caller(case: Case, server: Workload) -> Workload | None:
     """Return the client that was created or scaled up last, within the past hour. It may hold the connections."""
     arrivals: list[tuple[datetime, str, Workload]] = []
     for caller in case.workloads:
-        if server.ref not in calls(case).get(caller.ref, ()):
+        if server.ref not in build_call_graph(case).get(caller.ref, ()):
             continue
         created_at = fields.created(caller.object)
         pod_times = sorted(at for pod in caller.living if (at := fields.created(pod)) is not None)
@@ -462,15 +466,17 @@ def _find_newest_caller(case: Case, server: Workload) -> Workload | None:
 
 def _has_slowed_clients(case: Case, server: Workload) -> bool:
     """Return True if a client of the server has higher latency, a growing backlog or timeout failures."""
-    slowed = case.once("slow ones", lambda: find_slow_workloads(movements(case)).keys() | backlogs(case).keys())
-    clients = (case.by_ref[ref] for ref in transitive_callers(calls(case), server.ref))
+    slowed = case.once(
+        "slow ones", lambda: find_slow_workloads(list_metric_changes(case)).keys() | get_backlogs(case).keys()
+    )
+    clients = (case.by_ref[ref] for ref in transitive_callers(build_call_graph(case), server.ref))
     timed_out = any(
         _TIMEOUT.search(citation.value)
         for w in clients
         if (failure := measure_failures(case, w))
         for citation in failure.said
     )
-    return timed_out or any(server.ref in called and ref in slowed for ref, called in calls(case).items())
+    return timed_out or any(server.ref in called and ref in slowed for ref, called in build_call_graph(case).items())
 
 
 _TIMEOUT = re.compile(r"time(?:d )?out", re.IGNORECASE)
@@ -480,7 +486,7 @@ _TRANSIENT_CAUSES = frozenset({Cause.DATABASE_LOCK_CONTENTION, Cause.REPLICATION
 
 def _is_below_warning(line: str) -> bool:
     """Return True if the line has a known level below WARN. Successful checks also mention locks or lag."""
-    return Level.UNKNOWN < level_of(line.encode("utf-8", "replace")) < Level.WARN
+    return Level.UNKNOWN < get_level(line.encode("utf-8", "replace")) < Level.WARN
 
 
 def _rate_confidence(errors: _ErrorGroup, unhealthy: bool, *, has_server: bool, is_client_pool: bool) -> int:

@@ -9,12 +9,12 @@ from statistics import median
 from incident_agents.diagnosis.case import Case, cached_per_case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, build_workload_finding
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import Movement, movements
-from incident_agents.diagnosis.metrics.subjects import subjects_of
+from incident_agents.diagnosis.metrics.movements import Movement, list_metric_changes
+from incident_agents.diagnosis.metrics.subjects import get_subject_resolver
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
@@ -48,7 +48,7 @@ _MAX_ROLLOUT_GAP_SECONDS = 300.0
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload whose backlog, lag or eviction rate rose and stays high."""
     reported: set[tuple[str, Measure]] = set()
-    for movement in movements(case):
+    for movement in list_metric_changes(case):
         subject = (
             _resolve_subject(case, movement)
             if movement.measure in _CAUSES and _has_sustained_growth(movement)
@@ -59,10 +59,10 @@ def analyse(case: Case) -> Iterator[Finding]:
             yield _build_finding(case, movement, subject)
 
 
-def backlogs(case: Case) -> dict[str, Movement]:
+def get_backlogs(case: Case) -> dict[str, Movement]:
     """Map broker and consumer references to their growing backlog metrics."""
     by_workload: dict[str, Movement] = {}
-    for movement in movements(case):
+    for movement in list_metric_changes(case):
         if (
             movement.measure is Measure.BACKLOG
             and _has_sustained_growth(movement)
@@ -91,13 +91,15 @@ def _resolve_subject(case: Case, movement: Movement) -> Workload | None:
     subject = _find_consumer(case, movement) or case.by_ref.get(movement.subject)
     if (
         subject is None
-        or stores.kind_of(subject) in _SERVER_KINDS[movement.measure]
+        or stores.detect_datastore(subject) in _SERVER_KINDS[movement.measure]
         or not _EXPORTER_NAME.search(subject.ref)
     ):
         return subject
     namespace = subject.namespace
     servers = [
-        w for w in case.workloads if stores.kind_of(w) in _SERVER_KINDS[movement.measure] and w.namespace == namespace
+        w
+        for w in case.workloads
+        if stores.detect_datastore(w) in _SERVER_KINDS[movement.measure] and w.namespace == namespace
     ]
     return servers[0] if len(servers) == 1 else subject
 
@@ -109,7 +111,9 @@ def _find_consumer(case: Case, movement: Movement) -> Workload | None:
         return None
     users = _index_workloads_by_queue(case).get(queue, set())
     consumers = [
-        w for w in case.workloads if w.ref in users and not stores.kind_of(w) and not _EXPORTER_NAME.search(w.ref)
+        w
+        for w in case.workloads
+        if w.ref in users and not stores.detect_datastore(w) and not _EXPORTER_NAME.search(w.ref)
     ]
     return consumers[0] if len(consumers) == 1 else None
 
@@ -121,7 +125,7 @@ def _index_workloads_by_queue(case: Case) -> dict[str, set[str]]:
         for series in group:
             for key in _QUEUE_LABELS:
                 if series.labels.get(key):
-                    by_queue.setdefault(series.labels[key], set()).add(subjects_of(case).of(series.labels))
+                    by_queue.setdefault(series.labels[key], set()).add(get_subject_resolver(case).of(series.labels))
     return by_queue
 
 
@@ -139,14 +143,20 @@ def _build_finding(case: Case, movement: Movement, subject: Workload) -> Finding
         for workload in case.workloads
         for log, line in find_recent_matches(case, workload, error.phrases)
     ]
-    is_consumer = movement.measure is Measure.BACKLOG and stores.kind_of(subject) not in _SERVER_KINDS[movement.measure]
-    clients = [subject.ref] if is_consumer else [ref for ref, called in calls(case).items() if subject.ref in called]
+    is_consumer = (
+        movement.measure is Measure.BACKLOG and stores.detect_datastore(subject) not in _SERVER_KINDS[movement.measure]
+    )
+    clients = (
+        [subject.ref]
+        if is_consumer
+        else [ref for ref, called in build_call_graph(case).items() if subject.ref in called]
+    )
     prefix = "messages are backing up for" if is_consumer else _SUMMARY_PREFIXES[movement.measure]
     rolled_out = _find_rolled_out_client(case, clients, movement) if movement.measure is Measure.BACKLOG else None
     rollout_note = f", since the latest rollout of the client {rolled_out.ref}" if rolled_out is not None else ""
     # On a cache miss, clients compute the value themselves or query the database.
     callers = clients if movement.measure is Measure.EVICTIONS else []
-    dependencies = {ref for caller in callers for ref in calls(case)[caller]}
+    dependencies = {ref for caller in callers for ref in build_call_graph(case)[caller]}
     return build_workload_finding(
         cause,
         rolled_out or subject,
@@ -158,9 +168,9 @@ def _build_finding(case: Case, movement: Movement, subject: Workload) -> Finding
             "stays "
             f"high{rollout_note}"
         ),
-        evidence=[movement.citation, *(citing.of_log(log, line) for log, line in errors[:2])],
+        evidence=[movement.citation, *(citing.cite_log(log, line) for log, line in errors[:2])],
         facts={"dependency": subject.name},
-        about=(subject, *callers, *(w for w in case.workloads if w.ref in dependencies and stores.kind_of(w))),
+        about=(subject, *callers, *(w for w in case.workloads if w.ref in dependencies and stores.detect_datastore(w))),
         # A backlog is explained by a failing consumer or by one of its dependencies.
         depends_on=_list_consumer_dependencies(case, subject)
         if is_consumer
@@ -179,8 +189,8 @@ _SUMMARY_PREFIXES = {
 
 def _list_consumer_dependencies(case: Case, consumer: Workload) -> frozenset[str]:
     """Return the consumer and its dependencies, excluding brokers. A fault in any of them can stall consumption."""
-    brokers = {w.ref for w in case.workloads if stores.kind_of(w) in _SERVER_KINDS[Measure.BACKLOG]}
-    return (calls(case).get(consumer.ref, frozenset()) | {consumer.ref}) - brokers
+    brokers = {w.ref for w in case.workloads if stores.detect_datastore(w) in _SERVER_KINDS[Measure.BACKLOG]}
+    return (build_call_graph(case).get(consumer.ref, frozenset()) | {consumer.ref}) - brokers
 
 
 def _find_rolled_out_client(case: Case, clients: Sequence[str], movement: Movement) -> Workload | None:

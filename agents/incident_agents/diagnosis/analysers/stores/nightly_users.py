@@ -9,14 +9,14 @@ from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.health import finished_at
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.times import find_time
 from incident_commander.ports import Object
 
 _LOAD_CAUSES = frozenset({Cause.DATABASE_CONNECTIONS_EXHAUSTED, Cause.DATABASE_LOCK_CONTENTION, Cause.DEPENDENCY_SLOW})
@@ -35,7 +35,7 @@ def attribute_to_job(case: Case, finding: Finding, store: Workload | None) -> Fi
     if finding.cause not in _LOAD_CAUSES or store is None or finding.object != store.target:
         return finding
     log_times = (
-        time_in(citation.value[:_TIMESTAMP_PREFIX_LENGTH].encode())
+        find_time(citation.value[:_TIMESTAMP_PREFIX_LENGTH].encode())
         for citation in finding.evidence
         if citation.kind is CitationKind.LOG
     )
@@ -52,7 +52,7 @@ def attribute_to_job(case: Case, finding: Finding, store: Workload | None) -> Fi
         finding,
         object=owner.target,
         summary=f"{finding.summary}; {owner.ref} started using it just before, at {since:%H:%M} UTC",
-        evidence=(*finding.evidence[:2], citing.of_object(job, "status.startTime"), *finding.evidence[2:]),
+        evidence=(*finding.evidence[:2], citing.cite_object(job, "status.startTime"), *finding.evidence[2:]),
         facts={
             **finding.facts,
             "remedy": remedy,
@@ -69,7 +69,7 @@ def _list_overlapping_jobs(
         since, owner = fields.moment(job, "status", "startTime"), case.workload_of(job)
         if since is None or owner is None or not onset - _MAX_LEAD_TIME <= since <= onset:
             continue
-        completed_at, is_client = finished_at(job), server.ref in calls(case).get(owner.ref, ())
+        completed_at, is_client = finished_at(job), server.ref in build_call_graph(case).get(owner.ref, ())
         if is_client and (completed_at is None or completed_at >= onset) and not _runs_frequently(case, owner, since):
             yield owner, job, since
 

@@ -10,19 +10,19 @@ from incident_agents.diagnosis.analysers.routing.slow import find_timeouts_by_se
 from incident_agents.diagnosis.analysers.stores.nightly_users import attribute_to_job
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
-from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.metrics.movements import list_metric_changes
 from incident_agents.diagnosis.symptoms.log_matches import find_recent_matches
 from incident_agents.diagnosis.symptoms.slow_statements import make_statement_ref, slow_statements
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS, POOL, RELATIONAL
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.topology.stores import find_service_backend
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log, reference
-from incident_commander.evidence.logs.lexicon import phrases
-from incident_commander.evidence.structured import message_of
+from incident_commander.evidence.logs.lexicon import get_phrases
+from incident_commander.evidence.structured import get_message
 from incident_commander.ports import Object
 
 QUESTION = Question(
@@ -31,7 +31,7 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_STATEMENT_TIMEOUT = phrases("StatementTimeout")
+_STATEMENT_TIMEOUT = get_phrases("StatementTimeout")
 _POOL_ERRORS = next(error.phrases for error in ERRORS if error.kind == POOL)
 _DATABASE_KINDS = (*RELATIONAL, "mongodb")
 _MIN_ERRORS = 3
@@ -59,7 +59,7 @@ class _SlowQueries:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per database with slow queries."""
-    databases = {w.ref: _SlowQueries(w) for w in case.workloads if stores.kind_of(w) in _DATABASE_KINDS}
+    databases = {w.ref: _SlowQueries(w) for w in case.workloads if stores.detect_datastore(w) in _DATABASE_KINDS}
     for slow in databases.values():
         logged = slow_statements(case, slow.store)
         slow.slowest, slow.logged, slow.single_statement = logged.slowest, list(logged.said), logged.one
@@ -89,8 +89,8 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _find_slow_workloads(case: Case) -> frozenset[str]:
     """Return the workloads that are slow or time out and that do not depend on another such workload."""
     timing_out = (find_service_backend(case, s) for s, callers in find_timeouts_by_service(case).values() if callers)
-    slow = {*find_slow_workloads(movements(case)), *(w.ref for w in timing_out if w is not None)}
-    return frozenset(ref for ref in slow if not calls(case).get(ref, frozenset()) & slow)
+    slow = {*find_slow_workloads(list_metric_changes(case)), *(w.ref for w in timing_out if w is not None)}
+    return frozenset(ref for ref in slow if not build_call_graph(case).get(ref, frozenset()) & slow)
 
 
 def _identify_database(case: Case, caller: Workload, with_slow_log: set[str]) -> list[tuple[Object | None, Workload]]:
@@ -99,7 +99,7 @@ def _identify_database(case: Case, caller: Workload, with_slow_log: set[str]) ->
     databases = {
         server.ref: (service, server)
         for service, server in used
-        if server is not None and stores.kind_of(server) in _DATABASE_KINDS
+        if server is not None and stores.detect_datastore(server) in _DATABASE_KINDS
     }
     candidates = {ref: pair for ref, pair in databases.items() if len(databases) == 1 or ref in with_slow_log}
     return list(candidates.values()) if len(candidates) == 1 else []
@@ -136,8 +136,8 @@ def _build_finding(slow: _SlowQueries) -> Finding:
         cause=Cause.DEPENDENCY_SLOW,
         object=server.target,
         confidence=confidence,
-        summary=f"queries are slow on {server.ref}{longest}{client_note}: {message_of(errors[0][1])}",
-        evidence=tuple(citing.of_log(log, line) for log, line in errors[:5]),
+        summary=f"queries are slow on {server.ref}{longest}{client_note}: {get_message(errors[0][1])}",
+        evidence=tuple(citing.cite_log(log, line) for log, line in errors[:5]),
         facts={key: value for key, value in facts.items() if value},
         about=frozenset(
             {server.ref, *callers, *([reference(slow.service)] if slow.service is not None else []), *statement_refs}

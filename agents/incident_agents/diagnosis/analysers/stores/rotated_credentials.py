@@ -16,7 +16,7 @@ from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.mounts import iter_env_references, read_by
-from incident_commander.evidence.owners import claims_of
+from incident_commander.evidence.owners import list_claims
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,9 +42,9 @@ def find_rotation(case: Case, workload: Workload, refused: Sequence[str]) -> Rot
                 source = case.find(use.kind, fields.namespace(pod), use.name)
                 edit = last_edit(source)
                 if source is not None and edit is not None and started is not None and edit.at > started:
-                    start_citation = citing.of_object(pod, f"{container.path}.state.running.startedAt")
+                    start_citation = citing.cite_object(pod, f"{container.path}.state.running.startedAt")
                     name = f"{use.kind.kind} {use.name}"
-                    evidence = citing.of_object(source, edit.path), start_citation
+                    evidence = citing.cite_object(source, edit.path), start_citation
                     rotations.append((edit.at, Rotated(name, evidence, _advise_restart(workload, name))))
     return max(rotations, key=lambda pair: pair[0], default=(None, None))[1]
 
@@ -64,7 +64,7 @@ def infer_rotation(case: Case, workload: Workload, store: Workload) -> Rotated |
             max(client_starts) < min(server_starts) or not server_sources[kind, name]
         )
         if uncollected and at_start and reloaded and store.namespace == workload.namespace:
-            evidence = tuple(citing.of_object(reader.living[0], "status.startTime") for reader in (workload, store))
+            evidence = tuple(citing.cite_object(reader.living[0], "status.startTime") for reader in (workload, store))
             return Rotated(f"Secret {name}", evidence, _advise_restart(workload, f"Secret {name}"))
     return None
 
@@ -111,7 +111,7 @@ def find_stale_server_credentials(case: Case, store: Workload) -> StaleServerCre
             else None
         )
     summary = f"{source} was changed after {store.short} had read it"
-    if any(claims_of(pod) for pod in store.living):
+    if any(list_claims(pod) for pod in store.living):
         remedy = Remedy(
             f"Set the new password in {store.short} as well (ALTER USER): it reads {source} only when it initialises "
             "an empty volume.",

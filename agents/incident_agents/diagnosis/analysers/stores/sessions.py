@@ -8,11 +8,11 @@ from dataclasses import replace
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, build_workload_finding
 from incident_agents.diagnosis.topology import stores
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import build_call_graph
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import fields
-from incident_commander.evidence.sessions import Holder, holders
+from incident_commander.evidence.sessions import Holder, find_session_holders
 
 _NEARLY_FULL_RATIO, _FULL_RATIO = 0.8, 0.9
 """Fractions of max_connections. The last few connections are reserved for superusers."""
@@ -26,7 +26,7 @@ def find_session_leaks(case: Case) -> Iterator[Finding]:
         if top is None or not top[1].fills(_NEARLY_FULL_RATIO):
             continue
         leaker, holder = top
-        unhealthy = (w for w in case.workloads if server.ref in calls(case)[w.ref] and case.sick_of(w))
+        unhealthy = (w for w in case.workloads if server.ref in build_call_graph(case)[w.ref] and case.sick_of(w))
         refused = list(unhealthy) if holder.fills(_FULL_RATIO) else []
         finding = build_workload_finding(
             Cause.DATABASE_CONNECTIONS_EXHAUSTED,
@@ -74,17 +74,19 @@ def _find_top_holder(case: Case, server: Workload) -> tuple[Workload, Holder] | 
     A standalone exporter may monitor any database. It applies only to the namespace's sole PostgreSQL, and only to
     clients of that database.
     """
-    if stores.kind_of(server) != "postgresql":
+    if stores.detect_datastore(server) != "postgresql":
         return None
     workloads = {w.name: w for w in case.workloads if w.namespace == server.namespace and w is not server}
-    is_only_database = not any(stores.kind_of(w) == "postgresql" for w in workloads.values())
+    is_only_database = not any(stores.detect_datastore(w) == "postgresql" for w in workloads.values())
     database_pods = {fields.name(pod) for pod in server.pods}
-    candidates = (holder for holder in holders(case.evidence, server.namespace) if holder.name in workloads)
+    candidates = (
+        holder for holder in find_session_holders(case.evidence, server.namespace) if holder.name in workloads
+    )
     clients = (
         holder
         for holder in candidates
         if holder.exporter in database_pods
-        or (is_only_database and server.ref in calls(case)[workloads[holder.name].ref])
+        or (is_only_database and server.ref in build_call_graph(case)[workloads[holder.name].ref])
     )
     top = max(clients, key=lambda holder: holder.count, default=None)
     return (workloads[top.name], top) if top is not None else None

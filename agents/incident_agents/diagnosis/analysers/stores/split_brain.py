@@ -38,7 +38,7 @@ def _read_roles(case: Case, pod: Object) -> dict[str, Citation]:
     for log in case.logs(pod):
         for line in reversed(log.lines[-_MAX_TAIL_LINES:] if not log.previous else ()):
             if (match := _ROLE.search(line)) is not None:
-                roles[match["role"]] = citing.of_log(log, line)
+                roles[match["role"]] = citing.cite_log(log, line)
                 break
     return roles
 

@@ -10,32 +10,32 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 
 from incident_agents.diagnosis.case import group_by
-from incident_agents.diagnosis.metrics.exporters.blackbox import probes
-from incident_agents.diagnosis.metrics.exporters.machines import containers, nodes
+from incident_agents.diagnosis.metrics.exporters.blackbox import iter_probe_readings
+from incident_agents.diagnosis.metrics.exporters.machines import iter_container_readings, iter_node_readings
 from incident_agents.diagnosis.metrics.exporters.replaced_pods import join_replaced_pods
-from incident_agents.diagnosis.metrics.exporters.requests import requests
+from incident_agents.diagnosis.metrics.exporters.requests import iter_request_readings
 from incident_agents.diagnosis.metrics.exporters.series import (
     Labels,
     Reading,
     Recorded,
     as_counters,
     drop_corrupt_points,
-    metric_of,
+    get_metric_name,
 )
 from incident_commander.ports import Series
 
-__all__ = ["Reading", "as_counters", "drop_corrupt_points", "join_replaced_pods", "metric_of", "readings"]
+__all__ = ["Reading", "as_counters", "drop_corrupt_points", "get_metric_name", "get_readings", "join_replaced_pods"]
 
 SubjectResolver = Callable[[Labels], str]
 """A function from labels to a workload or node reference; empty if unknown."""
-_CONVERTERS = (requests, containers, nodes, probes)
+_CONVERTERS = (iter_request_readings, iter_container_readings, iter_node_readings, iter_probe_readings)
 """Bound here because importing ``exporters.requests`` by its old path rebinds that name to the module."""
 
 
-def readings(recorded: Mapping[str, Sequence[Series]], of: SubjectResolver) -> tuple[list[Reading], frozenset[str]]:
+def get_readings(recorded: Mapping[str, Sequence[Series]], of: SubjectResolver) -> tuple[list[Reading], frozenset[str]]:
     """Return the readings derived from recorded series, and the names of the metrics consumed."""
     entries = [
-        Recorded(name, metric_of(name, series), series, of(series.labels))
+        Recorded(name, get_metric_name(name, series), series, of(series.labels))
         for name, group in recorded.items()
         for series in group
     ]

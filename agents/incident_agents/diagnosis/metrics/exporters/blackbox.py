@@ -21,7 +21,7 @@ _METRICS: dict[str, Callable[[Labels], bool]] = {
 }
 
 
-def probes(metrics: ByMetric) -> Conversions:
+def iter_probe_readings(metrics: ByMetric) -> Conversions:
     """Yield round-trip time readings for nodes and Service backends."""
     for metric, is_round_trip in _METRICS.items():
         if metric in metrics:

@@ -11,13 +11,13 @@ from incident_agents.diagnosis.metrics.exporters.series import (
     Conversions,
     Recorded,
     build_reading,
+    divide_series,
+    get_pod_name,
     group_by_subject,
-    pod_of,
-    ratio,
     sum_rates,
 )
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_commander.evidence.series import rates
+from incident_commander.evidence.series import compute_rates
 
 _USAGE = ("container_cpu_usage_seconds_total", "container_cpu_time_seconds_total", "k8s_pod_cpu_time_seconds_total")
 _THROTTLED = "container_cpu_cfs_throttled_periods_total"
@@ -27,7 +27,7 @@ _PAUSES = re.compile(r"(?:^|_)jvm_gc_(?:pause|duration|collection)_seconds_sum$"
 """Garbage collection time from Micrometer, OpenTelemetry and the Prometheus Java client."""
 
 
-def containers(metrics: ByMetric) -> Conversions:
+def iter_container_readings(metrics: ByMetric) -> Conversions:
     """Yield per-pod readings for CPU cores, throttling ratio and the fraction of time in garbage collection."""
     for metric in _USAGE:
         if metric in metrics:
@@ -37,7 +37,7 @@ def containers(metrics: ByMetric) -> Conversions:
         periods = {pod: group for (_, pod), group in _group_containers(metrics.get(_PERIODS, ())).items()}
         readings = []
         for (_, pod), group in _group_containers(metrics[_THROTTLED]).items():
-            throttled = ratio(sum_rates(group), sum_rates(periods.get(pod, ())))
+            throttled = divide_series(sum_rates(group), sum_rates(periods.get(pod, ())))
             points = throttled or [(t, v / _PERIODS_PER_SECOND) for t, v in sum_rates(group)]
             readings.append(build_reading(group, Measure.THROTTLING, points, "ratio"))
         yield [_THROTTLED, _PERIODS], readings
@@ -50,7 +50,9 @@ def containers(metrics: ByMetric) -> Conversions:
 
 def _group_by_pod(series: Sequence[Recorded]) -> dict[tuple[str, str], list[Recorded]]:
     """Group series by subject and pod."""
-    return group_by((entry for entry in series if entry.subject), lambda entry: (entry.subject, pod_of(entry.labels)))
+    return group_by(
+        (entry for entry in series if entry.subject), lambda entry: (entry.subject, get_pod_name(entry.labels))
+    )
 
 
 def _group_containers(series: Sequence[Recorded]) -> dict[tuple[str, str], list[Recorded]]:
@@ -76,7 +78,7 @@ _PER_SECOND = {
 }
 
 
-def nodes(metrics: ByMetric) -> Conversions:
+def iter_node_readings(metrics: ByMetric) -> Conversions:
     """Yield per-node readings for CPU percentage, disk utilisation, TCP retransmissions and packet loss.
 
     Retransmissions are a ratio if the number of sent segments is known, otherwise a rate.
@@ -95,7 +97,7 @@ def nodes(metrics: ByMetric) -> Conversions:
         sent = {subject: sum_rates(group) for subject, group in group_by_subject(metrics.get(_SENT, ())).items()}
         readings = []
         for subject, group in group_by_subject(metrics[_RETRANSMITTED]).items():
-            fraction = ratio(sum_rates(group), sent.get(subject, ()))
+            fraction = divide_series(sum_rates(group), sent.get(subject, ()))
             points, unit = (fraction, "ratio") if fraction else (sum_rates(group), "per second")
             readings.append(build_reading(group, Measure.RETRANSMISSIONS, points, unit))
         yield [_RETRANSMITTED, _SENT], readings
@@ -105,5 +107,8 @@ def nodes(metrics: ByMetric) -> Conversions:
                 node_series = (entry for entry in metrics[metric] if entry.subject)
                 yield (
                     [metric],
-                    [build_reading([entry], measure, rates(entry.series.points), unit) for entry in node_series],
+                    [
+                        build_reading([entry], measure, compute_rates(entry.series.points), unit)
+                        for entry in node_series
+                    ],
                 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from incident_agents.diagnosis.metrics.exporters.series import Reading, pod_of
+from incident_agents.diagnosis.metrics.exporters.series import Reading, get_pod_name
 
 _MAX_HANDOVER_SECONDS = 600.0
 """Maximum gap or overlap between a pod's last sample and its replacement's first."""
@@ -16,7 +16,7 @@ def join_replaced_pods(readings: Iterable[Reading]) -> Iterator[Reading]:
     workloads: dict[object, dict[str, list[Reading]]] = {}
     for reading in readings:
         by_pod = workloads.setdefault((reading.measure, reading.name, reading.subject), {})
-        by_pod.setdefault(pod_of(reading.source.labels) if reading.points else "", []).append(reading)
+        by_pod.setdefault(get_pod_name(reading.source.labels) if reading.points else "", []).append(reading)
     for by_pod in workloads.values():
         candidates = [reading for pod, group in by_pod.items() if pod for reading in group]
         labels = _distinguishing_labels(by_pod.values()) if len(candidates) > 1 else ()
@@ -46,4 +46,4 @@ def _prepend_predecessor(reading: Reading, candidates: Sequence[Reading], labels
         return reading
     longest = max(predecessors, key=lambda other: len(other.points))
     earlier = [point for point in longest.points if point[0] < start]
-    return replace(reading, points=[*earlier, *reading.points], replaced=pod_of(longest.source.labels))
+    return replace(reading, points=[*earlier, *reading.points], replaced=get_pod_name(longest.source.labels))

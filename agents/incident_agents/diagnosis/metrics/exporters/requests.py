@@ -17,11 +17,11 @@ from incident_agents.diagnosis.metrics.exporters.series import (
     Reading,
     Recorded,
     build_reading,
+    divide_series,
     group_by_subject,
-    ratio,
     sum_rates,
 )
-from incident_agents.diagnosis.metrics.measures import Measure, milliseconds
+from incident_agents.diagnosis.metrics.measures import Measure, get_millisecond_factor
 
 _REQUEST_METRIC = re.compile(r"http|rpc|request|response|_rq_|handling|latency", re.IGNORECASE)
 _EXCLUDED_METRIC = re.compile(
@@ -58,7 +58,7 @@ _Family = defaultdict[str, list[Recorded]]
 """The series of one histogram or summary, keyed by bucket, sum, count or quantile."""
 
 
-def requests(metrics: ByMetric) -> Conversions:
+def iter_request_readings(metrics: ByMetric) -> Conversions:
     """Yield request rate and error ratio readings, plus latency for histograms and summaries."""
     families: dict[str, _Family] = {}
     for metric, series in metrics.items():
@@ -89,7 +89,7 @@ def _is_counter(metric: str, series: Sequence[Recorded]) -> bool:
 
 def _derive_latencies(base: str, family: _Family) -> Iterator[Reading]:
     """Yield each subject's latency: the mean if sum and count exist, otherwise p90 or the nearest quantile."""
-    unit = milliseconds(base)
+    unit = get_millisecond_factor(base)
     sums, counts, buckets, quantiles = (
         group_by_subject(family[part]) for part in ("sum", "count", "bucket", "quantile")
     )
@@ -97,7 +97,7 @@ def _derive_latencies(base: str, family: _Family) -> Iterator[Reading]:
         points: list[tuple[float, float]] = []
         source: Recorded | None = None
         if subject in sums and subject in counts:
-            points, source = ratio(sum_rates(sums[subject]), sum_rates(counts[subject])), sums[subject][0]
+            points, source = divide_series(sum_rates(sums[subject]), sum_rates(counts[subject])), sums[subject][0]
         elif subject in buckets:
             points, source = _histogram_quantile(buckets[subject]), buckets[subject][-1]
         elif subject in quantiles:

@@ -11,7 +11,7 @@ import numpy as np
 
 from incident_agents.diagnosis.case import group_by
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_commander.evidence.series import Points, rates, samples
+from incident_commander.evidence.series import Points, compute_rates, to_arrays
 from incident_commander.ports import Series
 
 Labels = Mapping[str, str]
@@ -51,7 +51,7 @@ def build_reading(own: Sequence[Recorded], measure: Measure, points: Points, uni
     return Reading(measure, own[0].subject, points, unit, own[0].name, own[0].series)
 
 
-def metric_of(name: str, series: Series) -> str:
+def get_metric_name(name: str, series: Series) -> str:
     """Return a series' metric name from ``__name__``, or else from the name it was saved under."""
     return series.labels.get("__name__") or _parse_rate_name(name) or name
 
@@ -113,7 +113,7 @@ def as_counters(name: str, group: Sequence[Series]) -> Sequence[Series]:
 
 
 def _integrate(points: Points) -> tuple[tuple[float, float], ...]:
-    times, values = samples(points)
+    times, values = to_arrays(points)
     totals = np.cumsum(np.diff(times, prepend=times[:1]) * values)
     return tuple(zip(times.tolist(), totals.tolist(), strict=True))
 
@@ -124,7 +124,7 @@ _POD_LABELS = (
 """Pod labels in order of precedence. If ``exported_pod`` is present, ``pod`` is the exporter."""
 
 
-def pod_of(labels: Labels) -> str:
+def get_pod_name(labels: Labels) -> str:
     """Return the pod name in a series' labels, or an empty string."""
     return next((labels[key] for key in _POD_LABELS if labels.get(key)), "")
 
@@ -151,12 +151,12 @@ def sum_rates(series: Iterable[Recorded]) -> list[tuple[float, float]]:
     """Return the sum of the counters' per-second rates."""
     totals: dict[float, float] = {}
     for entry in series:
-        for at, rate in rates(entry.series.points):
+        for at, rate in compute_rates(entry.series.points):
             totals[at] = totals.get(at, 0.0) + rate
     return sorted(totals.items())
 
 
-def ratio(part: Points, whole: Points) -> list[tuple[float, float]]:
+def divide_series(part: Points, whole: Points) -> list[tuple[float, float]]:
     """Divide two series point by point, skipping times without a positive denominator."""
     denominators = dict(whole)
     return [(at, value / denominators[at]) for at, value in part if denominators.get(at, 0.0) > 0]

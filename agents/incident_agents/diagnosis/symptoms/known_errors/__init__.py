@@ -147,7 +147,7 @@ def read(path: Path) -> Iterable[KnownError]:
 
 
 def _build_error(rule: Rule, *, meanings: Iterable[str] = (), cause: str = "", **hints: Any) -> KnownError:
-    patterns = Phrases(rule.patterns) if rule.patterns else lexicon.phrases(*(meanings or [rule.name]))
+    patterns = Phrases(rule.patterns) if rule.patterns else lexicon.get_phrases(*(meanings or [rule.name]))
     remedy = Remedy(rule.remedy, explanation=rule.meaning, **{k: hints.pop(k) for k in Remedy.__slots__ if k in hints})
     hints |= {"source": rule.link, "cause": Cause(cause) if cause else None}
     return KnownError(rule.name, remedy, patterns, rule.examples[0], rule.counterexamples[0], **hints)
@@ -188,7 +188,7 @@ def match_product_error(words: str) -> KnownErrorMatch | None:
     )
 
 
-def advice_about(words: str) -> dict[str, str]:
+def advise_on_message(words: str) -> dict[str, str]:
     """Return the advice facts for an event or condition message, or an empty dict if it is not a known error."""
     match = match_product_error(words)
     return match.advice if match is not None else {}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import Any
 
-from incident_commander.adapters.bundle.layout import stem
+from incident_commander.adapters.bundle.layout import get_stem
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence import fields
@@ -21,7 +21,7 @@ _WORKLOAD_KINDS = (kinds.POD, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON
 
 def guess_kind(path: str) -> Kind | None:
     """Return the kind in a path such as ``pods/NAMESPACE.json``, ``NAMESPACE/pods.json`` or ``pods-errors.json``."""
-    names = [*path.split("/")[-2:-1], stem(path).removesuffix("-errors")]
+    names = [*path.split("/")[-2:-1], get_stem(path).removesuffix("-errors")]
     return next(filter(None, (_KINDS_BY_NAME.get(name.replace("-", "")) for name in names)), None)
 
 
@@ -81,7 +81,7 @@ class Inventory:
         known = set[str]().union(*self._namespaces_by_file.values())
         coverage = {kind: frozenset(self._listed[kind]) for kind in self.objects}
         for kind, path in self._empty_lists:
-            parts = [*path.split("/")[-3:-1], stem(path)]
+            parts = [*path.split("/")[-3:-1], get_stem(path)]
             in_path = [part for part in parts if part in known and part not in (kind.plural, kind.group or "core")]
             if path not in damaged_files:
                 coverage[kind] |= (self._namespaces_by_file[path] or set(in_path[-1:])) if kind.namespaced else {""}
@@ -100,9 +100,9 @@ class Inventory:
 
 def _find_kind(api_version: str, name: str, item: Any) -> Kind | None:
     if not api_version:
-        return kinds.kind_named(name)
+        return kinds.find_kind_by_name(name)
     namespaced = bool(fields.text(item, "metadata", "namespace"))
-    return kinds.kind_of(api_version, name) or kinds.custom_kind(api_version, name, namespaced=namespaced)
+    return kinds.find_kind(api_version, name) or kinds.custom_kind(api_version, name, namespaced=namespaced)
 
 
 def _get_freshness(obj: Object) -> tuple[bool, int, str]:

@@ -16,7 +16,7 @@ from incident_commander.adapters.bundle.dump.sources import DumpLimits, Source, 
 from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.layout import FOLDERS, MANIFEST, OBJECTS, VERSION, log_path
 from incident_commander.adapters.bundle.mixed import SUFFIXES, parse_documents
-from incident_commander.adapters.bundle.parsing import encoding_of, text_of
+from incident_commander.adapters.bundle.parsing import decode_text, detect_encoding
 from incident_commander.api import kinds
 from incident_commander.errors import BundleError
 from incident_commander.evidence.citing import redact_and_truncate
@@ -38,7 +38,7 @@ def is_dump(content: bytes) -> bool:
     """Return True if content is an archive or the output of ``kubectl cluster-info dump``, rather than a paste."""
     if is_archive(content):
         return True
-    text = text_of(content)
+    text = decode_text(content)
     lists = set(_TYPED_LIST.findall(text))
     return len(lists) + ("==== START logs for container " in text) > 1
 
@@ -127,7 +127,7 @@ class _Loader:
         """Read a file of objects, marked logs or collector errors. Return False for any other file."""
         try:
             raw_head = content.read(_HEAD_BYTES)
-            head = text_of(raw_head).encode()
+            head = decode_text(raw_head).encode()
             if path.endswith(("-errors.json", "-errors.log")):
                 if head.strip() not in (b"", b"null", b"[]", b"{}"):
                     error = redact_and_truncate(" ".join(head.decode().split()), 200)
@@ -135,7 +135,7 @@ class _Loader:
                 return True
             if not self._has_sections(path, head):
                 return False
-            for container, section in split_sections(self._convert_to_utf8(content, encoding_of(raw_head))):
+            for container, section in split_sections(self._convert_to_utf8(content, detect_encoding(raw_head))):
                 if container is None:
                     self._read_document(path, section)
                 elif section.read(_HEAD_BYTES).startswith(_LOG_REQUEST_ERRORS):

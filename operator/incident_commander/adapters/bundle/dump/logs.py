@@ -72,4 +72,4 @@ def shorten_healthy_logs(
 
 
 def _is_healthy(pod: Object) -> bool:
-    return pods.phase(pod) == "Succeeded" or (pods.ready(pod) and not any(c.restarts for c in pods.containers(pod)))
+    return pods.phase(pod) == "Succeeded" or (pods.is_ready(pod) and not any(c.restarts for c in pods.containers(pod)))

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from incident_commander.adapters.bundle.pasted.times import normalise_timestamp
-from incident_commander.adapters.bundle.pasted.tree import Node, columns, table
+from incident_commander.adapters.bundle.pasted.tree import Node, parse_columns, parse_table
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object
 
@@ -29,7 +29,7 @@ def parse_details(root: Node, lines: Sequence[str]) -> Object | None:
     if "Sync Status" not in root or "Health Status" not in root:
         return None
     namespace, _, name = root["Name"].rpartition("/")
-    resources = list(_parse_resources(columns(_find_table(lines, _RESOURCES))))
+    resources = list(_parse_resources(parse_columns(_find_table(lines, _RESOURCES))))
     failed = [resource for resource in resources if resource["status"] == "SyncFailed"]
     conditions = [
         {
@@ -37,7 +37,7 @@ def parse_details(root: Node, lines: Sequence[str]) -> Object | None:
             "message": row["MESSAGE"],
             "lastTransitionTime": normalise_timestamp(row.get("LAST TRANSITION", "")),
         }
-        for row in table(_find_table(lines, _CONDITIONS))
+        for row in parse_table(_find_table(lines, _CONDITIONS))
         if row.keys() >= {"CONDITION", "MESSAGE"}
     ]
     status: Object = {

@@ -10,8 +10,8 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 
-from incident_commander.adapters.bundle.pasted.containers import access_modes, number
-from incident_commander.adapters.bundle.pasted.networks import address
+from incident_commander.adapters.bundle.pasted.containers import access_modes, parse_number
+from incident_commander.adapters.bundle.pasted.networks import build_ingress_address
 from incident_commander.ports import Object
 
 Row = Mapping[str, str]
@@ -22,7 +22,7 @@ _QUOTA = re.compile(r"(?P<name>[\w./-]+): (?P<used>[\w.]+)/(?P<hard>[\w.]+)")
 _AVAILABLE = re.compile(r"(?P<status>True|False|Unknown)(?: \((?P<reason>\w+)\))?")
 
 
-def service(row: Row, _: datetime) -> Object:
+def parse_service(row: Row, _: datetime) -> Object:
     """Parse a Service row. Ports are omitted because the table lacks target ports."""
     spec: Object = {"type": row["TYPE"], "clusterIP": row["CLUSTER-IP"]}
     if "=" in row["SELECTOR"]:
@@ -32,21 +32,21 @@ def service(row: Row, _: datetime) -> Object:
         return {"spec": spec | {"externalName": "".join(external)}}
     if row["TYPE"] != "LoadBalancer":
         return {"spec": spec}
-    ingress = [address(item) for item in external]
+    ingress = [build_ingress_address(item) for item in external]
     return {"spec": spec, "status": {"loadBalancer": {"ingress": ingress} if ingress else {}}}
 
 
-def endpoints(row: Row, _: datetime) -> Object:
+def parse_endpoints(row: Row, _: datetime) -> Object:
     """Parse an Endpoints row such as ``10.1.0.4:8080,10.1.0.5:8080 + 3 more...``."""
     cell = _MORE.sub("", row["ENDPOINTS"])
     pairs = [
         endpoint.rpartition(":") for endpoint in cell.split(",") if endpoint not in _EMPTY_CELLS and ":" in endpoint
     ]
-    ports = dict.fromkeys(number(port) for _, _, port in pairs)
+    ports = dict.fromkeys(parse_number(port) for _, _, port in pairs)
     return {
         "subsets": [
             {
-                "addresses": [{"ip": host.strip("[]")} for host, _, at in pairs if number(at) == port],
+                "addresses": [{"ip": host.strip("[]")} for host, _, at in pairs if parse_number(at) == port],
                 "ports": [{"port": port}],
             }
             for port in ports
@@ -54,7 +54,7 @@ def endpoints(row: Row, _: datetime) -> Object:
     }
 
 
-def endpoint_slice(row: Row, _: datetime) -> Object:
+def parse_endpoint_slice(row: Row, _: datetime) -> Object:
     """Parse an EndpointSlice row, deriving the Service from the generated name."""
     addresses = [item for item in _MORE.sub("", row["ENDPOINTS"]).split(",") if item not in _EMPTY_CELLS]
     ports = [{"port": int(item)} for item in row["PORTS"].split(",") if item.isdecimal()]
@@ -67,13 +67,13 @@ def endpoint_slice(row: Row, _: datetime) -> Object:
     }
 
 
-def claim(row: Row, _: datetime) -> Object:
+def parse_claim(row: Row, _: datetime) -> Object:
     """Parse a PersistentVolumeClaim row. The requested size is not shown."""
     spec = {"volumeName": row["VOLUME"], "storageClassName": row["STORAGECLASS"]}
     return {"spec": {key: value for key, value in spec.items() if value}, "status": {"phase": row["STATUS"]}}
 
 
-def volume(row: Row, _: datetime) -> Object:
+def parse_volume(row: Row, _: datetime) -> Object:
     """Parse a PersistentVolume row. A Released volume still names its claim."""
     spec: Object = {
         "storageClassName": row["STORAGECLASS"],
@@ -87,7 +87,7 @@ def volume(row: Row, _: datetime) -> Object:
     return {"spec": spec, "status": {"phase": row["STATUS"], "reason": row["REASON"]}}
 
 
-def storage_class(row: Row, _: datetime) -> Object:
+def parse_storage_class(row: Row, _: datetime) -> Object:
     """Parse a StorageClass row, including the marker in ``gp2 (default)``."""
     default = {"storageclass.kubernetes.io/is-default-class": "true"} if row["NAME"].endswith(" (default)") else {}
     return {
@@ -99,19 +99,19 @@ def storage_class(row: Row, _: datetime) -> Object:
     }
 
 
-def quota(row: Row, _: datetime) -> Object:
+def parse_quota(row: Row, _: datetime) -> Object:
     """Parse a ResourceQuota row with used/hard pairs such as ``pods: 10/10``."""
     rows = list(_QUOTA.finditer(f"{row['REQUEST']}, {row['LIMIT']}"))
     hard, used = ({match["name"]: match[key] for match in rows} for key in ("hard", "used"))
     return {"spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
 
 
-def namespace(row: Row, _: datetime) -> Object:
+def parse_namespace(row: Row, _: datetime) -> Object:
     """Parse a Namespace row."""
     return {"status": {"phase": row["STATUS"]}}
 
 
-def api_service(row: Row, _: datetime) -> Object:
+def parse_api_service(row: Row, _: datetime) -> Object:
     """Parse an APIService row. Built-in APIs show ``Local`` instead of a Service."""
     service_namespace, _slash, name = row["SERVICE"].partition("/")
     match = _AVAILABLE.match(row["AVAILABLE"])

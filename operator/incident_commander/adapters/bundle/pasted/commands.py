@@ -126,7 +126,7 @@ class Command:
         return self.name if self.verb == "describe" else ""
 
 
-def command_in(line: str) -> Command | None:
+def parse_command(line: str) -> Command | None:
     """Parse the command in a line. Return an empty Command for unsupported commands, or None without a prompt."""
     if len(line) > _MAX_LINE_LENGTH or not line or line[0].isspace():
         return None

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object
 from incident_commander.ports.recording import UNNAMED
 
@@ -41,12 +41,14 @@ def count_ready(controllers: Sequence[Object], all_pods: Sequence[Object]) -> No
     """Set ready counts from pods. ReplicaSet and StatefulSet descriptions show only running pods."""
     owned: dict[tuple[str, str, str], list[Object]] = defaultdict(list)
     for pod in all_pods:
-        if (owner := controller(pod)) is not None:
+        if (owner := find_controller(pod)) is not None:
             owned[owner.kind, fields.namespace(pod), owner.name].append(pod)
     for workload in controllers:
         members = owned.get((workload["kind"], fields.namespace(workload), fields.name(workload)))
         if members and "readyReplicas" in workload.get("status", {}):
-            workload["status"] |= dict.fromkeys(("readyReplicas", "availableReplicas"), sum(map(pods.ready, members)))
+            workload["status"] |= dict.fromkeys(
+                ("readyReplicas", "availableReplicas"), sum(map(pods.is_ready, members))
+            )
 
 
 def mark_unscheduled_pods(all_pods: Sequence[Object], events: Sequence[Object]) -> None:
@@ -89,7 +91,9 @@ def mark_gated_pods(all_pods: Sequence[Object], events: Sequence[Object]) -> Non
                 item |= {"reason": "ReadinessGatesNotReady"} | ({"lastTransitionTime": since} if since else {})
 
 
-def settle_ports(services: Sequence[Object], all_pods: Sequence[Object], deployments: Sequence[Object]) -> None:
+def drop_unknown_port_names(
+    services: Sequence[Object], all_pods: Sequence[Object], deployments: Sequence[Object]
+) -> None:
     """Remove references to named ports if the output shows no port names, as before kubectl 1.35.
 
     They would look like mismatches. Probes fall back to a container's only port. See
@@ -115,7 +119,7 @@ def settle_ports(services: Sequence[Object], all_pods: Sequence[Object], deploym
                     action["port"] = numbers[0] if len(numbers) == 1 else None
 
 
-def settle_selectors(services: Sequence[Object], all_pods: Sequence[Object], *, whole: bool) -> None:
+def drop_unverifiable_selectors(services: Sequence[Object], all_pods: Sequence[Object], *, whole: bool) -> None:
     """Remove Service selectors that cannot be evaluated because pods or their labels are missing.
 
     ``whole`` means that the pod list is complete.
@@ -128,10 +132,10 @@ def settle_selectors(services: Sequence[Object], all_pods: Sequence[Object], *, 
             fields.mapping(service, "spec").pop("selector", None)
 
 
-def settle_jobs(all_pods: Sequence[Object]) -> None:
+def mark_completed_job_pods(all_pods: Sequence[Object]) -> None:
     """Mark a Job's pod as Succeeded if its only container completed, regardless of earlier restarts."""
     for pod in all_pods:
-        owner = controller(pod)
+        owner = find_controller(pod)
         reasons = [
             fields.text(status, "state", "terminated", "reason")
             for status in fields.items(pod, "status", "containerStatuses")
@@ -140,7 +144,7 @@ def settle_jobs(all_pods: Sequence[Object]) -> None:
             pod["status"]["phase"] = "Succeeded"
 
 
-def settle_nodes(all_pods: Sequence[Object], nodes: Sequence[Object]) -> None:
+def assign_single_node(all_pods: Sequence[Object], nodes: Sequence[Object]) -> None:
     """Assign running pods to the node of a single-node cluster, since pod tables omit the node."""
     for pod in all_pods if len(nodes) == 1 else ():
         if pods.phase(pod) == "Running":

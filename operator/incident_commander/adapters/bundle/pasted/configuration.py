@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from incident_commander.adapters.bundle.pasted.containers import number
-from incident_commander.adapters.bundle.pasted.networks import selector
+from incident_commander.adapters.bundle.pasted.containers import parse_number
+from incident_commander.adapters.bundle.pasted.networks import parse_selector
 from incident_commander.adapters.bundle.pasted.times import normalise_timestamp
 from incident_commander.adapters.bundle.pasted.tree import Node
 from incident_commander.ports import Object
@@ -17,7 +17,7 @@ from incident_commander.ports import Object
 _DATA, _BINARY, _ENDS = "Data", "BinaryData", "Events:"
 
 
-def data(lines: Sequence[str]) -> Object:
+def parse_data(lines: Sequence[str]) -> Object:
     """Parse the data of a ConfigMap, or the keys of a Secret.
 
     Each ConfigMap key is followed by a line of dashes and then its value.
@@ -43,7 +43,7 @@ def data(lines: Sequence[str]) -> Object:
     return {name: {key: value.rstrip("\n") for key, value in entries.items()} for name, entries in sections.items()}
 
 
-def storage_class(root: Node) -> Object:
+def parse_storage_class(root: Node) -> Object:
     """Parse a StorageClass description."""
     pairs = (pair.partition("=") for pair in root["Parameters"].split(","))
     obj: Object = {
@@ -58,14 +58,14 @@ def storage_class(root: Node) -> Object:
     return obj
 
 
-def budget(root: Node) -> Object:
+def parse_budget(root: Node) -> Object:
     """Parse a PodDisruptionBudget description."""
-    spec: Object = {"selector": selector(root["Selector"])}
+    spec: Object = {"selector": parse_selector(root["Selector"])}
     for key, title in (("minAvailable", "Min available"), ("maxUnavailable", "Max unavailable")):
         if value := root[title]:
             spec[key] = int(value) if value.isdecimal() else value
     status = root.at("Status") or root
-    return {"spec": spec, "status": {key: number(status[title]) for key, title in _BUDGET.items()}}
+    return {"spec": spec, "status": {key: parse_number(status[title]) for key, title in _BUDGET.items()}}
 
 
 _BUDGET = {
@@ -76,12 +76,12 @@ _BUDGET = {
 }
 
 
-def namespace(root: Node) -> Object:
+def parse_namespace(root: Node) -> Object:
     """Parse a Namespace description, including the conditions that block its deletion."""
-    return {"status": {"phase": root["Status"], "conditions": conditions(root.rows("Conditions"))}}
+    return {"status": {"phase": root["Status"], "conditions": parse_conditions(root.rows("Conditions"))}}
 
 
-def conditions(rows: Sequence[Mapping[str, str]]) -> list[Object]:
+def parse_conditions(rows: Sequence[Mapping[str, str]]) -> list[Object]:
     """Convert the rows of a Conditions table to API format."""
     named = ({key[:1].lower() + key[1:]: value for key, value in row.items()} for row in rows)
     return [
@@ -90,6 +90,6 @@ def conditions(rows: Sequence[Mapping[str, str]]) -> list[Object]:
     ]
 
 
-def service_account(root: Node) -> Object:
+def parse_service_account(root: Node) -> Object:
     """Parse a ServiceAccount's image pull secrets."""
     return {"imagePullSecrets": [{"name": name} for name in root.listed("Image pull secrets")]}

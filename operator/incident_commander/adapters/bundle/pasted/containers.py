@@ -31,13 +31,14 @@ _MOUNT = re.compile(r"(?P<path>.+) from (?P<name>\S+) \((?P<flags>[^)]*)\)")
 _PROBES = {"Liveness": "livenessProbe", "Readiness": "readinessProbe", "Startup": "startupProbe"}
 
 
-def container(node: Node) -> Object:
+def parse_container(node: Node) -> Object:
     """Parse a container's spec."""
     spec: Object = {"name": node.key, "image": node["Image"]}
     ports = _PORT.findall(node["Ports"] or node["Port"])
     if ports:
         spec["ports"] = [
-            {"containerPort": number(n), "protocol": p, **({"name": name} if name else {})} for n, p, name in ports
+            {"containerPort": parse_number(n), "protocol": p, **({"name": name} if name else {})}
+            for n, p, name in ports
         ]
     for key, title in (("command", "Command"), ("args", "Args")):
         if values := [child.line.strip() for child in node.under(title)]:
@@ -49,7 +50,7 @@ def container(node: Node) -> Object:
     }
     if resources:
         spec["resources"] = resources
-    spec |= {key: probe(node[title]) for title, key in _PROBES.items() if title in node}
+    spec |= {key: parse_probe(node[title]) for title, key in _PROBES.items() if title in node}
     if env := [_parse_env_var(child) for child in node.under("Environment") if child.key]:
         spec["env"] = env
     sources = (_FROM.fullmatch(child.line.strip()) for child in node.under("Environment Variables from"))
@@ -61,7 +62,7 @@ def container(node: Node) -> Object:
     return spec
 
 
-def status(node: Node) -> Object | None:
+def parse_status(node: Node) -> Object | None:
     """Parse a container's status, or return None if the kubelet has not reported one."""
     if "State" not in node and "Last State" not in node:
         return None
@@ -70,7 +71,7 @@ def status(node: Node) -> Object | None:
         "image": node["Image"],
         "imageID": node["Image ID"],
         "ready": node["Ready"] == "True",
-        "restartCount": number(node["Restart Count"]),
+        "restartCount": parse_number(node["Restart Count"]),
         "state": _parse_state(node.at("State")),
     }
     if "Last State" in node:
@@ -86,11 +87,11 @@ def _parse_state(node: Node | None) -> Object:
     name = node.value.lower()
     if name == "terminated":
         codes = {"exitCode": node["Exit Code"], "signal": node["Signal"]}
-        details |= {key: number(code) for key, code in codes.items() if code}
+        details |= {key: parse_number(code) for key, code in codes.items() if code}
     return {name: {key: value for key, value in {**details, **times}.items() if value not in ("", None)}}
 
 
-def probe(text: str) -> Object:
+def parse_probe(text: str) -> Object:
     """Parse a probe such as ``http-get http://:8080/healthz delay=0s timeout=1s period=10s ...``."""
     match = _PROBE.fullmatch(text)
     if match is None:
@@ -109,7 +110,7 @@ def probe(text: str) -> Object:
     return settings
 
 
-def volume(node: Node) -> Object:
+def parse_volume(node: Node) -> Object:
     """Parse a volume. Only the name is kept for sources that diagnosis does not use."""
     kind = node["Type"].partition(" ")[0]
     optional = node["Optional"] == "true"
@@ -163,7 +164,7 @@ def _parse_port(text: str) -> int | str:
     return int(text[:6]) if text.isdecimal() else text
 
 
-def number(text: str) -> int:
+def parse_number(text: str) -> int:
     """Parse a leading integer, or return 0 if there is none."""
     digits = re.match(r"-?\d{1,18}", text)
     return int(digits[0]) if digits else 0

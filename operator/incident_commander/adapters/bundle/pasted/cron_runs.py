@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 
 from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object
 
 _RUN = r"(?P<job>(?P<cron_job>.+)-(?P<due>(?:2[6-9]|[34]\d)\d{6}))"
@@ -24,7 +24,9 @@ def past_runs(all_pods: Iterable[Object]) -> Iterator[Object]:
     finished = [
         (pod, run)
         for pod in all_pods
-        if pods.finished(pod) and controller(pod) is None and (run := _POD.fullmatch(fields.name(pod))) is not None
+        if pods.is_finished(pod)
+        and find_controller(pod) is None
+        and (run := _POD.fullmatch(fields.name(pod))) is not None
     ]
     succeeded = [(fields.namespace(pod), run) for pod, run in finished if pods.phase(pod) == "Succeeded"]
     completed = {(namespace, run["job"]) for namespace, run in succeeded}
@@ -45,6 +47,6 @@ def past_runs(all_pods: Iterable[Object]) -> Iterator[Object]:
 def adopt_runs(jobs: Iterable[Object]) -> None:
     """Set the owner of each ownerless Job to the CronJob in its name."""
     for job in jobs:
-        if controller(job) is None and (run := _JOB.fullmatch(fields.name(job))) is not None:
+        if find_controller(job) is None and (run := _JOB.fullmatch(fields.name(job))) is not None:
             owner = {"apiVersion": kinds.CRON_JOB.api_version, "kind": kinds.CRON_JOB.kind, "name": run["cron_job"]}
             job["metadata"]["ownerReferences"] = [owner | {"controller": True}]

@@ -12,27 +12,33 @@ from datetime import datetime
 
 from incident_commander.adapters.bundle.pasted import applications, releases
 from incident_commander.adapters.bundle.pasted.configuration import (
-    budget,
-    conditions,
-    data,
-    namespace,
-    service_account,
-    storage_class,
+    parse_budget,
+    parse_conditions,
+    parse_data,
+    parse_namespace,
+    parse_service_account,
+    parse_storage_class,
 )
-from incident_commander.adapters.bundle.pasted.containers import access_modes, container, number, status, volume
+from incident_commander.adapters.bundle.pasted.containers import (
+    access_modes,
+    parse_container,
+    parse_number,
+    parse_status,
+    parse_volume,
+)
 from incident_commander.adapters.bundle.pasted.events import parse_described_event
 from incident_commander.adapters.bundle.pasted.networks import (
-    address,
-    endpoint_slice,
-    endpoints,
-    ingress,
-    ingress_class,
-    network_policy,
-    services_behind,
+    build_ingress_address,
+    list_backend_services,
+    parse_endpoint_slice,
+    parse_endpoints,
+    parse_ingress,
+    parse_ingress_class,
+    parse_network_policy,
 )
 from incident_commander.adapters.bundle.pasted.times import normalise_timestamp
-from incident_commander.adapters.bundle.pasted.tree import Node, table, tree
-from incident_commander.adapters.bundle.pasted.unstructured import custom_object
+from incident_commander.adapters.bundle.pasted.tree import Node, build_tree, parse_table
+from incident_commander.adapters.bundle.pasted.unstructured import parse_custom_object
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object
@@ -46,7 +52,7 @@ _TAINT = re.compile(r"(?P<key>[^=:]+)(?:=(?P<value>[^:]*))?:(?P<effect>\w+)")
 _ROW = re.compile(r"(?P<type>\S+)\s+(?P<status>True|False|Unknown)(?:\s+(?P<reason>\S+))?")
 
 
-def objects_in(
+def parse_described_objects(
     lines: Sequence[str], asked: Kind | None, name: str, place: str, at: datetime
 ) -> tuple[list[Object], str]:
     """Return the described object with its related objects and events, and the kind's name if it is unsupported.
@@ -54,9 +60,9 @@ def objects_in(
     ``asked`` and ``name`` come from the command and identify partial output. ``place`` is the default namespace, which
     older DaemonSet descriptions omit.
     """
-    root = tree(lines)
+    root = build_tree(lines)
     if "Name" not in root and asked is not None and name and any(node.key != "Events" for node in root.below):
-        root = tree([f"Name: {name}", *lines])
+        root = build_tree([f"Name: {name}", *lines])
     elif "Name" not in root and asked is not None and name:
         involved = {**_type_meta(asked), "metadata": {"name": name, "namespace": place if asked.namespaced else ""}}
         return [parse_described_event(row, involved, at) for row in root.rows("Events")], ""
@@ -69,7 +75,7 @@ def objects_in(
     )
     if obj is None:
         return [], asked.kind if asked is not None else root["Kind"] or "unrecognised format"
-    kind = kinds.kind_of(obj["apiVersion"], obj["kind"]) or asked
+    kind = kinds.find_kind(obj["apiVersion"], obj["kind"]) or asked
     if kind.namespaced if kind is not None else "Namespace" not in root:
         obj["metadata"].setdefault("namespace", place)
     return [
@@ -88,17 +94,17 @@ def _parse_custom_resource(root: Node, requested: Kind | None) -> Object | None:
         and "API Version" not in root
         and not _KIND_BY_FIELD.keys() & root.keys()
     ):
-        return custom_object(root, _parse_metadata(root), (requested.api_version, requested.kind))
-    return custom_object(root, _parse_metadata(root), (root["API Version"], root["Kind"]))
+        return parse_custom_object(root, _parse_metadata(root), (requested.api_version, requested.kind))
+    return parse_custom_object(root, _parse_metadata(root), (root["API Version"], root["Kind"]))
 
 
 def _parse_data_object(root: Node, lines: Sequence[str]) -> Object | None:
     """Parse a ConfigMap or Secret, whose data could be mistaken for fields of another kind."""
     if "====" not in lines:
         return None
-    above = tree(lines[: lines.index("====")])
+    above = build_tree(lines[: lines.index("====")])
     kind = kinds.SECRET if "Type" in above else kinds.CONFIG_MAP
-    return {**_type_meta(kind), "metadata": _parse_metadata(root), **data(lines)}
+    return {**_type_meta(kind), "metadata": _parse_metadata(root), **parse_data(lines)}
 
 
 def _parse_built_in(root: Node, requested: Kind | None) -> Object | None:
@@ -124,7 +130,9 @@ def _extract_backends(root: Node, obj: Object) -> list[Object]:
     """Return the Endpoints shown in a Service description, or the Services shown in an Ingress description."""
     if obj["kind"] == kinds.INGRESS.kind:
         scope = {"namespace": obj["metadata"].get("namespace", "")}
-        return [{**_type_meta(kinds.SERVICE), "metadata": {"name": name, **scope}} for name in services_behind(root)]
+        return [
+            {**_type_meta(kinds.SERVICE), "metadata": {"name": name, **scope}} for name in list_backend_services(root)
+        ]
     if obj["kind"] != kinds.SERVICE.kind or "Endpoints" not in root or "API Version" in root:
         return []
     parts = [node.value.partition(" ")[0].split(",") for node in root.below if node.key == "Endpoints"]
@@ -132,7 +140,7 @@ def _extract_backends(root: Node, obj: Object) -> list[Object]:
     for part in parts:
         pairs = [address.rpartition(":") for address in part if ":" in address]
         if pairs:
-            ports = [{"port": number(pairs[0][2])}]
+            ports = [{"port": parse_number(pairs[0][2])}]
             subsets.append({"addresses": [{"ip": host.strip("[]")} for host, _, _ in pairs], "ports": ports})
     return [{**_type_meta(kinds.ENDPOINTS), "metadata": dict(obj["metadata"]), "subsets": subsets}]
 
@@ -209,12 +217,12 @@ def _pairs(node: Node, key: str) -> dict[str, str]:
 
 def _pod_spec(node: Node) -> Object:
     """Build a pod spec from the ``kubectl describe`` output of a pod or pod template."""
-    spec: Object = {"containers": [container(child) for child in node.under("Containers")]}
+    spec: Object = {"containers": [parse_container(child) for child in node.under("Containers")]}
     if "Init Containers" in node:
-        spec["initContainers"] = [container(child) for child in node.under("Init Containers")]
+        spec["initContainers"] = [parse_container(child) for child in node.under("Init Containers")]
     if account := node["Service Account"]:
         spec["serviceAccountName"] = account
-    if volumes := [volume(child) for child in node.under("Volumes") if child.key]:
+    if volumes := [parse_volume(child) for child in node.under("Volumes") if child.key]:
         spec["volumes"] = volumes
     if selector := _pairs(node, "Node-Selectors"):
         spec["nodeSelector"] = selector
@@ -246,7 +254,7 @@ def _parse_pod(root: Node) -> Object:
     if root["Status"].startswith("Terminating"):
         pod_status["phase"] = "Running"
     for key, title in (("containerStatuses", "Containers"), ("initContainerStatuses", "Init Containers")):
-        if statuses := [parsed for child in root.under(title) if (parsed := status(child)) is not None]:
+        if statuses := [parsed for child in root.under(title) if (parsed := parse_status(child)) is not None]:
             pod_status[key] = statuses
     if not pod_status["phase"]:
         pod_status["phase"] = _phase(pod_status.get("containerStatuses", []))
@@ -283,7 +291,7 @@ def _workload(root: Node) -> Object:
 
 def _counts(text: str) -> dict[str, int]:
     """Parse counts such as ``2 desired | 2 updated | 0 available``."""
-    return {word: number(amount) for amount, word in _COUNTED.findall(text)}
+    return {word: parse_number(amount) for amount, word in _COUNTED.findall(text)}
 
 
 def _parse_deployment(root: Node) -> Object:
@@ -307,14 +315,14 @@ def _parse_replicated(root: Node) -> Object:
     """Parse a ReplicaSet or StatefulSet. Running pods are assumed ready until ``count_ready`` corrects that."""
     counts = _counts(root["Replicas"])
     total = counts.get("total", counts.get("current", 0))
-    running = number(root["Pods Status"])
+    running = parse_number(root["Pods Status"])
     observed: Object = {"replicas": total, "readyReplicas": running, "availableReplicas": running}
     observed["conditions"] = _conditions(root)
     return {"spec": {**_workload(root), "replicas": counts.get("desired", 1)}, "status": observed}
 
 
 def _parse_daemon_set(root: Node) -> Object:
-    observed = {key: number(root[title]) for key, title in _DAEMON_STATUS.items() if title in root}
+    observed = {key: parse_number(root[title]) for key, title in _DAEMON_STATUS.items() if title in root}
     return {"spec": _workload(root), "status": observed}
 
 
@@ -329,7 +337,7 @@ _DAEMON_STATUS = {
 
 
 def _parse_job(root: Node) -> Object:
-    counts = {word.lower(): number(n) for n, word in re.findall(r"(\d+) (\w+)", root["Pods Statuses"])}
+    counts = {word.lower(): parse_number(n) for n, word in re.findall(r"(\d+) (\w+)", root["Pods Statuses"])}
     observed: Object = {key: counts[key] for key in ("active", "succeeded", "failed") if key in counts}
     times = {
         "startTime": normalise_timestamp(root["Start Time"]),
@@ -339,7 +347,7 @@ def _parse_job(root: Node) -> Object:
     if "completionTime" in observed:
         observed["conditions"] = [{"type": "Complete", "status": "True"}]
     spec: Object = {"template": _template(root)}
-    spec |= {key: number(root[title]) for key, title in _JOB_SPEC.items() if root[title]}
+    spec |= {key: parse_number(root[title]) for key, title in _JOB_SPEC.items() if root[title]}
     return {"spec": spec, "status": observed}
 
 
@@ -424,17 +432,19 @@ def _parse_service(root: Node) -> Object:
         if entry.key == "Port":
             name, _, port = entry.value.rpartition(" ")
             amount, _, protocol = port.partition("/")
-            ports.append({"port": number(amount), "protocol": protocol})
+            ports.append({"port": parse_number(amount), "protocol": protocol})
             if name.strip() not in ("", "<unset>"):
                 ports[-1]["name"] = name.strip()
         elif entry.key == "TargetPort" and ports:
             target = entry.value.partition("/")[0]
-            ports[-1]["targetPort"] = number(target) if target.isdecimal() else target
+            ports[-1]["targetPort"] = parse_number(target) if target.isdecimal() else target
     spec: Object = {"selector": _pairs(root, "Selector"), "type": root["Type"], "ports": ports}
     spec |= {key: root[title] for key, title in _SERVICE_SPEC.items() if root[title]}
     if root["Type"] != "LoadBalancer":
         return {"spec": spec}
-    addresses = [address(entry.partition(" ")[0]) for entry in root["LoadBalancer Ingress"].split(", ") if entry]
+    addresses = [
+        build_ingress_address(entry.partition(" ")[0]) for entry in root["LoadBalancer Ingress"].split(", ") if entry
+    ]
     return {"spec": spec, "status": {"loadBalancer": {"ingress": addresses} if addresses else {}}}
 
 
@@ -448,12 +458,12 @@ _SERVICE_SPEC = {
 def _parse_autoscaler(root: Node) -> Object:
     kind, _, name = root["Reference"].partition("/")
     counts = next((_counts(child.value) for child in root.below if child.key.endswith(" pods")), {})
-    spec: Object = {key: number(root[title]) for key, title in _REPLICA_BOUNDS.items() if root[title]}
+    spec: Object = {key: parse_number(root[title]) for key, title in _REPLICA_BOUNDS.items() if root[title]}
     if name:
         scaled = _owner(f"{kind}/{name}").items()
         spec["scaleTargetRef"] = {key: value for key, value in scaled if key != "controller"}
     observed: Object = {"currentReplicas": counts.get("current", 0), "desiredReplicas": counts.get("desired", 0)}
-    observed["conditions"] = conditions(root.rows("Conditions"))
+    observed["conditions"] = parse_conditions(root.rows("Conditions"))
     return {"spec": spec, "status": observed}
 
 
@@ -464,7 +474,7 @@ def _quota_rows(root: Node) -> Sequence[Mapping[str, str]]:
     """Parse the Resource, Used and Hard columns of ``kubectl describe resourcequota`` output."""
     lines = [child.line for child in root.below]
     start = next((n for n, line in enumerate(lines) if line.split() == ["Resource", "Used", "Hard"]), len(lines))
-    return table(lines[start:])
+    return parse_table(lines[start:])
 
 
 def _parse_quota(root: Node) -> Object:
@@ -487,13 +497,13 @@ _READERS: Mapping[Kind, Callable[[Node], Object]] = {
     kinds.SERVICE: _parse_service,
     kinds.HORIZONTAL_POD_AUTOSCALER: _parse_autoscaler,
     kinds.RESOURCE_QUOTA: _parse_quota,
-    kinds.INGRESS: ingress,
-    kinds.INGRESS_CLASS: ingress_class,
-    kinds.NETWORK_POLICY: network_policy,
-    kinds.ENDPOINTS: endpoints,
-    kinds.ENDPOINT_SLICE: endpoint_slice,
-    kinds.POD_DISRUPTION_BUDGET: budget,
-    kinds.STORAGE_CLASS: storage_class,
-    kinds.NAMESPACE: namespace,
-    kinds.SERVICE_ACCOUNT: service_account,
+    kinds.INGRESS: parse_ingress,
+    kinds.INGRESS_CLASS: parse_ingress_class,
+    kinds.NETWORK_POLICY: parse_network_policy,
+    kinds.ENDPOINTS: parse_endpoints,
+    kinds.ENDPOINT_SLICE: parse_endpoint_slice,
+    kinds.POD_DISRUPTION_BUDGET: parse_budget,
+    kinds.STORAGE_CLASS: parse_storage_class,
+    kinds.NAMESPACE: parse_namespace,
+    kinds.SERVICE_ACCOUNT: parse_service_account,
 }

@@ -6,8 +6,8 @@ import re
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 
-from incident_commander.adapters.bundle.pasted.containers import number
-from incident_commander.adapters.bundle.pasted.times import ago, stamp
+from incident_commander.adapters.bundle.pasted.containers import parse_number
+from incident_commander.adapters.bundle.pasted.times import format_timestamp, parse_age
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object
 
@@ -23,7 +23,7 @@ def parse_described_event(row: Mapping[str, str], about: Object, at: datetime) -
     if field is not None:
         involved["fieldPath"], message = field["path"], field["message"]
     times = (age["last"], age["first"] or age["last"], age["count"] or "1") if age is not None else ("", "", "1")
-    return event(row.get("Type", ""), row.get("Reason", ""), message, row.get("From", ""), involved, times, at)
+    return build_event(row.get("Type", ""), row.get("Reason", ""), message, row.get("From", ""), involved, times, at)
 
 
 def parse_event_row(row: Mapping[str, str], kind: Kind | None, namespace: str, at: datetime) -> Object:
@@ -37,15 +37,15 @@ def parse_event_row(row: Mapping[str, str], kind: Kind | None, namespace: str, a
     last = row.get("LAST SEEN", "")
     times = last, row.get("FIRST SEEN") or last, row.get("COUNT") or "1"
     source = row.get("SOURCE", "").partition(",")[0]
-    return event(row.get("TYPE", ""), row.get("REASON", ""), row.get("MESSAGE", ""), source, involved, times, at)
+    return build_event(row.get("TYPE", ""), row.get("REASON", ""), row.get("MESSAGE", ""), source, involved, times, at)
 
 
-def event(
+def build_event(
     type_: str, reason: str, message: str, source: str, involved: Object, times: tuple[str, str, str], at: datetime
 ) -> Object:
     """Build an Event. ``times`` holds the last age, the first age and the count."""
     last, first, count = times
-    since, until = (at - (ago(age) or timedelta(0)) for age in (first, last))
+    since, until = (at - (parse_age(age) or timedelta(0)) for age in (first, last))
     name = f"{involved.get('name', '')}.{abs(hash((reason, message, first))):x}"
     return {
         "apiVersion": "v1",
@@ -56,9 +56,9 @@ def event(
         "reason": reason,
         "message": message,
         "source": {"component": source},
-        "count": number(count),
-        "firstTimestamp": stamp(since),
-        "lastTimestamp": stamp(until),
+        "count": parse_number(count),
+        "firstTimestamp": format_timestamp(since),
+        "lastTimestamp": format_timestamp(until),
     }
 
 

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from incident_commander.adapters.bundle.pasted.commands import Command
-from incident_commander.adapters.bundle.pasted.resources import resource
+from incident_commander.adapters.bundle.pasted.resources import resolve_kind
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.ports.recording import UNNAMED
@@ -96,7 +96,7 @@ class Fragment:
     moved: int = 0
 
 
-def fragment_at(lines: Sequence[str], place: int, asked: Command | None) -> Fragment | None:
+def find_fragment(lines: Sequence[str], place: int, asked: Command | None) -> Fragment | None:
     """Return the description fragment that starts at line ``place``, if any.
 
     ``asked`` is the directly preceding command. With it, a single field is enough, as in ``grep`` output.
@@ -117,7 +117,7 @@ def fragment_at(lines: Sequence[str], place: int, asked: Command | None) -> Frag
         return Fragment(_infer_command(lines, rest) if kind is kinds.POD else _describe_unnamed(kind), ())
     if line in _PARTS and len(rest) > _FIRST and _NAME.fullmatch(rest[1]) and _CONTAINER_FIELD.fullmatch(rest[_FIRST]):
         return Fragment(_infer_command(lines, rest), ())
-    kind = resource(asked.kind) if asked is not None else None
+    kind = resolve_kind(asked.kind) if asked is not None else None
     if asked is not None and kind is not None and kind not in kinds.ALL and _CONDITION_FIELD.fullmatch(line):
         return Fragment(asked, ("Status:", "  Conditions:"))
     field = _CONTAINER_FIELD.fullmatch(line)

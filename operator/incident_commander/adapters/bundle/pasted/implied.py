@@ -7,10 +7,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 
 from incident_commander.adapters.bundle.pasted.probed import failing_probe
-from incident_commander.adapters.bundle.pasted.times import stamp
+from incident_commander.adapters.bundle.pasted.times import format_timestamp
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
-from incident_commander.evidence.logs.heads import Kind, head_of
+from incident_commander.evidence.logs.heads import Kind, parse_head
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.ports import LogRef, Object
 from incident_commander.ports.recording import UNNAMED
@@ -35,7 +35,7 @@ def infer_pods_from_logs(logs: Mapping[LogRef, Sequence[str]], at: datetime) -> 
     for source, lines in logs.items():
         statuses = by_pod.setdefault((source.namespace, source.pod), {})
         if _ends_in_crash(lines):
-            last = {"terminated": {"reason": "Error", "finishedAt": stamp(at)}}
+            last = {"terminated": {"reason": "Error", "finishedAt": format_timestamp(at)}}
             waiting = {"waiting": {"reason": "CrashLoopBackOff"}}
             statuses[source.container] = {"name": source.container, "state": waiting, "lastState": last}
         else:
@@ -132,7 +132,7 @@ def _build_pod(namespace: str, name: str, status: Object) -> Object:
 
 def _ends_in_crash(lines: Sequence[str]) -> bool:
     for line in reversed(lines[-_MAX_RECORD_LINES:]):
-        head = head_of(line.encode("utf-8", "replace"))
+        head = parse_head(line.encode("utf-8", "replace"))
         if head.panics or head.kind is Kind.THROWN or head.level is Level.FATAL:
             return True
         if head.kind is Kind.START:

@@ -10,9 +10,9 @@ import re
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
-from incident_commander.adapters.bundle.pasted.events import event
+from incident_commander.adapters.bundle.pasted.events import build_event
 from incident_commander.api import kinds
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.times import find_time
 from incident_commander.ports import Object
 
 _EVENT_MARKERS = "ObjectReference{", '"Event occurred"', "nodes are available: "
@@ -33,15 +33,15 @@ _MAX_OBJECTS = 2000
 """Maximum events or Ingresses extracted per call."""
 
 
-def events_in(lines: Iterable[str], at: datetime) -> Iterator[Object]:
+def iter_events(lines: Iterable[str], at: datetime) -> Iterator[Object]:
     """Yield the Events recorded in a controller's log."""
     count = 0
     for line in lines:
         if any(sign in line for sign in _EVENT_MARKERS) and (record := _parse_event(line)) is not None:
             involved = {"kind": record["kind"], "apiVersion": record["version"], "name": record["name"]}
             involved["namespace"] = record["namespace"]
-            when = time_in(line[:_TIMESTAMP_PREFIX_LENGTH].encode("ascii", "replace")) or at
-            yield event(record["type"], record["reason"], record["message"], "", involved, ("", "", "1"), when)
+            when = find_time(line[:_TIMESTAMP_PREFIX_LENGTH].encode("ascii", "replace")) or at
+            yield build_event(record["type"], record["reason"], record["message"], "", involved, ("", "", "1"), when)
             count += 1
             if count >= _MAX_OBJECTS:
                 return
@@ -67,7 +67,7 @@ def _build_scheduling_failure(message: str) -> dict[str, str]:
     return {"kind": "Pod", "version": "v1", "type": "Warning", "reason": "FailedScheduling", "message": message.strip()}
 
 
-def ingresses_in(lines: Iterable[str]) -> Iterator[Object]:
+def iter_ingresses(lines: Iterable[str]) -> Iterator[Object]:
     """Yield the Ingresses for which an ingress controller logged an error."""
     seen: set[tuple[str, str]] = set()
     for line in lines:

@@ -8,13 +8,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from incident_commander.adapters.bundle.pasted.commands import Command
-from incident_commander.adapters.bundle.pasted.owners import WORKLOADS, deployment_of, is_of
+from incident_commander.adapters.bundle.pasted.owners import WORKLOADS, infer_deployment_name, is_of
 from incident_commander.adapters.bundle.pasted.resources import find_kind
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
-from incident_commander.evidence.logs.heads import Head, Kind, head_of
+from incident_commander.evidence.logs.heads import Head, Kind, parse_head
 from incident_commander.evidence.logs.levels import Level
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.times import find_time
 from incident_commander.ports import LogRef, Object
 from incident_commander.ports.recording import UNNAMED
 
@@ -36,7 +36,7 @@ _HOSTNAME = re.compile(
 def is_log(lines: Sequence[str]) -> bool:
     """Return True if any line has a timestamp, log level or stack trace."""
     raw = [line.encode("utf-8", "replace") for line in lines if line.strip()]
-    return any(time_in(line) is not None or _is_record(head_of(line)) for line in raw)
+    return any(find_time(line) is not None or _is_record(parse_head(line)) for line in raw)
 
 
 def _is_record(head: Head) -> bool:
@@ -44,7 +44,7 @@ def _is_record(head: Head) -> bool:
     return head.level is not Level.UNKNOWN or head.panics or head.kind is Kind.THROWN
 
 
-def logs_of(
+def group_logs(
     lines: Sequence[str], command: Command | None, namespace: str, pods: Sequence[Object], services: Sequence[Object]
 ) -> dict[LogRef, list[str]]:
     """Group log lines by container, using the known ``pods`` and ``services`` to resolve the command."""
@@ -75,7 +75,7 @@ def find_log_command(lines: Sequence[str], above: Command | None, visited: Seque
         return above.visited or above
     if len({(visit.namespace, visit.name) for visit in visited}) != 1 or _find_pod_name(lines):
         return None
-    name = re.escape(_NUMBERED.sub("", deployment_of(visited[0].name) or visited[0].name))
+    name = re.escape(_NUMBERED.sub("", infer_deployment_name(visited[0].name) or visited[0].name))
     text = "\n".join(lines)
     remote = rf"\b(?:to|from|reach|for|host|lookup|upstream)\W{{1,3}}(?:\w+://)?{name}\b|\b{name}[\w.-]{{0,200}}:\d"
     is_source = re.search(rf"\b{name}\b", text, re.IGNORECASE) and not re.search(remote, text, re.IGNORECASE)
@@ -117,7 +117,7 @@ def _find_pod_name(lines: Sequence[str]) -> str:
     """Return the logged host name if it looks like a pod name, otherwise an empty string."""
     for match in filter(None, map(_HOSTNAME.search, lines)):
         name = match[match.lastgroup or 0]
-        if deployment_of(name) or match["own"]:
+        if infer_deployment_name(name) or match["own"]:
             return name
     return ""
 

@@ -10,8 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from incident_commander.adapters.bundle.pasted.containers import number
-from incident_commander.adapters.bundle.pasted.tree import Node, flat
+from incident_commander.adapters.bundle.pasted.containers import parse_number
+from incident_commander.adapters.bundle.pasted.tree import Node, flatten
 from incident_commander.ports import Object
 
 _BACKEND = re.compile(r"(?P<name>[a-z0-9][a-z0-9.-]*):(?P<port>[\w-]+) \((?P<reached>.*)\)")
@@ -26,7 +26,7 @@ _REQUIREMENT = re.compile(
 _OPERATORS = {"in": "In", "notin": "NotIn"}
 
 
-def ingress(root: Node) -> Object:
+def parse_ingress(root: Node) -> Object:
     """Parse an Ingress description, which does not show ``pathType``."""
     spec: Object = {"ingressClassName": root["Ingress Class"]} if root["Ingress Class"] else {}
     default = _BACKEND.fullmatch(root["Default backend"])
@@ -38,13 +38,13 @@ def ingress(root: Node) -> Object:
             {"hosts": entry["hosts"].split(","), **({"secretName": entry["secret"]} if entry["secret"] else {})}
             for entry in tls
         ]
-    if rules := list(_parse_ingress_rules([line.line.strip() for line in flat(root.under("Rules"))])):
+    if rules := list(_parse_ingress_rules([line.line.strip() for line in flatten(root.under("Rules"))])):
         spec["rules"] = rules
-    addresses = [address(entry) for entry in root["Address"].split(",") if entry]
+    addresses = [build_ingress_address(entry) for entry in root["Address"].split(",") if entry]
     return {"spec": spec, "status": {"loadBalancer": {"ingress": addresses} if addresses else {}}}
 
 
-def address(text: str) -> dict[str, str]:
+def build_ingress_address(text: str) -> dict[str, str]:
     """Return a load balancer ingress entry for a host name or IP address."""
     return {"hostname" if re.search("[g-z]", text) else "ip": text}
 
@@ -65,20 +65,20 @@ def _parse_ingress_rules(lines: Sequence[str]) -> Iterator[Object]:
             yield {"http": {"paths": paths}} | ({"host": line} if line != "*" else {})
 
 
-def services_behind(root: Node) -> list[str]:
+def list_backend_services(root: Node) -> list[str]:
     """Return the names of the Ingress's backend Services that exist."""
-    lines = [line.line for line in flat(root.under("Rules"))]
+    lines = [line.line for line in flatten(root.under("Rules"))]
     backends = [match for line in (*lines, root["Default backend"]) if (match := _BACKEND.search(line)) is not None]
     existing = (match["name"] for match in backends if not _NOT_FOUND.search(match["reached"]))
     return [name for name in dict.fromkeys(existing) if name != _NO_DEFAULT]
 
 
-def ingress_class(root: Node) -> Object:
+def parse_ingress_class(root: Node) -> Object:
     """Parse an IngressClass description."""
     return {"spec": {"controller": root["Controller"]}}
 
 
-def selector(text: str) -> Object:
+def parse_selector(text: str) -> Object:
     """Parse a selector as ``FormatLabelSelector`` writes it: ``app=web,tier in (a,b),!old``."""
     labels: dict[str, str] = {}
     expressions: list[Object] = []
@@ -94,10 +94,10 @@ def selector(text: str) -> Object:
     return ({"matchLabels": labels} if labels else {}) | ({"matchExpressions": expressions} if expressions else {})
 
 
-def network_policy(root: Node) -> Object:
+def parse_network_policy(root: Node) -> Object:
     """Parse a NetworkPolicy description."""
     node = root.at("Spec") or root
-    spec: Object = {"podSelector": selector(node["PodSelector"])}
+    spec: Object = {"podSelector": parse_selector(node["PodSelector"])}
     spec["policyTypes"] = [name.strip() for name in node["Policy Types"].split(",") if name.strip()]
     for key, peers in (("ingress", "from"), ("egress", "to")):
         if (allowed := node.at(f"Allowing {key} traffic")) is not None:
@@ -136,10 +136,10 @@ def _parse_peer(node: Node) -> Object:
         excluded = [cidr.strip() for cidr in block["Except"].split(",") if cidr.strip()]
         return {"ipBlock": {"cidr": block["CIDR"], **({"except": excluded} if excluded else {})}}
     titles = (("namespaceSelector", "NamespaceSelector"), ("podSelector", "PodSelector"))
-    return {key: selector(child.value) for key, title in titles if (child := node.at(title)) is not None}
+    return {key: parse_selector(child.value) for key, title in titles if (child := node.at(title)) is not None}
 
 
-def endpoints(root: Node) -> Object:
+def parse_endpoints(root: Node) -> Object:
     """Parse an Endpoints description. Each subset starts with Addresses."""
     subsets: list[Object] = []
     for node in root.under("Subsets"):
@@ -153,7 +153,7 @@ def endpoints(root: Node) -> Object:
     return {"subsets": subsets}
 
 
-def endpoint_slice(root: Node) -> Object:
+def parse_endpoint_slice(root: Node) -> Object:
     """Parse an EndpointSlice description."""
     entries = []
     for node in root.under("Endpoints"):
@@ -174,7 +174,7 @@ def _ports(node: Node) -> list[Object]:
     """Parse a table with Name, Port and Protocol columns."""
     rows = [line.line.split() for line in node.below[2:]]
     return [
-        {"port": number(row[1]), "protocol": row[2], **({"name": row[0]} if row[0] != "<unset>" else {})}
+        {"port": parse_number(row[1]), "protocol": row[2], **({"name": row[0]} if row[0] != "<unset>" else {})}
         for row in rows
         if len(row) == 3
     ]

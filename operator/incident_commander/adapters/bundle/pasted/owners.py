@@ -11,11 +11,11 @@ from collections.abc import Container, Iterable, Iterator
 from datetime import datetime
 from typing import Any
 
-from incident_commander.adapters.bundle.pasted.times import stamp
+from incident_commander.adapters.bundle.pasted.times import format_timestamp
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object
 
 _HASH = "pod-template-hash"
@@ -44,7 +44,7 @@ def adopt(all_pods: Iterable[Object], controllers: Container[tuple[Kind, str, st
     """Assign each ownerless pod to the known controller that matches its name."""
     for pod in all_pods:
         namespace, name = fields.namespace(pod), fields.name(pod)
-        patterns = (*_POD_NAME_PATTERNS, *_FINISHED_POD_PATTERNS) if pods.finished(pod) else _POD_NAME_PATTERNS
+        patterns = (*_POD_NAME_PATTERNS, *_FINISHED_POD_PATTERNS) if pods.is_finished(pod) else _POD_NAME_PATTERNS
         for kind, pattern in patterns if not fields.items(pod, "metadata", "ownerReferences") else ():
             match = pattern.fullmatch(name)
             if match is not None and (kind, namespace, match["name"]) in controllers:
@@ -74,12 +74,12 @@ def assign_to_requested_workload(all_pods: Iterable[Object], kind: Kind, namespa
     """Assign matching ownerless pods to the workload in a command. An unnamed pod has the workload's name."""
     for pod in all_pods:
         pod_name = fields.name(pod)
-        matches = pod_name == name or (is_of(pod_name, kind, name) and not deployment_of(pod_name))
-        if matches and fields.namespace(pod) == namespace and controller(pod) is None:
+        matches = pod_name == name or (is_of(pod_name, kind, name) and not infer_deployment_name(pod_name))
+        if matches and fields.namespace(pod) == namespace and find_controller(pod) is None:
             pod["metadata"]["ownerReferences"] = [_reference(kind, name)]
 
 
-def deployment_of(pod: str) -> str:
+def infer_deployment_name(pod: str) -> str:
     """Return the Deployment name implied by a pod name, or an empty string."""
     match = _DEPLOYMENT_POD.fullmatch(pod)
     return match["name"] if match is not None else ""
@@ -101,12 +101,12 @@ def _date_rollouts(sets: Iterable[tuple[Object, list[Object]]]) -> None:
     """Date each ReplicaSet by its oldest pod if its Deployment has several active ones, as during a rollout."""
     dated: dict[tuple[str, str], list[tuple[Object, datetime]]] = {}
     for replicas, members in sets:
-        created = [at for pod in members if not pods.finished(pod) and (at := fields.created(pod)) is not None]
-        if created and (deployment := controller(replicas)) is not None:
+        created = [at for pod in members if not pods.is_finished(pod) and (at := fields.created(pod)) is not None]
+        if created and (deployment := find_controller(replicas)) is not None:
             dated.setdefault((fields.namespace(replicas), deployment.name), []).append((replicas, min(created)))
     for siblings in dated.values():
         for replicas, at in siblings if len(siblings) > 1 else ():
-            replicas["metadata"]["creationTimestamp"] = stamp(at)
+            replicas["metadata"]["creationTimestamp"] = format_timestamp(at)
 
 
 def _infer_owners(pod: Object) -> Iterator[tuple[Kind, Object]]:
@@ -114,14 +114,14 @@ def _infer_owners(pod: Object) -> Iterator[tuple[Kind, Object]]:
 
     An ownerless pod that is named like a Deployment's pod also gets a reference to its ReplicaSet.
     """
-    owner = controller(pod)
+    owner = find_controller(pod)
     pattern = _EDITED if pods.phase(pod) == "Failed" else _DEPLOYMENT_POD
     if owner is None and (match := pattern.fullmatch(fields.name(pod))) is not None:
         pod["metadata"]["ownerReferences"] = [_reference(kinds.REPLICA_SET, match["replicas"])]
         yield from _build_owner_chain(pod, match["replicas"], match["name"])
     elif owner is not None and owner.kind == kinds.REPLICA_SET.kind:
         yield from _build_owner_chain(pod, owner.name, _infer_deployment_name(pod, owner.name))
-    elif owner is not None and (kind := kinds.kind_of(owner.api_version, owner.kind)) is not None:
+    elif owner is not None and (kind := kinds.find_kind(owner.api_version, owner.kind)) is not None:
         yield kind, _build_placeholder(kind, pod, owner.name)
 
 
@@ -142,11 +142,11 @@ _REPLICATED = (kinds.DEPLOYMENT, kinds.REPLICA_SET, kinds.STATEFUL_SET)
 
 def _count_replicas(members: list[Object]) -> Object:
     """Infer a workload's spec and status from its pods. Pods of unknown readiness are treated as ready."""
-    active = [pod for pod in members if not pods.finished(pod)]
-    active = [pod for pod in active if not pods.terminating(pod)] or active
+    active = [pod for pod in members if not pods.is_finished(pod)]
+    active = [pod for pod in active if not pods.is_terminating(pod)] or active
     ready = sum(fields.condition(pod, "Ready").get("status", "True") == "True" for pod in active)
     youngest = max(active, key=lambda pod: fields.text(pod, "metadata", "creationTimestamp"), default={})
-    updated = sum(controller(pod) == controller(youngest) for pod in active)
+    updated = sum(find_controller(pod) == find_controller(youngest) for pod in active)
     counts = {"replicas": len(active), "updatedReplicas": updated}
     pod_labels = fields.strings(members[0], "metadata", "labels")
     labels = {key: value for key, value in pod_labels.items() if key != _HASH}

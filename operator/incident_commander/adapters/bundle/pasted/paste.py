@@ -9,26 +9,26 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
 from incident_commander.adapters.bundle.bundle import Bundle
-from incident_commander.adapters.bundle.capture_time import end_of, newest_fact
+from incident_commander.adapters.bundle.capture_time import find_log_end_time, find_newest_timestamp
 from incident_commander.adapters.bundle.folder import BundleFileError
 from incident_commander.adapters.bundle.layout import EXTRA, MANIFEST, VERSION, log_path, objects_path
 from incident_commander.adapters.bundle.mixed import objects_by_kind
 from incident_commander.adapters.bundle.pasted import descriptions, implied, logged, reported, selected, tables
 from incident_commander.adapters.bundle.pasted.commands import Command
 from incident_commander.adapters.bundle.pasted.completing import (
+    assign_single_node,
     complete,
     complete_selected,
     count_ready,
+    drop_unknown_port_names,
+    drop_unverifiable_selectors,
+    mark_completed_job_pods,
     mark_gated_pods,
     mark_unscheduled_pods,
-    settle_jobs,
-    settle_nodes,
-    settle_ports,
-    settle_selectors,
 )
 from incident_commander.adapters.bundle.pasted.cron_runs import adopt_runs, past_runs
 from incident_commander.adapters.bundle.pasted.held import MemoryFolder
-from incident_commander.adapters.bundle.pasted.logs import find_log_command, is_log, logs_of
+from incident_commander.adapters.bundle.pasted.logs import find_log_command, group_logs, is_log
 from incident_commander.adapters.bundle.pasted.owners import (
     WORKLOADS,
     adopt,
@@ -36,11 +36,11 @@ from incident_commander.adapters.bundle.pasted.owners import (
     infer_owners,
     infer_owners_from_events,
 )
-from incident_commander.adapters.bundle.pasted.pieces import Form, Piece, pieces
+from incident_commander.adapters.bundle.pasted.pieces import Form, Piece, iter_pieces
 from incident_commander.adapters.bundle.pasted.plain import normalise_punctuation, plain_lines
 from incident_commander.adapters.bundle.pasted.quoted import extract_quoted_events
-from incident_commander.adapters.bundle.pasted.resources import find_kind, resource
-from incident_commander.adapters.bundle.pasted.times import stamp
+from incident_commander.adapters.bundle.pasted.resources import find_kind, resolve_kind
+from incident_commander.adapters.bundle.pasted.times import format_timestamp
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import BundleError
@@ -115,7 +115,7 @@ class _ParsedObjects:
 
 def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle:
     """Build a bundle from named texts. Raises ``BundleError`` if none of the input is recognised."""
-    sections = [piece for _, content in contents for piece in pieces(plain_lines(content))]
+    sections = [piece for _, content in contents for piece in iter_pieces(plain_lines(content))]
     named_namespace = _infer_namespace(sections)
     namespace = named_namespace or _DEFAULT_NAMESPACE
     at = _estimate_capture_time(sections, namespace, now)
@@ -160,7 +160,7 @@ def _collect_logs(
     for piece in log_pieces:
         command = find_log_command(piece.lines, piece.command, () if pods else visited)
         log_namespace = (command and command.namespace) or namespace
-        for container, lines in logs_of(piece.lines, command, log_namespace, pods, services).items():
+        for container, lines in group_logs(piece.lines, command, log_namespace, pods, services).items():
             logs.setdefault(container, []).extend(map(normalise_punctuation, lines))
             if command is not None and (kind := find_kind(command.kind)) in WORKLOADS:
                 parsed.workloads[kind, container.namespace, command.name] = None
@@ -171,12 +171,12 @@ def _add_mentioned_objects(
     parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], prose: Iterable[str], namespace: str, at: datetime
 ) -> None:
     """Add Events and Ingresses from controller logs, and Events quoted in prose."""
-    events = [event for lines in logs.values() for event in logged.events_in(lines, at)]
+    events = [event for lines in logs.values() for event in logged.iter_events(lines, at)]
     if not events and not parsed.asked.get(kinds.EVENT):
         unready = [pod for pod in parsed.of(kinds.POD) if fields.condition(pod, "Ready").get("status") != "True"]
         if len(unready) == 1 or not parsed.asked.get(kinds.POD):
             events = list(extract_quoted_events(prose, fields.name(unready[0]) if unready else UNNAMED, namespace, at))
-    ingresses = [ingress for lines in logs.values() for ingress in logged.ingresses_in(lines)]
+    ingresses = [ingress for lines in logs.values() for ingress in logged.iter_ingresses(lines)]
     if events:
         parsed.add(kinds.EVENT, events, whole=False)
     if ingresses and not parsed.asked.get(kinds.INGRESS):
@@ -203,7 +203,7 @@ def _add_implied(parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], a
     without_endpoints = [
         obj for obj in parsed.of(kinds.SERVICE) if (fields.namespace(obj), fields.name(obj)) not in with_endpoints
     ]
-    settle_selectors(without_endpoints, parsed.of(kinds.POD), whole=parsed.asked[kinds.POD])
+    drop_unverifiable_selectors(without_endpoints, parsed.of(kinds.POD), whole=parsed.asked[kinds.POD])
     for kind, owner in [*infer_owners(parsed.of(kinds.POD)), *infer_owners_from_events(events)]:
         if fields.mapping(parsed.objects.get((kind, fields.namespace(owner), fields.name(owner)), {}), "status"):
             owner.pop("status", None)  # keep the reported status, even if it has zero ready replicas
@@ -216,7 +216,7 @@ def _add_reported(parsed: _ParsedObjects, kind: Kind, obj: Object, events: Seque
     if shown is None and parsed.asked.get(kind):
         return
     if shown is not None and not fields.items(shown, "status", "conditions"):
-        if kind is kinds.HORIZONTAL_POD_AUTOSCALER and reported.fell_silent(shown, events, at):
+        if kind is kinds.HORIZONTAL_POD_AUTOSCALER and reported.are_warnings_stale(shown, events, at):
             return
         if fields.items(obj, "status", "conditions"):
             parsed.inferred.append(f"{reference(shown)} status.conditions")
@@ -268,10 +268,10 @@ def _estimate_capture_time(sections: Sequence[Piece], namespace: str, now: datet
     """Estimate the capture time from the newest timestamp and the ages of pods and Jobs with known start times."""
     objects = _parse_objects([piece for piece in sections if piece.form is not Form.TABLE], namespace, now)
     events = objects.of(kinds.EVENT)
-    ends = [end_of("\n".join(piece.lines[-50:])) for piece in sections if piece.form is Form.TEXT]
+    ends = [find_log_end_time("\n".join(piece.lines[-50:])) for piece in sections if piece.form is Form.TEXT]
     known = [obj for kind in objects.asked if kind is not kinds.EVENT for obj in objects.of(kind)]
-    newest = newest_fact(known, [], {}, [at for at in ends if at is not None], now)
-    unzoned = (end_of("\n".join(p.lines[-50:]), any_zone=True) for p in sections if p.form is Form.TEXT)
+    newest = find_newest_timestamp(known, [], {}, [at for at in ends if at is not None], now)
+    unzoned = (find_log_end_time("\n".join(p.lines[-50:]), any_zone=True) for p in sections if p.form is Form.TEXT)
     later = max((at for at in unzoned if at is not None and at < now), default=None)
     if later is not None and (now - later > _MAX_ZONE_OFFSET if newest is None else later - newest > _MAX_ZONE_OFFSET):
         newest = later
@@ -339,22 +339,22 @@ def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _
         command = piece.command
         scope = (command.namespace or command.home if command is not None else "") or namespace
         if piece.form is Form.TABLE:
-            kind, rows = tables.objects_of(piece.lines, command, scope, at)
+            kind, rows = tables.parse_table_objects(piece.lines, command, scope, at)
             if kind is None:
                 parsed.leave(piece)
             else:
                 parsed.add(kind, rows, whole=command is None or not command.narrowed)
         elif piece.form is Form.DESCRIPTION:
-            requested = resource(command.kind) if command is not None else None
+            requested = resolve_kind(command.kind) if command is not None else None
             name = command.described if command is not None else ""
-            objects, unsupported = descriptions.objects_in(
+            objects, unsupported = descriptions.parse_described_objects(
                 [normalise_punctuation(line) for line in piece.lines], requested, name, scope, at
             )
             if unsupported:
                 parsed.gaps[f"cannot parse this description, use -o yaml: {unsupported}"] = None
             for obj in objects:
                 type_meta = obj["apiVersion"], obj["kind"]
-                obj_kind = kinds.kind_of(*type_meta) or kinds.custom_kind(
+                obj_kind = kinds.find_kind(*type_meta) or kinds.custom_kind(
                     *type_meta, namespaced=bool(fields.namespace(obj))
                 )
                 if obj_kind is not None:
@@ -369,20 +369,20 @@ def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _
             _add_manifests(piece, parsed, scope)
     pods = parsed.of(kinds.POD)
     adopt(pods, parsed.objects)
-    settle_jobs(pods)
+    mark_completed_job_pods(pods)
     count_ready([*parsed.of(kinds.REPLICA_SET), *parsed.of(kinds.STATEFUL_SET)], pods)
-    settle_ports(parsed.of(kinds.SERVICE), pods, parsed.of(kinds.DEPLOYMENT))
-    settle_nodes(pods, parsed.of(kinds.NODE) if parsed.asked.get(kinds.NODE) else [])
+    drop_unknown_port_names(parsed.of(kinds.SERVICE), pods, parsed.of(kinds.DEPLOYMENT))
+    assign_single_node(pods, parsed.of(kinds.NODE) if parsed.asked.get(kinds.NODE) else [])
     return parsed
 
 
 def _add_selected(piece: Piece, command: Command, parsed: _ParsedObjects, namespace: str) -> None:
     """Merge selected fields. Built-in objects must already exist, or their other fields would appear unset."""
-    kind, merged = resource(command.kind), False
+    kind, merged = resolve_kind(command.kind), False
     if kind is None:
         parsed.leave(piece)
         return
-    for obj in selected.objects_of([normalise_punctuation(line) for line in piece.lines], command):
+    for obj in selected.parse_objects([normalise_punctuation(line) for line in piece.lines], command):
         obj["metadata"] = ({"namespace": namespace} if kind.namespaced else {}) | obj["metadata"]
         known = parsed.objects.get((kind, fields.namespace(obj), fields.name(obj)))
         if known is not None:
@@ -425,7 +425,7 @@ def _build_files(
     """Serialise pasted objects and logs, with a manifest, as bundle file contents by path."""
     manifest = {
         "version": VERSION,
-        "capturedAt": stamp(at),
+        "capturedAt": format_timestamp(at),
         "partial": [kind.resource for kind, whole in parsed.asked.items() if not whole],
         "assumedNamespace": assumed_namespace,
         "implied": [*guessed, *parsed.inferred],

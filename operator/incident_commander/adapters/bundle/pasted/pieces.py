@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from incident_commander.adapters.bundle.pasted.commands import Command, command_in
-from incident_commander.adapters.bundle.pasted.fragments import fragment_at
+from incident_commander.adapters.bundle.pasted.commands import Command, parse_command
+from incident_commander.adapters.bundle.pasted.fragments import find_fragment
 from incident_commander.adapters.bundle.pasted.headless import infer_heading
 from incident_commander.adapters.bundle.pasted.plain import normalise_punctuation
 from incident_commander.adapters.bundle.pasted.selected import is_selected
@@ -62,7 +62,7 @@ class Piece:
     """Columns of lost indentation to restore."""
 
 
-def pieces(lines: Sequence[str]) -> Iterator[Piece]:
+def iter_pieces(lines: Sequence[str]) -> Iterator[Piece]:
     """Yield the non-empty pieces in order."""
     for piece in _split_pieces(lines):
         if piece.form in (Form.TEXT, Form.TABLE) and piece.command and is_selected(piece.lines, piece.command):
@@ -76,7 +76,7 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
     current = Piece(Form.TEXT, None)
     for index, raw_line in enumerate(lines):
         line = _strip_chat_prefix(raw_line, lines, index)
-        command = None if _is_logged_trace(line, above, current) else command_in(line)
+        command = None if _is_logged_trace(line, above, current) else parse_command(line)
         if command is not None or _FENCE.match(line):
             if any(current.lines):
                 yield current
@@ -87,7 +87,7 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
         in_log = above is not None and above.verb == "logs"
         form = None if in_log else _detect_boundary(line, lines, index, current)
         fragment = (
-            fragment_at(lines, index, _get_pending_describe(current))
+            find_fragment(lines, index, _get_pending_describe(current))
             if not in_log and (form or current.form) is Form.TEXT
             else None
         )
@@ -129,7 +129,7 @@ def _strip_chat_prefix(line: str, lines: Sequence[str], index: int) -> str:
     if match is None:
         return line
     rest = match["rest"]
-    begins = command_in(rest) or _detect_format(rest, lines, index)
+    begins = parse_command(rest) or _detect_format(rest, lines, index)
     return rest if begins else line
 
 

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from textwrap import dedent
 
-from incident_commander.adapters.bundle.parsing import text_of
+from incident_commander.adapters.bundle.parsing import decode_text
 
 _SPACES = dict.fromkeys(map(ord, "\u00a0\u2002\u2003\u2007\u2009\u202f\u3000"), " ")
 _INVISIBLE = dict.fromkeys(map(ord, "\u200b\u200c\u200d\u200e\u200f\u2060\ufeff\u00ad"), None)
@@ -42,7 +42,7 @@ def plain_lines(content: bytes) -> list[str]:
 
 def _decode(content: bytes) -> str:
     """Decode the content, falling back to Windows-1252 if none of its non-ASCII bytes are valid UTF-8."""
-    text = text_of(content)
+    text = decode_text(content)
     return content.decode("cp1252", "replace") if "\ufffd" in text and text.replace("\ufffd", "").isascii() else text
 
 

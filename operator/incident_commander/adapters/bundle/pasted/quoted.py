@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
-from incident_commander.adapters.bundle.pasted.events import event
+from incident_commander.adapters.bundle.pasted.events import build_event
 from incident_commander.ports import Object
 
 _REASONS = {
@@ -37,6 +37,6 @@ def extract_quoted_events(lines: Iterable[str], pod: str, namespace: str, at: da
             continue
         seen.add(match[0])
         involved = {"kind": "Pod", "apiVersion": "v1", "name": pod, "namespace": namespace}
-        yield event("Warning", str(match.lastgroup), match[0].strip(), "", involved, ("", "", "1"), at)
+        yield build_event("Warning", str(match.lastgroup), match[0].strip(), "", involved, ("", "", "1"), at)
         if len(seen) >= _MAX_EVENTS:
             return

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 
-from incident_commander.adapters.bundle.pasted.times import stamp
+from incident_commander.adapters.bundle.pasted.times import format_timestamp
 from incident_commander.adapters.bundle.pasted.tree import Node
 from incident_commander.api.kinds import Kind
-from incident_commander.evidence.logs.times import time_in
+from incident_commander.evidence.logs.times import find_time
 from incident_commander.ports import Object
 
 RELEASE = Kind("helm.sh", "v3", "releases", "Release")
@@ -40,7 +40,7 @@ def _build_release(row: Mapping[str, str], name: str, namespace: str, at: dateti
     status: Object = {"phase": state, "revision": row.get("REVISION", ""), "message": description}
     changed = _parse_time(row.get("UPDATED", ""))
     if changed is not None:
-        metadata["creationTimestamp"] = stamp(changed)
+        metadata["creationTimestamp"] = format_timestamp(changed)
     if state.startswith(_PENDING) and changed is not None and at - changed > _STALLED_AFTER:
         message = (
             f"revision {status['revision']} is {state}: another operation (install/upgrade/rollback) is in progress"
@@ -51,7 +51,7 @@ def _build_release(row: Mapping[str, str], name: str, namespace: str, at: dateti
                 "status": "True",
                 "reason": state,
                 "message": message,
-                "lastTransitionTime": stamp(changed),
+                "lastTransitionTime": format_timestamp(changed),
             }
         ]
     return RELEASE.body(metadata=metadata, status=status)
@@ -62,4 +62,4 @@ def _parse_time(text: str) -> datetime | None:
     try:
         return datetime.strptime(text, "%a %b %d %H:%M:%S %Y").replace(tzinfo=UTC)
     except ValueError:
-        return time_in(text.encode("ascii", "replace"))
+        return find_time(text.encode("ascii", "replace"))

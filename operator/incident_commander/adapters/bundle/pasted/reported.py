@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import UTC, datetime, timedelta
 
-from incident_commander.adapters.bundle.pasted.owners import deployment_of
+from incident_commander.adapters.bundle.pasted.owners import infer_deployment_name
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence import fields
@@ -40,7 +40,7 @@ def infer_objects_from_events(events: Iterable[Object]) -> Iterator[tuple[Kind, 
     for event in ordered:
         involved = fields.mapping(event, "involvedObject")
         type_meta = fields.text(involved, "apiVersion"), fields.text(involved, "kind")
-        kind = kinds.kind_of(*type_meta) or kinds.custom_kind(
+        kind = kinds.find_kind(*type_meta) or kinds.custom_kind(
             *type_meta, namespaced=bool(fields.text(involved, "namespace"))
         )
         if kind is not None and kind is not kinds.POD:
@@ -57,7 +57,7 @@ def infer_objects_from_events(events: Iterable[Object]) -> Iterator[tuple[Kind, 
             yield kind, {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata, **state}
 
 
-def fell_silent(autoscaler: Object, events: Iterable[Object], at: datetime) -> bool:
+def are_warnings_stale(autoscaler: Object, events: Iterable[Object], at: datetime) -> bool:
     """Return True if the autoscaler's warnings are too old for it to be still failing."""
     reference = {"kind": autoscaler["kind"], "namespace": fields.namespace(autoscaler), "name": fields.name(autoscaler)}
     related = (event for event in events if fields.mapping(event, "involvedObject").items() >= reference.items())
@@ -96,7 +96,7 @@ def _infer_autoscaler(reason: str, event: Object) -> Object | None:
         return None
     type_ = "AbleToScale" if reason in ("FailedGetScale", "FailedRescale", "FailedUpdateStatus") else "ScalingActive"
     counted = _COUNTED.search(event["message"])
-    deployment = deployment_of(counted["pod"]) if counted is not None else ""
+    deployment = infer_deployment_name(counted["pod"]) if counted is not None else ""
     scaled = {"apiVersion": kinds.DEPLOYMENT.api_version, "kind": kinds.DEPLOYMENT.kind, "name": deployment}
     spec = {"scaleTargetRef": scaled} if deployment else {}
     return {"spec": spec, "status": {"conditions": [_condition(event, type_, "False")]}}

@@ -86,7 +86,7 @@ def _index_custom_kinds() -> dict[str, Kind]:
         for entry in listed.split():
             name, _, short = entry.removeprefix("*").partition(":")
             plural = f"{name.lower()}s" if name.endswith(("ay", "ey")) else ""  # the guess would be "gatewaies"
-            kind = kinds.kind_of(f"{group}/v1", name) or kinds.custom_kind(
+            kind = kinds.find_kind(f"{group}/v1", name) or kinds.custom_kind(
                 f"{group}/v1", name, plural, namespaced=not entry.startswith("*")
             )
             if kind is None:
@@ -114,7 +114,7 @@ _NO_CUSTOM = frozenset(("", "all", "componentstatuses", "componentstatus", "cs",
 
 
 @lru_cache(1024)
-def resource(word: str) -> Kind | None:
+def resolve_kind(word: str) -> Kind | None:
     """Return the kind for a resource name, guessing unknown ones such as ``widgets.example.org``."""
     kind = find_kind(word)
     if kind is not None or word.lower() in _NO_CUSTOM or not word.replace("-", "").replace(".", "").isalnum():

@@ -14,7 +14,7 @@ from operator import not_
 from typing import Any
 
 from incident_commander.adapters.bundle.pasted.commands import Command
-from incident_commander.adapters.bundle.pasted.tree import table
+from incident_commander.adapters.bundle.pasted.tree import parse_table
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
@@ -42,12 +42,14 @@ def is_selected(lines: Sequence[str], command: Command) -> bool:
     return command.output.startswith(_JSONPATH) and not first.startswith(("NAME ", "NAMESPACE ", "LAST SEEN "))
 
 
-def objects_of(lines: Sequence[str], command: Command) -> list[Object]:
+def parse_objects(lines: Sequence[str], command: Command) -> list[Object]:
     """Return named, partial objects, or an empty list if the output does not match the command."""
     lines = list(takewhile(bool, dropwhile(not_, lines)))
     if command.output.startswith(_COLUMNS):
         paths = _columns(command)
-        objects = [_build_object((paths.get(title, ""), cell) for title, cell in row.items()) for row in table(lines)]
+        objects = [
+            _build_object((paths.get(title, ""), cell) for title, cell in row.items()) for row in parse_table(lines)
+        ]
     else:
         obj = _parse_jsonpath_output("\n".join(lines), command.output.removeprefix(_JSONPATH))
         objects = fields.items(obj, "items") or ([obj] if obj else [])

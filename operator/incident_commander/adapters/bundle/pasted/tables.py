@@ -13,11 +13,11 @@ from datetime import datetime, timedelta
 
 from incident_commander.adapters.bundle.pasted import applications, cluster_tables, events, releases, workload_tables
 from incident_commander.adapters.bundle.pasted.commands import Command
-from incident_commander.adapters.bundle.pasted.containers import number
+from incident_commander.adapters.bundle.pasted.containers import parse_number
 from incident_commander.adapters.bundle.pasted.custom_tables import infer_spec, infer_status
-from incident_commander.adapters.bundle.pasted.resources import resource
-from incident_commander.adapters.bundle.pasted.times import ago, stamp
-from incident_commander.adapters.bundle.pasted.tree import table
+from incident_commander.adapters.bundle.pasted.resources import resolve_kind
+from incident_commander.adapters.bundle.pasted.times import format_timestamp, parse_age
+from incident_commander.adapters.bundle.pasted.tree import parse_table
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object
@@ -51,21 +51,21 @@ _LOST = "ContainerStatusUnknown"
 """A container that "could not be located when the pod was terminated" (``TerminatePod`` in pkg/kubelet/status)."""
 
 
-def objects_of(
+def parse_table_objects(
     lines: Sequence[str], command: Command | None, namespace: str, at: datetime
 ) -> tuple[Kind | None, list[Object]]:
     """Return a table's kind and objects. The kind is None if unsupported, and ``namespace`` is the default."""
-    rows = table(lines)
+    rows = parse_table(lines)
     columns = rows[0].keys() if rows else frozenset()
     if columns >= _APPLICATION_COLUMNS:
         return applications.APPLICATION, applications.parse_rows(rows)
     if columns >= _RELEASE_COLUMNS:
         return releases.RELEASE, releases.parse_rows(rows, command.name if command is not None else "", namespace, at)
-    kind = _detect_kind(rows[0], resource(command.kind) if command is not None else None) if rows else None
+    kind = _detect_kind(rows[0], resolve_kind(command.kind) if command is not None else None) if rows else None
     if kind is None:
         return None, []
     if kind is kinds.EVENT:
-        involved_kinds = (resource(row.get("OBJECT", "").partition("/")[0]) for row in rows)
+        involved_kinds = (resolve_kind(row.get("OBJECT", "").partition("/")[0]) for row in rows)
         namespaces = (row.get("NAMESPACE", namespace) for row in rows)
         return kind, [
             events.parse_event_row(row, item, scope, at)
@@ -85,7 +85,7 @@ def objects_of(
 def _detect_kind(row: Row, requested: Kind | None) -> Kind | None:
     """Detect a table's kind from the name prefix, else the columns, else the command."""
     prefix, slash, _ = row.get("NAME", "").partition("/")
-    detected = resource(prefix) if slash else None
+    detected = resolve_kind(prefix) if slash else None
     if detected is None:
         detected = next((kind for columns, kind in _KINDS.items() if columns <= row.keys()), None)
     if detected is None and not row.keys() - _STATEFUL_SET_COLUMNS and re.fullmatch(r"\d+/\d+", row.get("READY", "")):
@@ -140,8 +140,8 @@ def _parse_row(kind: Kind, row: Row, namespace: str, at: datetime) -> Object:
     reader = _READERS.get(kind)
     body = reader(defaultdict(str, row), at) if reader is not None else _parse_custom_row(row)  # a line may be cut off
     # Omit the age of a custom resource without status columns, or it would appear overdue for a status.
-    if (reader is not None or body) and (age := ago(row.get("AGE", ""))) is not None:
-        metadata["creationTimestamp"] = stamp(at - age)
+    if (reader is not None or body) and (age := parse_age(row.get("AGE", ""))) is not None:
+        metadata["creationTimestamp"] = format_timestamp(at - age)
     if (labels := row.get("LABELS", "<none>")) != "<none>":
         metadata["labels"] = dict(label.split("=", 1) for label in labels.split(",") if "=" in label)
     metadata |= body.pop("metadata", {})
@@ -159,7 +159,7 @@ def _parse_pod(row: Row, at: datetime) -> Object:
     init = state.startswith("Init:")
     reason = state.removeprefix("Init:")
     status: Object = {"phase": "Pending" if init else _phase(reason, row["RESTARTS"])}
-    if state == "Completed" and not number(ready) and _has_stopped_restarting(row):
+    if state == "Completed" and not parse_number(ready) and _has_stopped_restarting(row):
         status["phase"] = "Succeeded"
     if reason in _POD_FAILURE_REASONS or reason == _LOST or reason.startswith("OutOf"):
         status = {"phase": "Failed", "reason": reason}
@@ -173,15 +173,15 @@ def _parse_pod(row: Row, at: datetime) -> Object:
         if init:
             status["initContainerStatuses"] = [affected]
         else:
-            unready = max(0, number(total) - number(ready))
-            status["containerStatuses"] = [affected] * unready + [healthy] * number(ready)
-    spec: Object = {"containers": [{"name": UNNAMED}] * number(total)}
+            unready = max(0, parse_number(total) - parse_number(ready))
+            status["containerStatuses"] = [affected] * unready + [healthy] * parse_number(ready)
+    spec: Object = {"containers": [{"name": UNNAMED}] * parse_number(total)}
     if (node := row.get("NODE", "")) not in ("", "<none>"):
         spec["nodeName"] = node
     if status["phase"] in ("Running", "Pending"):
-        is_ready = ready == total and number(total) > 0
+        is_ready = ready == total and parse_number(total) > 0
         status.setdefault("conditions", []).append({"type": "Ready", "status": "True" if is_ready else "False"})
-    deleted = {"metadata": {"deletionTimestamp": stamp(at)}} if state == "Terminating" else {}
+    deleted = {"metadata": {"deletionTimestamp": format_timestamp(at)}} if state == "Terminating" else {}
     return {"spec": spec, "status": status, **deleted}
 
 
@@ -190,15 +190,15 @@ def _has_stopped_restarting(row: Row) -> bool:
     match = _RESTARTS.match(row["RESTARTS"])
     if match is None:
         return False
-    since = ago(match["last"] or row["AGE"]) or _NOW
-    return since / (1 if match["last"] else number(match["count"]) + 1) > 2 * _MAX_BACKOFF
+    since = parse_age(match["last"] or row["AGE"]) or _NOW
+    return since / (1 if match["last"] else parse_number(match["count"]) + 1) > 2 * _MAX_BACKOFF
 
 
 def _phase(reason: str, restarts: str) -> str:
     """Infer the pod phase. A container that has restarted will restart again, so its pod is Running."""
     if reason in _PHASES:
         return reason
-    if reason in _FAILED and not number(restarts):
+    if reason in _FAILED and not parse_number(restarts):
         return "Succeeded" if reason == "Completed" else "Failed"
     if reason in ("ContainerCreating", "PodInitializing"):
         return "Pending"
@@ -207,7 +207,7 @@ def _phase(reason: str, restarts: str) -> str:
 
 def _build_container_status(reason: str, restarts: str, at: datetime) -> Object:
     match = _RESTARTS.match(restarts)
-    count, last = (number(match["count"]), ago(match["last"] or "")) if match is not None else (0, None)
+    count, last = (parse_number(match["count"]), parse_age(match["last"] or "")) if match is not None else (0, None)
     status: Object = {
         "name": UNNAMED,
         "ready": False,
@@ -215,7 +215,7 @@ def _build_container_status(reason: str, restarts: str, at: datetime) -> Object:
         "state": _build_container_state(reason, at - (last or _NOW)),
     }
     if last is not None:
-        status["lastState"] = {"terminated": {"finishedAt": stamp(at - last)}}
+        status["lastState"] = {"terminated": {"finishedAt": format_timestamp(at - last)}}
     return status
 
 
@@ -223,7 +223,7 @@ def _build_container_state(reason: str, since: datetime) -> Object:
     code = _CODE.fullmatch(reason)
     if code is not None or reason in _FAILED:
         known = int(code["code"]) if code is not None else _EXIT_CODES.get(reason)
-        ended = {"reason": reason, "finishedAt": stamp(since)}
+        ended = {"reason": reason, "finishedAt": format_timestamp(since)}
         return {"terminated": ended | ({"exitCode": known} if known is not None else {})}
     return {"running": {}} if reason in ("Running", "Terminating", "NotReady") else {"waiting": {"reason": reason}}
 
@@ -256,11 +256,11 @@ def _budget(row: Row, _: datetime) -> Object:
     """Parse a PodDisruptionBudget row, which shows no selector."""
     columns = {"minAvailable": "MIN AVAILABLE", "maxUnavailable": "MAX UNAVAILABLE"}
     spec = {
-        key: number(value) if value.isdecimal() else value
+        key: parse_number(value) if value.isdecimal() else value
         for key, name in columns.items()
         if (value := row[name]) != "N/A"
     }
-    return {"spec": spec, "status": {"disruptionsAllowed": number(row["ALLOWED DISRUPTIONS"])}}
+    return {"spec": spec, "status": {"disruptionsAllowed": parse_number(row["ALLOWED DISRUPTIONS"])}}
 
 
 _READERS: Mapping[Kind, Callable[[Row, datetime], Object]] = {
@@ -269,20 +269,20 @@ _READERS: Mapping[Kind, Callable[[Row, datetime], Object]] = {
     kinds.POD_DISRUPTION_BUDGET: _budget,
     kinds.INGRESS: _ingress,
     kinds.INGRESS_CLASS: _ingress_class,
-    kinds.DEPLOYMENT: workload_tables.deployment,
-    kinds.REPLICA_SET: workload_tables.replica_set,
-    kinds.STATEFUL_SET: workload_tables.stateful_set,
-    kinds.DAEMON_SET: workload_tables.daemon_set,
-    kinds.JOB: workload_tables.job,
-    kinds.CRON_JOB: workload_tables.cron_job,
-    kinds.HORIZONTAL_POD_AUTOSCALER: workload_tables.autoscaler,
-    kinds.SERVICE: cluster_tables.service,
-    kinds.ENDPOINTS: cluster_tables.endpoints,
-    kinds.ENDPOINT_SLICE: cluster_tables.endpoint_slice,
-    kinds.PERSISTENT_VOLUME_CLAIM: cluster_tables.claim,
-    kinds.PERSISTENT_VOLUME: cluster_tables.volume,
-    kinds.STORAGE_CLASS: cluster_tables.storage_class,
-    kinds.RESOURCE_QUOTA: cluster_tables.quota,
-    kinds.NAMESPACE: cluster_tables.namespace,
-    kinds.API_SERVICE: cluster_tables.api_service,
+    kinds.DEPLOYMENT: workload_tables.parse_deployment,
+    kinds.REPLICA_SET: workload_tables.parse_replica_set,
+    kinds.STATEFUL_SET: workload_tables.parse_stateful_set,
+    kinds.DAEMON_SET: workload_tables.parse_daemon_set,
+    kinds.JOB: workload_tables.parse_job,
+    kinds.CRON_JOB: workload_tables.parse_cron_job,
+    kinds.HORIZONTAL_POD_AUTOSCALER: workload_tables.parse_autoscaler,
+    kinds.SERVICE: cluster_tables.parse_service,
+    kinds.ENDPOINTS: cluster_tables.parse_endpoints,
+    kinds.ENDPOINT_SLICE: cluster_tables.parse_endpoint_slice,
+    kinds.PERSISTENT_VOLUME_CLAIM: cluster_tables.parse_claim,
+    kinds.PERSISTENT_VOLUME: cluster_tables.parse_volume,
+    kinds.STORAGE_CLASS: cluster_tables.parse_storage_class,
+    kinds.RESOURCE_QUOTA: cluster_tables.parse_quota,
+    kinds.NAMESPACE: cluster_tables.parse_namespace,
+    kinds.API_SERVICE: cluster_tables.parse_api_service,
 }

@@ -54,10 +54,10 @@ class Node:
 
     def rows(self, key: str) -> Sequence[Mapping[str, str]]:
         """Parse the table under a key."""
-        return table([node.line for node in flat(self.under(key))])
+        return parse_table([node.line for node in flatten(self.under(key))])
 
 
-def tree(lines: Sequence[str]) -> Node:
+def build_tree(lines: Sequence[str]) -> Node:
     """Build a tree from the lines' indentation."""
     root = Node("", "", "")
     stack: list[tuple[int, Node]] = [(-1, root)]
@@ -83,14 +83,14 @@ def tree(lines: Sequence[str]) -> Node:
     return root
 
 
-def flat(nodes: Sequence[Node]) -> Iterator[Node]:
+def flatten(nodes: Sequence[Node]) -> Iterator[Node]:
     """Yield the nodes and their descendants in line order."""
     for node in nodes:
         yield node
-        yield from flat(node.below)
+        yield from flatten(node.below)
 
 
-def table(lines: Sequence[str]) -> Sequence[Mapping[str, str]]:
+def parse_table(lines: Sequence[str]) -> Sequence[Mapping[str, str]]:
     """Parse a table into rows keyed by heading.
 
     Cells are cut at the heading positions and may be empty. Misaligned rows are split at double spaces. An indented or
@@ -115,7 +115,7 @@ def table(lines: Sequence[str]) -> Sequence[Mapping[str, str]]:
     return rows
 
 
-def columns(lines: Sequence[str]) -> Sequence[Mapping[str, str]]:
+def parse_columns(lines: Sequence[str]) -> Sequence[Mapping[str, str]]:
     """Parse a strictly aligned table, whose first cell may be empty."""
     starts = [match.start() for match in re.finditer(r"(?<!\S)\S+(?: \S+)*", lines[0])] if lines else []
     rows = [[line[a:b].strip() for a, b in zip(starts, [*starts[1:], None], strict=True)] for line in lines]

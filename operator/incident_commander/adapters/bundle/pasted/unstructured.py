@@ -25,12 +25,12 @@ _NO_LIST = re.compile(
 _METADATA = ("Name", "Namespace", "Labels", "Annotations", "API Version", "Kind", "Metadata", "Events")
 
 
-def custom_object(root: Node, metadata: Object, named: tuple[str, str]) -> Object | None:
+def parse_custom_object(root: Node, metadata: Object, named: tuple[str, str]) -> Object | None:
     """Parse a custom resource, or return None for other formats.
 
     ``metadata`` comes from the description's header. ``named`` is the ``apiVersion`` and ``kind``.
     """
-    if not all(named) or (kinds.kind_of(*named) or kinds.custom_kind(*named)) is None:
+    if not all(named) or (kinds.find_kind(*named) or kinds.custom_kind(*named)) is None:
         return None
     extra = _parse_mapping(root.under("Metadata"))
     obj: Object = {"apiVersion": named[0], "kind": named[1], "metadata": {**extra, **metadata}}

@@ -10,8 +10,8 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 
-from incident_commander.adapters.bundle.pasted.containers import number
-from incident_commander.adapters.bundle.pasted.times import ago, stamp
+from incident_commander.adapters.bundle.pasted.containers import parse_number
+from incident_commander.adapters.bundle.pasted.times import format_timestamp, parse_age
 from incident_commander.api import kinds
 from incident_commander.ports import Object
 
@@ -20,32 +20,32 @@ Row = Mapping[str, str]
 _METRIC = re.compile(r"(?:(?P<name>[\w./-]+): ?)?(?P<current>[^/,]+)/(?P<target>[^,]+)")
 
 
-def deployment(row: Row, _: datetime) -> Object:
+def parse_deployment(row: Row, _: datetime) -> Object:
     """Parse a Deployment row with a ``2/3`` READY column (kubectl 1.12 and later)."""
-    ready, desired = (number(part) for part in (row["READY"].partition("/")[::2]))
-    counts = {"replicas": desired, "readyReplicas": ready, "availableReplicas": number(row["AVAILABLE"])}
+    ready, desired = (parse_number(part) for part in (row["READY"].partition("/")[::2]))
+    counts = {"replicas": desired, "readyReplicas": ready, "availableReplicas": parse_number(row["AVAILABLE"])}
     return _add_selector(
-        row, {"spec": {"replicas": desired}, "status": {**counts, "updatedReplicas": number(row["UP-TO-DATE"])}}
+        row, {"spec": {"replicas": desired}, "status": {**counts, "updatedReplicas": parse_number(row["UP-TO-DATE"])}}
     )
 
 
-def stateful_set(row: Row, _: datetime) -> Object:
+def parse_stateful_set(row: Row, _: datetime) -> Object:
     """Parse a StatefulSet row, which shows no updated replica count."""
-    ready, desired = (number(part) for part in (row["READY"].partition("/")[::2]))
+    ready, desired = (parse_number(part) for part in (row["READY"].partition("/")[::2]))
     counts = {"replicas": desired, "readyReplicas": ready, "availableReplicas": ready}
     return {"spec": {"replicas": desired}, "status": counts}
 
 
-def replica_set(row: Row, _: datetime) -> Object:
+def parse_replica_set(row: Row, _: datetime) -> Object:
     """Parse a ReplicaSet row."""
-    status = {"replicas": number(row["CURRENT"])}
-    status |= dict.fromkeys(("readyReplicas", "availableReplicas"), number(row["READY"]))
-    return _add_selector(row, {"spec": {"replicas": number(row["DESIRED"])}, "status": status})
+    status = {"replicas": parse_number(row["CURRENT"])}
+    status |= dict.fromkeys(("readyReplicas", "availableReplicas"), parse_number(row["READY"]))
+    return _add_selector(row, {"spec": {"replicas": parse_number(row["DESIRED"])}, "status": status})
 
 
-def daemon_set(row: Row, _: datetime) -> Object:
+def parse_daemon_set(row: Row, _: datetime) -> Object:
     """Parse a DaemonSet row."""
-    status = {key: number(row[name]) for key, name in _DAEMONS.items()}
+    status = {key: parse_number(row[name]) for key, name in _DAEMONS.items()}
     selector = dict(pair.split("=", 1) for pair in row["NODE SELECTOR"].split(",") if "=" in pair)
     template = {"template": {"spec": {"nodeSelector": selector}}} if selector else {}
     return _add_selector(row, {"spec": template, "status": status})
@@ -70,38 +70,38 @@ def _add_selector(row: Row, workload: Object) -> Object:
     return workload
 
 
-def job(row: Row, at: datetime) -> Object:
+def parse_job(row: Row, at: datetime) -> Object:
     """Parse a Job row. Failure is visible only in the STATUS column, available since 1.31."""
-    done, desired = (number(part) for part in (row["COMPLETIONS"].partition("/")[::2]))
-    state, age = row["STATUS"], ago(row["AGE"])
+    done, desired = (parse_number(part) for part in (row["COMPLETIONS"].partition("/")[::2]))
+    state, age = row["STATUS"], parse_age(row["AGE"])
     finished = state in ("Complete", "Failed") or 0 < desired <= done
     status: Object = {"succeeded": done, "active": 0 if finished or state == "Suspended" else 1}
     if age is not None:
-        status["startTime"] = stamp(at - age)
-        if finished and (duration := ago(row["DURATION"])) is not None and state != "Failed":
-            status["completionTime"] = stamp(at - age + duration)
+        status["startTime"] = format_timestamp(at - age)
+        if finished and (duration := parse_age(row["DURATION"])) is not None and state != "Failed":
+            status["completionTime"] = format_timestamp(at - age + duration)
     if finished:
         status["conditions"] = [{"type": "Failed" if state == "Failed" else "Complete", "status": "True"}]
     return {"spec": {"completions": desired or 1}, "status": status}
 
 
-def cron_job(row: Row, at: datetime) -> Object:
+def parse_cron_job(row: Row, at: datetime) -> Object:
     """Parse a CronJob row."""
-    last = ago(row["LAST SCHEDULE"])
+    last = parse_age(row["LAST SCHEDULE"])
     zone = {"timeZone": row["TIMEZONE"]} if row["TIMEZONE"] not in ("", "<none>") else {}
     spec = {"schedule": row["SCHEDULE"], "suspend": row["SUSPEND"].lower() == "true", **zone}
-    return {"spec": spec, "status": {"lastScheduleTime": stamp(at - last)} if last is not None else {}}
+    return {"spec": spec, "status": {"lastScheduleTime": format_timestamp(at - last)} if last is not None else {}}
 
 
-def autoscaler(row: Row, _: datetime) -> Object:
+def parse_autoscaler(row: Row, _: datetime) -> Object:
     """Parse a HorizontalPodAutoscaler row. ``cpu: <unknown>/80%`` means that metrics are missing."""
     kind, _slash, name = row["REFERENCE"].partition("/")
-    known = kinds.kind_named(kind)
+    known = kinds.find_kind_by_name(kind)
     scaled = {"apiVersion": known.api_version if known else "", "kind": kind, "name": name}
-    spec: Object = {"scaleTargetRef": scaled, "maxReplicas": number(row["MAXPODS"])}
+    spec: Object = {"scaleTargetRef": scaled, "maxReplicas": parse_number(row["MAXPODS"])}
     if row["MINPODS"].isdecimal():
-        spec["minReplicas"] = number(row["MINPODS"])
-    status: Object = {"currentReplicas": number(row["REPLICAS"])}
+        spec["minReplicas"] = parse_number(row["MINPODS"])
+    status: Object = {"currentReplicas": parse_number(row["REPLICAS"])}
     metrics = list(_METRIC.finditer(row["TARGETS"]))
     if any(metric["current"].strip() == "<unknown>" for metric in metrics):
         message = f"TARGETS are {row['TARGETS']}"
@@ -114,4 +114,6 @@ def autoscaler(row: Row, _: datetime) -> Object:
 def _exceeds_target(metric: re.Match[str]) -> bool:
     """Return True if a percentage metric exceeds its target by more than the HPA's 10 % tolerance."""
     current, target = (metric[part].strip() for part in ("current", "target"))
-    return current.endswith("%") and target.endswith("%") and number(current[:-1]) > 1.1 * number(target[:-1])
+    return (
+        current.endswith("%") and target.endswith("%") and parse_number(current[:-1]) > 1.1 * parse_number(target[:-1])
+    )

@@ -12,7 +12,7 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from incident_commander.adapters.bundle.parsing import text_of, too_deep
+from incident_commander.adapters.bundle.parsing import decode_text, is_too_deep
 from incident_commander.adapters.memory.imports import exported, incident_io, pagerduty, post_mortem
 from incident_commander.adapters.memory.imports.entry import Unusable
 from incident_commander.api.pattern import Pattern
@@ -74,7 +74,7 @@ def read(name: str, content: bytes, known_by: str = "") -> Read:
 
 def _decode(content: bytes) -> str:
     """Decode the content, falling back to Windows-1252 if none of its non-ASCII bytes are valid UTF-8."""
-    if "\ufffd" in (text := text_of(content)) and content.decode(errors="ignore").isascii():
+    if "\ufffd" in (text := decode_text(content)) and content.decode(errors="ignore").isascii():
         return content.decode("cp1252", "replace")
     return text
 
@@ -100,7 +100,7 @@ def _parse(name: str, text: str, known_by: str) -> Iterator[_Entry]:
         advice = "import Markdown (.md), or JSON from the PagerDuty or incident.io API"
         yield name, _reject_with(f"{other or suffix.upper()} is not supported: {advice}")
     else:
-        yield name, lambda: post_mortem.pattern(name, text, known_by=known_by)
+        yield name, lambda: post_mortem.parse_post_mortem(name, text, known_by=known_by)
 
 
 def _detect_unsupported(text: str) -> str:
@@ -141,7 +141,7 @@ def _parse_json(text: str) -> Iterator[_Entry]:
         at = match.end()
         try:
             document, end = decoder.raw_decode(text, at)
-            if too_deep(document):
+            if is_too_deep(document):
                 raise ValueError("nested too deeply")
         except (ValueError, RecursionError) as error:
             yield f"line {line}", _reject_with(f"invalid JSON: {error}")

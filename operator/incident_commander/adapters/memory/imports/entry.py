@@ -32,12 +32,12 @@ class Unusable(Exception):
     """An entry that cannot be imported. The message gives the reason and the fix."""
 
 
-def short(value: Any) -> str:
+def to_short_line(value: Any) -> str:
     """Return the value as one redacted line of up to 256 characters."""
     return _sanitise(value, _SHORT)
 
 
-def long(value: Any) -> str:
+def to_long_line(value: Any) -> str:
     """Return the value as one redacted line of up to 1,024 characters."""
     return _sanitise(value, _LONG)
 
@@ -49,7 +49,7 @@ def _sanitise(value: Any, max_length: int) -> str:
     return _REDACTOR.text(" ".join(str(value)[: 4 * max_length].split()))[:max_length]
 
 
-def alerts_in(*texts: str) -> list[str]:
+def list_alerts(*texts: str) -> list[str]:
     """Return the alert names mentioned in the texts."""
     return list(dict.fromkeys(name for text in texts for name in _ALERT.findall(text)))[:MAX_PATTERN_NAMES]
 
@@ -61,7 +61,7 @@ def link(value: Any) -> list[str]:
     return [url] if valid else []
 
 
-def time_in(texts: Iterable[Any]) -> datetime | None:
+def find_time(texts: Iterable[Any]) -> datetime | None:
     """Return the first date in the texts. The time zone defaults to UTC."""
     return next((time for text in texts for time in find_times(str(text or ""))), None)
 

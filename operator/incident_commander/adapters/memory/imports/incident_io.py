@@ -8,7 +8,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from incident_commander.adapters.memory.imports.entry import Unusable, alerts_in, link, long, short, time_in
+from incident_commander.adapters.memory.imports.entry import (
+    Unusable,
+    find_time,
+    link,
+    list_alerts,
+    to_long_line,
+    to_short_line,
+)
 from incident_commander.api.pattern import Pattern
 
 KNOWN_BY = frozenset({"id", "name", "reference"})
@@ -17,31 +24,31 @@ _DISCARDED = frozenset({"merged", "declined", "canceled"})
 _PRACTICE = frozenset({"test", "tutorial"})
 
 
-def pattern(entry: Mapping[str, Any]) -> Pattern:
+def parse_incident(entry: Mapping[str, Any]) -> Pattern:
     """Convert a closed, public incident to a Pattern. Raises ``Unusable`` for any other."""
     status = entry.get("incident_status")
-    category = short(status.get("category")) if isinstance(status, Mapping) else "closed"
-    name = short(entry["reference"])
+    category = to_short_line(status.get("category")) if isinstance(status, Mapping) else "closed"
+    name = to_short_line(entry["reference"])
     if entry.get("visibility", "public") != "public":
         raise Unusable(f"{name} is private and was skipped: imported incidents are visible to other users")
     if category in _DISCARDED:
         raise Unusable(f"{name} was {category} in incident.io and was skipped")
-    if short(entry.get("mode")) in _PRACTICE:
+    if to_short_line(entry.get("mode")) in _PRACTICE:
         raise Unusable(f"{name} was a {entry['mode']} incident and was skipped")
     if category not in _CLOSED:
-        raise Unusable(f"{name} is still open ({short(category)}); import it after it is closed")
-    began = time_in([*_get_start_times(entry), entry.get("created_at")])
+        raise Unusable(f"{name} is still open ({to_short_line(category)}); import it after it is closed")
+    began = find_time([*_get_start_times(entry), entry.get("created_at")])
     if began is None:
         raise Unusable("it has no created_at")
-    title = short(entry["name"])
+    title = to_short_line(entry["name"])
     return Pattern(
-        uid=f"incident-io-{short(entry['id'])}",
+        uid=f"incident-io-{to_short_line(entry['id'])}",
         namespace="",
         name=name,
         began=began,
-        alerts=alerts_in(title),
+        alerts=list_alerts(title),
         says=title,
-        story=long(entry.get("summary")),
+        story=to_long_line(entry.get("summary")),
         outcome="Resolved",
         links=[*link(entry.get("permalink")), *link(entry.get("postmortem_document_url"))],
         source="incident.io",

@@ -8,33 +8,42 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from incident_commander.adapters.memory.imports.entry import Unusable, alerts_in, link, long, short, time_in
+from incident_commander.adapters.memory.imports.entry import (
+    Unusable,
+    find_time,
+    link,
+    list_alerts,
+    to_long_line,
+    to_short_line,
+)
 from incident_commander.api.pattern import Pattern, Trial
 
 KNOWN_BY = frozenset({"id", "incident_number"})
 
 
-def pattern(entry: Mapping[str, Any]) -> Pattern:
+def parse_incident(entry: Mapping[str, Any]) -> Pattern:
     """Convert a resolved incident to a Pattern. Raises ``Unusable``.
 
     The entry may include ``notes`` from ``GET /incidents/ID/notes``.
     """
-    title = short(entry.get("title") or entry.get("summary"))
-    began = time_in([entry.get("created_at")])
+    title = to_short_line(entry.get("title") or entry.get("summary"))
+    began = find_time([entry.get("created_at")])
     if began is None:
         raise Unusable("it has no created_at")
     if entry.get("status", "resolved") != "resolved":
-        raise Unusable(f"{short(entry.get('id'))} is not resolved yet: import it after it is resolved")
-    notes = [short(_get_field(note, "content")) for note in entry.get("notes") or [] if isinstance(note, Mapping)]
+        raise Unusable(f"{to_short_line(entry.get('id'))} is not resolved yet: import it after it is resolved")
+    notes = [
+        to_short_line(_get_field(note, "content")) for note in entry.get("notes") or [] if isinstance(note, Mapping)
+    ]
     return Pattern(
-        uid=f"pagerduty-{short(entry['id'])}",
+        uid=f"pagerduty-{to_short_line(entry['id'])}",
         namespace="",
-        name=f"#{short(entry['incident_number'])}",
+        name=f"#{to_short_line(entry['incident_number'])}",
         began=began,
-        alerts=alerts_in(title),
-        target=short(_get_field(entry.get("service"), "summary")),
+        alerts=list_alerts(title),
+        target=to_short_line(_get_field(entry.get("service"), "summary")),
         says=title,
-        story=long(" ".join([str(_get_field(entry.get("body"), "details") or ""), *notes])),
+        story=to_long_line(" ".join([str(_get_field(entry.get("body"), "details") or ""), *notes])),
         # Treat the last note as the resolution.
         tried=[Trial(action="", change=note, helped=None) for note in notes[-1:] if note],
         outcome="Resolved",

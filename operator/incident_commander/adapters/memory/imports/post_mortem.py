@@ -15,13 +15,13 @@ import yaml
 from incident_commander.adapters.bundle.mixed import ObjectLoader
 from incident_commander.adapters.memory.imports.entry import (
     Unusable,
-    alerts_in,
     find_ambiguous_date,
+    find_time,
     find_times,
     link,
-    long,
-    short,
-    time_in,
+    list_alerts,
+    to_long_line,
+    to_short_line,
 )
 from incident_commander.api.causes import Cause
 from incident_commander.api.pattern import MAX_LINKS, MAX_PATTERN_NAMES, Pattern, Trial
@@ -76,7 +76,7 @@ _MAX_DATE_SPREAD = timedelta(days=7)
 _DATE_ADVICE = "begin it with a line such as `Date: 2026-11-30`"
 
 
-def pattern(name: str, text: str, beside: str = "", known_by: str = "") -> Pattern:
+def parse_post_mortem(name: str, text: str, beside: str = "", known_by: str = "") -> Pattern:
     """Convert a post-mortem to a Pattern. Raises ``Unusable``.
 
     The file ``name`` and ``beside`` are fallback sources for the date. ``known_by`` determines the UID, so a reimport
@@ -91,7 +91,7 @@ def pattern(name: str, text: str, beside: str = "", known_by: str = "") -> Patte
     }
     if _GENERIC_TITLE.fullmatch(title):
         title = re.split(r"(?<=[.!?])\s", sections["summary"], maxsplit=1)[0].rstrip(".") or title
-    title = short(metadata.get("title") or title or PurePath(name).stem)
+    title = to_short_line(metadata.get("title") or title or PurePath(name).stem)
     file = PurePath(name).name
     began = _find_start({"date": sections["date"], **metadata}, f"{file} {title}", narrative, beside)
     if not body.strip():
@@ -104,21 +104,21 @@ def pattern(name: str, text: str, beside: str = "", known_by: str = "") -> Patte
         ]
     )
     tried = [(text, helped) for text, helped in ((sections["failed"], False), (sections["helped"], True)) if text]
-    cause = short(metadata.get("cause"))
+    cause = to_short_line(metadata.get("cause"))
     document_links = [valid_url for url in (metadata.get("link"), metadata.get("url")) for valid_url in link(url)]
     links = [*document_links, *(valid_url for url in _LINK.findall(body) for valid_url in link(url))]
     known_by = known_by or next(iter(document_links), f"{title} {began:%F}")
     return Pattern(
         uid=f"{WRITTEN}{hashlib.sha256(known_by.encode()).hexdigest()[:16]}",
-        namespace=short(metadata.get("namespace")),
-        name=short(PurePath(name).stem),
+        namespace=to_short_line(metadata.get("namespace")),
+        name=to_short_line(PurePath(name).stem),
         began=began,
-        alerts=_names(metadata.get("alerts") or metadata.get("alert")) or alerts_in(title),
-        target=short(metadata.get("target") or metadata.get("service")),
+        alerts=_names(metadata.get("alerts") or metadata.get("alert")) or list_alerts(title),
+        target=to_short_line(metadata.get("target") or metadata.get("service")),
         cause=cause if cause in {*Cause} else "",
         says=title,
-        story=long(story if story.strip() else body),
-        tried=[Trial(action="", change=short(text), helped=helped) for text, helped in tried],
+        story=to_long_line(story if story.strip() else body),
+        tried=[Trial(action="", change=to_short_line(text), helped=helped) for text, helped in tried],
         outcome="Resolved",
         links=list(dict.fromkeys(links))[:MAX_LINKS],
         source="post-mortems",
@@ -150,7 +150,7 @@ def _find_start(labels: Mapping[str, Any], names: str, narrative: str, fallback:
         elif times := find_times(value):
             return times[0]
         elif value and "date" in key:
-            problem = f"no date can be read from {short(value)[:40]!r}"
+            problem = f"no date can be read from {to_short_line(value)[:40]!r}"
         if problem:
             break
     if times := find_times(names):
@@ -164,7 +164,7 @@ def _find_start(labels: Mapping[str, Any], names: str, narrative: str, fallback:
             problem = f"the date is ambiguous: the text has dates from {min(times):%F} to {max(times):%F}"
         elif times:
             return times[0]
-    if began := time_in([fallback]):
+    if began := find_time([fallback]):
         return began
     raise Unusable(f"{problem or 'no date in it'}; {_DATE_ADVICE}")
 
@@ -246,4 +246,4 @@ _MARKS = re.compile(
 def _names(value: Any) -> list[str]:
     """Return the names in a list or comma-separated string."""
     items: Iterator[Any] = iter(value if isinstance(value, list) else str(value or "").split(","))
-    return [name for item in items if (name := short(item))][:MAX_PATTERN_NAMES]
+    return [name for item in items if (name := to_short_line(item))][:MAX_PATTERN_NAMES]

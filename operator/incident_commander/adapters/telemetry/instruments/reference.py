@@ -38,7 +38,7 @@ Label values are explained under [phases and outcomes](../architecture.md), [vot
 """
 
 
-def page() -> str:
+def render_page() -> str:
     """Render the metrics reference as Markdown."""
     chapters = [
         "\n".join([f"## {title}\n", *(_render_entry(i) for i in instruments)])

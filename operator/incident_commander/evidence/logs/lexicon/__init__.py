@@ -23,16 +23,16 @@ Entry = tuple[str, str]
 
 
 @cache
-def files() -> Mapping[str, dict[str, Any]]:
+def load_files() -> Mapping[str, dict[str, Any]]:
     """Load the lexicon files, keyed by file stem."""
     return {path.stem: tomllib.loads(path.read_text(encoding="utf-8")) for path in sorted(FOLDER.glob("*.toml"))}
 
 
 @cache
-def entries() -> Mapping[str, Mapping[str, list[Entry]]]:
+def get_entries() -> Mapping[str, Mapping[str, list[Entry]]]:
     """Return the entries, keyed by category and then by system (file stem)."""
     by_category: dict[str, dict[str, list[Entry]]] = {}
-    for system, file in files().items():
+    for system, file in load_files().items():
         for category, items in file.items():
             if category not in _METADATA_KEYS:
                 pairs = [(item, "") if isinstance(item, str) else (item["phrase"], item["until"]) for item in items]
@@ -41,14 +41,14 @@ def entries() -> Mapping[str, Mapping[str, list[Entry]]]:
 
 
 @cache
-def systems() -> Mapping[str, tuple[str, list[str]]]:
+def get_systems() -> Mapping[str, tuple[str, list[str]]]:
     """Return the display name and hints of each named system, keyed by file stem."""
-    return {system: (file["name"], file["hints"]) for system, file in files().items() if "name" in file}
+    return {system: (file["name"], file["hints"]) for system, file in load_files().items() if "name" in file}
 
 
-def phrases(*meanings: str) -> Phrases:
+def get_phrases(*meanings: str) -> Phrases:
     """Return the patterns of all systems in the given categories."""
-    known = entries()
+    known = get_entries()
     if unknown := set(meanings) - known.keys():
         raise KeyError(
             f"unknown log pattern category {', '.join(sorted(unknown))}; {FOLDER} has {', '.join(sorted(known))}"
