@@ -109,7 +109,7 @@ class Ablation:
             self._disabled, self._bypassed = step, False
             workup = self._rerun(case, baseline, callers)
             if not self._bypassed:  # the case has cached the step's result
-                callers.update(analyser for analyser, findings in baseline.found.items() if findings)
+                callers.update(analyser for analyser, findings in baseline.by_analyser.items() if findings)
                 workup = self._rerun(engine.build_case(case.evidence, case.incident, case.now), baseline, callers)
             self._disabled = ""
             after = before if workup.diagnosis == baseline.diagnosis else score(workup)
@@ -119,8 +119,8 @@ class Ablation:
         return before
 
     def _rerun(self, case: Case, baseline: Workup, callers: set[str]) -> Workup:
-        found = {**baseline.found, **run_analysers(callers - {_ENGINE}, case)}
-        if callers and _ENGINE not in callers and found == baseline.found:
+        found = {**baseline.by_analyser, **run_analysers(callers - {_ENGINE}, case)}
+        if callers and _ENGINE not in callers and found == baseline.by_analyser:
             return baseline
         with patch.multiple(engine, case_of=lambda *_: case, run_analysers=lambda *_: found):
             return engine.run_diagnosis(case.evidence, case.incident, case.now)

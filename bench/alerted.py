@@ -36,10 +36,16 @@ def as_alerted(bundle: Bundle, beside: Sequence[Alert]) -> Workup | None:
         return None
     target, target_pods = build_target_ref(named), list_pods(named, evidence.objects)
     namespace = target.namespace or OPERATOR_NAMESPACE
-    seen = [pod for pod in evidence.of(kinds.POD) if fields.namespace(pod) in (namespace, SYSTEM) or pod in target_pods]
-    if any(fields.namespace(ingress) == namespace for ingress in evidence.of(kinds.INGRESS)):
+    seen = [
+        pod
+        for pod in evidence.list_objects(kinds.POD)
+        if fields.namespace(pod) in (namespace, SYSTEM) or pod in target_pods
+    ]
+    if any(fields.namespace(ingress) == namespace for ingress in evidence.list_objects(kinds.INGRESS)):
         seen += [
-            pod for pod in ingress_controllers.list_controllers(evidence.of(kinds.POD), namespace) if pod not in seen
+            pod
+            for pod in ingress_controllers.list_controllers(evidence.list_objects(kinds.POD), namespace)
+            if pod not in seen
         ]
     called = [pod for pod in find_called_pods(target_pods, evidence.objects) if pod in seen]
     read = {

@@ -119,8 +119,8 @@ def summarise_report(report: Report) -> Answer:
         named = report.lead
         if named is None:
             return Answer(report.verdict, headline=report.headline)
-        advice = named.next_step.words
-        return Answer(report.verdict, str(Cause.UNKNOWN), str(named.about or ""), report.headline, advice, advice)
+        advice = named.next_step.text
+        return Answer(report.verdict, str(Cause.UNKNOWN), str(named.subject or ""), report.headline, advice, advice)
     first = report.roots[0]
     return Answer(
         verdict=report.verdict,
@@ -134,7 +134,7 @@ def summarise_report(report: Report) -> Answer:
 
 
 def _advice(root: Root) -> str:
-    return f"{root.next_step.words} {root.next_step.command}".strip() if root.next_step is not None else ""
+    return f"{root.next_step.text} {root.next_step.command}".strip() if root.next_step is not None else ""
 
 
 def alerts_beside(case: Path) -> list[Alert]:

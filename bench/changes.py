@@ -49,7 +49,7 @@ async def _measure(hours: float) -> dict[str, Any]:
     before = resident_mib(os.getpid())
     began = time.process_time()
     for number in range(OBJECTS):
-        journal.saw(*_build_object(number, 0, EPOCH), EPOCH, listed=True)
+        journal.record_object(*_build_object(number, 0, EPOCH), EPOCH, listed=True)
     listed = time.process_time() - began
     now, changes, writes = EPOCH, 0, 0
     began = time.process_time()
@@ -58,7 +58,7 @@ async def _measure(hours: float) -> dict[str, Any]:
         now += FLUSH
         for _ in range(OBJECTS * FLUSH // EVERY):
             number, turn = changes % OBJECTS, changes // OBJECTS + 1
-            journal.saw(*_build_object(number, turn, now), now)
+            journal.record_object(*_build_object(number, turn, now), now)
             changes += 1
         flushed = time.process_time()
         writes += await store.append(journal.take(now), now)

@@ -120,8 +120,8 @@ def _choice(given: Path, expected: Expected) -> Choice | None:
 
 def _is_right(one: Complaint, expected: Expected) -> bool:
     wanted = {named.lower() for named in expected.objects}
-    about = not wanted or any(ref.lower() in wanted for ref in (str(one.about), *one.refs))
-    return about and all(any_of(f"{one.words} {one.about}", group) for group in expected.says)
+    about = not wanted or any(ref.lower() in wanted for ref in (str(one.subject), *one.refs))
+    return about and all(any_of(f"{one.message} {one.subject}", group) for group in expected.says)
 
 
 if __name__ == "__main__":

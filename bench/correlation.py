@@ -177,7 +177,7 @@ def correlate(firings: Sequence[Firing], known: Sequence[Link]) -> dict[str, str
     members: dict[str, Member] = {}
     for firing in firings:
         before = members.get(firing.target)
-        began = min(before.began, firing.starts) if before else firing.starts
+        began = min(before.started_at, firing.starts) if before else firing.starts
         names = (before.alerts if before else frozenset[str]()) | {firing.name}
         members[firing.target] = Member(f"shop/{firing.target}", firing.target, began, names)
     roots: dict[str, str] = {}

@@ -182,7 +182,7 @@ def grouping_accuracy(groups: Callable[[list[bytes]], list[int]], records: list[
 
 def _ours(messages: list[bytes]) -> list[int]:
     miner = Miner(Limits().templates)
-    shapes = (miner.shape_of(message, Level.INFO) for message in messages)
+    shapes = (miner.get_template(message, Level.INFO) for message in messages)
     return [shape.number if shape is not None else -1 for shape in shapes]
 
 

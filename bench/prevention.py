@@ -92,7 +92,7 @@ def _prepare_memory(world: World, seconds: float, noise: float, ceiling: float =
     _transform_memory_samples(world, lambda value: value * rng.gauss(1, noise))
     start = int(limit * world.rng.uniform(0.15, 0.3))
     behaviour = Behaviour(memory_bytes=start, memory_growth=(limit - start) / seconds, memory_ceiling=limit * ceiling)
-    service = Service.drawn(world, lambda _: behaviour, memory_mib=256)
+    service = Service.generate(world, lambda _: behaviour, memory_mib=256)
     service.deploy()
     stage = service.stage(None, "")
 
@@ -104,7 +104,7 @@ def _prepare_memory(world: World, seconds: float, noise: float, ceiling: float =
 
 def _prepare_volume(world: World, seconds: float, noise: float, *, rotated: bool = False) -> Subject:
     volumes, free = Volumes(world), _VOLUME_BYTES * world.rng.uniform(0.05, 0.08)
-    service = Service.drawn(world, lambda _: Behaviour(written_bytes_per_second=free / seconds), claim="data")
+    service = Service.generate(world, lambda _: Behaviour(written_bytes_per_second=free / seconds), claim="data")
     service.replicas = 1
     storage_class = {"metadata": {"name": "disk"}, "provisioner": "disk.example", "allowVolumeExpansion": True}
     world.apply(kinds.STORAGE_CLASS, None, storage_class)
@@ -142,7 +142,7 @@ def _prepare_hpa(world: World, seconds: float, noise: float) -> Subject:
         for _, container in world.kubelet.running():
             container.behaviour = Behaviour(cpu_cores=cores)
 
-    service = Service.drawn(world, lambda _: Behaviour(cpu_cores=0.1))
+    service = Service.generate(world, lambda _: Behaviour(cpu_cores=0.1))
     service.replicas = 2
     service.deploy()
     world.clock.every(15, share_load)

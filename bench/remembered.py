@@ -171,9 +171,9 @@ async def _recall(store: EmbeddedStore, patterns: Sequence[Pattern]) -> float:
     for one in _patterns(_COMPARED, seed=2):
         asked = as_written(one.text)
         search = Search(asked, {term: compute_idf(term, len(all_), having[term]) for term in asked}, usual)
-        exact = [share for share in nlargest(10, map(search.share, all_.values())) if share >= MIN_TEXT_SIMILARITY]
+        exact = [share for share in nlargest(10, map(search.score, all_.values())) if share >= MIN_TEXT_SIMILARITY]
         wanted += len(exact)
-        found += sum(search.share(all_[it.pattern.uid]) >= exact[-1] for it in await store.nearest(one.text, 10))
+        found += sum(search.score(all_[it.pattern.uid]) >= exact[-1] for it in await store.nearest(one.text, 10))
     return found / wanted
 
 

@@ -74,7 +74,7 @@ def steps_found(noise: Noise, *, seed: int, n: int, after: int, height: float, r
         values = noise(chance, n)
         values[n - after :] += height * 1.4826 * float(np.median(np.abs(values - np.median(values))))
         change = detect_change(points(values))
-        if change is not None and change.up:
+        if change is not None and change.increased:
             found += 1
             dated += change.earliest <= (n - after) * STEP_SECONDS <= change.latest
     return found / runs, dated / max(1, found)

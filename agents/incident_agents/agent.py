@@ -27,13 +27,14 @@ from incident_commander.api.statement import (
 class Case:
     """A freshly read Incident and its verified statements.
 
-    ``statements`` holds the latest statement of each role. ``own`` is this agent's previous statement, if any.
+    ``statements`` holds the latest statement of each role. ``previous_statement`` is this agent's previous statement,
+    if any.
     """
 
     now: datetime
     incident: Incident
     statements: Mapping[Role, Statement] = field(default_factory=dict)
-    own: Statement | None = None
+    previous_statement: Statement | None = None
 
     def assessment(self) -> Assessment | None:
         """Return the detection agent's statement, if any."""
@@ -52,7 +53,11 @@ class Case:
 
     def proposal(self) -> Proposal | None:
         """Return this agent's previous proposal, if any."""
-        return self.own.body if self.own is not None and isinstance(self.own.body, Proposal) else None
+        return (
+            self.previous_statement.body
+            if self.previous_statement is not None and isinstance(self.previous_statement.body, Proposal)
+            else None
+        )
 
     def _body(self, role: Role) -> Body | None:
         statement = self.statements.get(role)
@@ -63,16 +68,16 @@ class Case:
 class Ballot:
     """An unsigned vote. ``reason`` is a CamelCase constant.
 
-    ``aside`` is a statement published in the same write as the vote: an Account, or an Assessment that only confirms
-    the alert. ``early`` defers the vote until near the round's deadline, because more evidence is expected.
+    ``extra_statement`` is a statement published in the same write as the vote: an Account, or an Assessment that only
+    confirms the alert. ``deferred`` defers the vote until near the round's deadline, because more evidence is expected.
     """
 
     decision: Decision
     reason: str
     message: str
     evidence: tuple[Citation, ...] = ()
-    aside: Account | Assessment | None = None
-    early: bool = False
+    extra_statement: Account | Assessment | None = None
+    deferred: bool = False
 
 
 class Agent(Protocol):

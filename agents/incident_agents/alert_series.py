@@ -89,7 +89,7 @@ class AlertSeries:
             notes.append(f"the alert's series come from {', '.join(map(str, self._sources[:_MAX_LISTED]))}{more}")
         summary = citing.redact_and_truncate("; ".join((top.summary, *notes)), 1024)
         top = top.model_copy(update={"summary": summary, "evidence": [*cited, *top.evidence][:12]})
-        gaps = [*diagnosis.gaps, *map(citing.redact_and_truncate, self._gaps.listed(_MAX_LISTED))]
+        gaps = [*diagnosis.gaps, *map(citing.redact_and_truncate, self._gaps.format_messages(_MAX_LISTED))]
         return diagnosis.model_copy(update={"hypotheses": [top, *others], "gaps": gaps[:16]})
 
     async def _query_sources(self, metrics: Metrics, alert: Alert) -> set[Candidates]:
@@ -100,7 +100,7 @@ class AlertSeries:
         for selector in list_selectors(alert):
             matchers = ",".join([*format_matchers(selector), *scope])
             query = Query("alert_sources", f"count by ({labels}) ({{{matchers}}})")
-            result = await budget.ask("the alert's series", partial(metrics.query, query, budget.started))
+            result = await budget.run("the alert's series", partial(metrics.query, query, budget.started))
             matching = [series for series in result or () if _matches_alert(series, alert)]
             if result is None or len(matching) > _MAX_SOURCE_SERIES:
                 return set()
@@ -114,7 +114,7 @@ class AlertSeries:
             if (query := build_series_query(alert, namespace)) is None:
                 break
             request = partial(metrics.query_range, query, now - _LOOKBACK, now, _STEP_SECONDS)
-            result = await budget.ask("the alert's series", request) or ()
+            result = await budget.run("the alert's series", request) or ()
             if matching := [series for series in result if series.points and _matches_alert(series, alert)]:
                 return [citing.cite_metric(query, _describe_values(series)) for series in matching[:_MAX_LISTED]]
         return []

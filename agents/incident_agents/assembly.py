@@ -63,7 +63,7 @@ def build_agent(
         metrics,
         clock,
         operator_namespace=operator_namespace,
-        whole=full_scope,
+        full_scope=full_scope,
         parts=True,
         history=history,
         changes=is_diagnosis,

@@ -59,8 +59,8 @@ class EvidenceSource:
 
     A failed API read raises ``Unavailable`` during a grace period and becomes a gap after it.
 
-    ``metrics`` is None without Prometheus. ``whole`` is everything this identity may read. ``parts`` allows narrower
-    reads, which saves nothing if several agents share the source. ``changes`` makes every full read include
+    ``metrics`` is None without Prometheus. ``full_scope`` is everything this identity may read. ``parts`` allows
+    narrower reads, which saves nothing if several agents share the source. ``changes`` makes every full read include
     ``history``.
     """
 
@@ -71,7 +71,7 @@ class EvidenceSource:
         clock: Clock,
         *,
         operator_namespace: str = OPERATOR_NAMESPACE,
-        whole: Scope = FULL,
+        full_scope: Scope = FULL,
         parts: bool = False,
         history: ChangeHistory | None = None,
         changes: bool = True,
@@ -80,7 +80,7 @@ class EvidenceSource:
         self._metrics = metrics
         self._clock = clock
         self._operator_namespace = operator_namespace
-        self._full_scope = whole
+        self._full_scope = full_scope
         self._allow_partial = parts
         self._history = history
         self._changes = changes

@@ -89,12 +89,12 @@ class Judge:
             early = unknown and is_starting(build_case(evidence, case.incident, case.now))
             is_unexplained = unknown and not early and has_failing_pods(evidence, plan.object)
             own = filter_by_plan_object(plan, diagnosis.hypotheses, case) if is_unexplained else []
-            return replace(support, early=early), next(iter(own), None)
+            return replace(support, deferred=early), next(iter(own), None)
         involvement = assess_relevance(evidence, plan.object)
-        if not involvement.concerned:
-            unknown = involvement.concerned is None
+        if not involvement.relevant:
+            unknown = involvement.relevant is None
             reason = VoteReason.OBJECT_UNKNOWN if unknown else VoteReason.HEALTHY_BYSTANDER
-            return Ballot(Decision.ABSTAIN if unknown else Decision.REJECT, reason, involvement.words), None
+            return Ballot(Decision.ABSTAIN if unknown else Decision.REJECT, reason, involvement.description), None
         objection = await self._rederive_plan(case, plan, support, runbook_objects)
         return objection, support if objection is not None and objection.reason in MISSING_EVIDENCE_REASONS else None
 
@@ -102,7 +102,7 @@ class Judge:
         """Return True if partial evidence is enough to re-derive the plan. False is inconclusive."""
         confirmed = await self._source.certain(case.incident, plan.cause)
         hypotheses = filter_by_plan_object(plan, confirmed[1], case) if confirmed is not None else []
-        if confirmed is None or not hypotheses or not assess_relevance(confirmed[0], plan.object).concerned:
+        if confirmed is None or not hypotheses or not assess_relevance(confirmed[0], plan.object).relevant:
             return False
         return await self._rederive_plan(case, plan, hypotheses[0], await self._cluster.list(RUNBOOK)) is None
 
@@ -145,13 +145,13 @@ def find_supporting_hypothesis(plan: Plan, diagnosis: Diagnosis, case: Case) -> 
 
 
 def compare_with_candidates(
-    case: Case, plan: Plan, found: Candidates, runbooks: Sequence[Runbook], book: Rulebook
+    case: Case, plan: Plan, own_candidates: Candidates, runbooks: Sequence[Runbook], rulebook: Rulebook
 ) -> Ballot | None:
-    """Return an objection if the plan differs from ``found``, the voter's own candidates."""
-    expected = found.plans[0] if found.plans else None
+    """Return an objection if the plan differs from ``own_candidates``, the voter's own candidates."""
+    expected = own_candidates.plans[0] if own_candidates.plans else None
     # A different cause can lead to the same fix through another Runbook, so compare the steps.
     if expected is None or (expected.runbook != plan.runbook and not _has_same_effect(plan, expected)):
-        declined = next((d for d in found.declined if d.runbook == plan.runbook), None)
+        declined = next((d for d in own_candidates.declined if d.runbook == plan.runbook), None)
         if declined is not None:
             message = f"Runbook {plan.runbook} yields no plan now: {declined.message}"
             return Ballot(Decision.REJECT, declined.reason, message)
@@ -159,7 +159,7 @@ def compare_with_candidates(
         return Ballot(Decision.REJECT, VoteReason.OTHER_PLAN, f"{instead}, not {plan.runbook}")
     try:
         require_provenance(case.incident, plan, next(r for r in runbooks if r.metadata.name == plan.runbook))
-        _require_same(plan, expected, book)
+        _require_same(plan, expected, rulebook)
     except Refusal as refusal:
         return Ballot(Decision.REJECT, VoteReason.PLAN_STALE, f"the plan does not match the current state: {refusal}")
     return None
@@ -241,4 +241,4 @@ class JudgingAgent:
             return replace(ballot, decision=Decision.APPROVE, reason=VoteReason.WAITING_IS_WORSE, message=message)
         if objection is None or ballot.decision is Decision.REJECT:
             return ballot
-        return replace(objection, aside=ballot.aside)
+        return replace(objection, extra_statement=ballot.extra_statement)

@@ -143,7 +143,7 @@ class Rulebook:
             (o for o in self.objections(plan) if o.retry_at is None or o.retry_at > self.now + MAX_GUARD_WAIT), None
         )
 
-    def passing(self, plan: Plan) -> GuardVerdict | None:
+    def find_temporary_denial(self, plan: Plan) -> GuardVerdict | None:
         """Return the temporary denial that lasts longest, or None."""
         temporary = [(o.retry_at, o) for o in self.objections(plan) if o.retry_at is not None]
         return max(temporary, key=lambda pair: pair[0])[1] if temporary else None

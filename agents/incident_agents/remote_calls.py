@@ -31,8 +31,8 @@ async def add_shared_health(cluster: Cluster, clock: Clock, evidence: Evidence) 
     if not evidence.logs or not (followed := list_followed_namespaces(evidence)):
         return evidence
     case = build_case(evidence, None, clock.now())
-    callers = sorted(case.complaints, key=lambda ref: ref not in case.target_refs)
-    hosts = dict.fromkeys(error.address.host for ref in callers for error in reversed(case.complaints[ref]))
+    callers = sorted(case.connection_errors, key=lambda ref: ref not in case.target_refs)
+    hosts = dict.fromkeys(error.address.host for ref in callers for error in reversed(case.connection_errors[ref]))
     called = dict.fromkeys(resolve_remote_service(evidence, host) for host in hosts)
     services = [service for service in called if service and service[0] in followed][:_MAX_SERVICES]
     results = await asyncio.gather(*(_read_health(cluster, clock, *service) for service in services))
@@ -58,7 +58,7 @@ async def _read_health(cluster: Cluster, clock: Clock, namespace: str, name: str
     if ready:
         return SharedHealth(False, "has ready endpoints; check the port and NetworkPolicies")
     causes = (
-        f" ({top.cause} in {top.object.short})"
+        f" ({top.cause} in {top.object.short_ref})"
         for top in diagnose(evidence, None, clock.now()).hypotheses[:1]
         if top.confidence >= MIN_CONFIDENCE and top.object is not None and top.object.namespace == namespace
     )

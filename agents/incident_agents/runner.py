@@ -66,7 +66,7 @@ class _SignedVote:
 class AgentRunner:
     """The reconciler for one agent. ``reconcile`` must not run concurrently for the same Incident.
 
-    ``in_charge`` returns False while another process holds this agent's identity. Two processes would vote twice, which
+    ``is_leader`` returns False while another process holds this agent's identity. Two processes would vote twice, which
     looks like equivocation.
     """
 
@@ -79,7 +79,7 @@ class AgentRunner:
         *,
         roster: Roster | None = None,
         telemetry: Telemetry | None = None,
-        in_charge: Callable[[], bool] = lambda: True,
+        is_leader: Callable[[], bool] = lambda: True,
     ) -> None:
         self._agent = agent
         self._identity = identity
@@ -87,7 +87,7 @@ class AgentRunner:
         self._clock = clock
         self._roster = roster or Roster(cluster, clock)
         self._telemetry = telemetry or NullTelemetry()
-        self._is_leader = in_charge
+        self._is_leader = is_leader
         self._signed_votes: OrderedDict[str, _SignedVote] = OrderedDict()
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
@@ -116,7 +116,7 @@ class AgentRunner:
     async def _publish_statement(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
         case = self._build_case(incident, agents)
         body = redact(await self._agent.speak(case))
-        if body is not None and (case.own is None or body != case.own.body):
+        if body is not None and (case.previous_statement is None or body != case.previous_statement.body):
             try:
                 statement = self._sign_statement(incident, body, STATEMENT_VALIDITY)
             except InvalidStatement as error:
@@ -139,7 +139,7 @@ class AgentRunner:
             return None
         ballot = redact(await self._agent.vote(self._build_case(incident, agents), plan))
         deadline = incident.status.consensus.deadline
-        if ballot.early and deadline is not None and deadline - self._clock.now() > 3 * _EARLY_BALLOT_DELAY:
+        if ballot.deferred and deadline is not None and deadline - self._clock.now() > 3 * _EARLY_BALLOT_DELAY:
             return _EARLY_BALLOT_DELAY.total_seconds()
         # Deciding took time and a vote is final. Read the Incident again to avoid voting twice in a round.
         fresh = await self._read(incident.metadata.namespace or "", incident.metadata.name)
@@ -217,10 +217,10 @@ class AgentRunner:
     def _sign_attached_statement(
         self, incident: Incident, agents: Sequence[AgentResource], ballot: Ballot
     ) -> dict[str, str]:
-        previous = self._build_case(incident, agents).own
-        if ballot.aside is None or (previous is not None and previous.body == ballot.aside):
+        previous = self._build_case(incident, agents).previous_statement
+        if ballot.extra_statement is None or (previous is not None and previous.body == ballot.extra_statement):
             return {}
-        statement = self._sign_statement(incident, ballot.aside, STATEMENT_VALIDITY)
+        statement = self._sign_statement(incident, ballot.extra_statement, STATEMENT_VALIDITY)
         return {statement_annotation(self._identity.name): statement}
 
     async def _vote_validity(self, incident: Incident) -> timedelta:
@@ -256,7 +256,7 @@ class AgentRunner:
                 verified.append(statement)
         previous = next((s for s in verified if s.agent == self._identity.name), None)
         latest = {Role(s.role): s for s in sorted(verified, key=lambda s: s.issued_at)}
-        return Case(now=now, incident=incident, statements=latest, own=previous)
+        return Case(now=now, incident=incident, statements=latest, previous_statement=previous)
 
     def _has_valid_identity(self, agents: Sequence[AgentResource]) -> bool:
         """Return True if this agent's signature would be accepted.
@@ -286,7 +286,7 @@ class AgentRunner:
             issued_at=now,
             expires_at=now + validity,
             generation=incident.metadata.generation,
-            target=incident.spec.about,
+            target=incident.spec.target_identity,
             body=body,
         )
         return sign(statement, self._identity.key)

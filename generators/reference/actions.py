@@ -80,7 +80,7 @@ def _format_kinds(action: Action) -> str:
 
 def _format_parameters(action: Action) -> str:
     takes = action.takes
-    required = [*(f"**`{name}`**" for name in takes.needed), *(f"*`{name}`*" for name in takes.some)]
+    required = [*(f"**`{name}`**" for name in takes.needed), *(f"*`{name}`*" for name in takes.at_least_one)]
     return ", ".join([*required, *(f"`{name}`" for name in takes.optional)])
 
 

@@ -47,7 +47,9 @@ def page() -> str:
     books = [Runbook.model_validate(yaml.safe_load(file.read_text())) for file in sorted(ROOT.glob("runbooks/*.yaml"))]
     acting = [book for book in books if _list_actions(book) != [ActionName.ESCALATE]]
     acting.sort(key=lambda book: (-book.spec.priority, book.metadata.name))
-    thresholds = [_format_row((s.what, s.if_wrong, s.while_waiting, f"{s.least} or more")) for s in STAKES]
+    thresholds = [
+        _format_row((s.description, s.if_wrong, s.while_waiting, f"{s.min_confidence} or more")) for s in STAKES
+    ]
     return "".join(
         [
             _HEAD,

@@ -157,10 +157,10 @@ class InvalidCertificate(Refusal):
 class TooFewAgents(Refusal):
     """There are too few agents to tolerate one Byzantine fault, so no round can be opened."""
 
-    def __init__(self, found: int, needed: int) -> None:
+    def __init__(self, count: int, needed: int) -> None:
         super().__init__(
             "TooFewAgents",
-            f"{found} agents have a valid key, at least {needed} are needed: "
+            f"{count} agents have a valid key, at least {needed} are needed: "
             "install more agents, or renew the keys in Agent.spec.publicKeys",
         )
 

@@ -48,7 +48,7 @@ class VerificationResult:
     checks: tuple[Finding, ...]
 
     def __bool__(self) -> bool:
-        return all(check.holds for check in self.checks)
+        return all(check.passed for check in self.checks)
 
 
 def diagnose(bundle: str | Path, *, target: TargetRef | None = None, namespace: str | None = None) -> Diagnosis:

@@ -252,9 +252,9 @@ def _build_console_link(url: str | None) -> dict[str, str]:
     return {"Console": f"{url.rstrip('/')}/incidents/{{namespace}}/{{name}}"}
 
 
-def _parse_actions(listed: str) -> frozenset[ActionName]:
+def _parse_actions(text: str) -> frozenset[ActionName]:
     """Parse action names. Raises ``ConfigurationError`` for unknown ones, since a typo would disable nothing."""
-    names = [name.strip() for name in listed.split(",") if name.strip()]
+    names = [name.strip() for name in text.split(",") if name.strip()]
     unknown = [name for name in names if name not in list(ActionName)]
     if unknown:
         raise ConfigurationError(
@@ -263,9 +263,9 @@ def _parse_actions(listed: str) -> frozenset[ActionName]:
     return frozenset(ActionName(name) for name in names)
 
 
-def _parse_resources(listed: str) -> tuple[str, ...]:
+def _parse_resources(text: str) -> tuple[str, ...]:
     """Parse comma-separated ``plural.group`` names. Raises ``ConfigurationError``."""
-    resources = tuple(name.strip() for name in listed.split(",") if name.strip())
+    resources = tuple(name.strip() for name in text.split(",") if name.strip())
     if invalid := [name for name in resources if not re.fullmatch(r"[a-z0-9]+(\.[a-z0-9-]+)*", name)]:
         raise ConfigurationError(
             f"{PREFIX}CHANGES_RESOURCES names {', '.join(invalid)}; write plural.group as in `kubectl api-resources`, "
@@ -281,14 +281,14 @@ def _parse_limit(setting: str, value: str) -> int:
     return int(value)
 
 
-def _parse_pairs(setting: str, listed: str | None, example: str) -> dict[str, str]:
+def _parse_pairs(setting: str, text: str | None, example: str) -> dict[str, str]:
     """Parse comma-separated ``name=value`` pairs. Raises ``ConfigurationError``."""
     pairs: dict[str, str] = {}
-    for pair in filter(None, (part.strip() for part in (listed or "").split(","))):
+    for pair in filter(None, (part.strip() for part in (text or "").split(","))):
         name, _, value = (part.strip() for part in pair.partition("="))
         if not name or not value or name in pairs:
             raise ConfigurationError(
-                f"{PREFIX}{setting} is {listed!r}; it must be name=value pairs with unique names, for example {example}"
+                f"{PREFIX}{setting} is {text!r}; it must be name=value pairs with unique names, for example {example}"
             )
         pairs[name] = value
     return pairs

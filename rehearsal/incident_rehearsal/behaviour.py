@@ -44,9 +44,9 @@ class Behaviour:
     cpu_cores: float = 0.05
     """CPU demand. The container is throttled if this exceeds its limit."""
     start_lines: tuple[str, ...] = ()
-    chatter: str = ""
-    """A line that is logged every ``chatter_seconds``."""
-    chatter_seconds: float = 60.0
+    periodic_log: str = ""
+    """A line that is logged every ``periodic_log_seconds``."""
+    periodic_log_seconds: float = 60.0
     exit_after: float | None = None
     exit: Exit = Exit(1)
     """How the process exits after ``exit_after`` seconds."""
@@ -58,7 +58,7 @@ class Behaviour:
     """The listening port. None accepts connections on any port."""
     answer_status: int = 200
     answer_seconds: float = 0.01
-    answering: Callable[[], bool] | None = None
+    accepts_probes: Callable[[], bool] | None = None
     """Called for each probe. False refuses the connection."""
     failing: Callable[[], Exit | None] | None = None
     """Polled every few seconds. Returning an Exit terminates the container."""

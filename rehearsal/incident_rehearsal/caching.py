@@ -31,7 +31,7 @@ class _CachingCluster:
         return getattr(self._cluster, name)
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
-        return self._recent.told(kind, namespace, name) or await self._cluster.get(kind, namespace, name)
+        return self._recent.pop_incident(kind, namespace, name) or await self._cluster.get(kind, namespace, name)
 
     async def list(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
@@ -51,7 +51,7 @@ class _CachingCluster:
         finally:
             if not options.get("dry_run"):
                 self._recent.changed(kind)
-        self._recent.wrote(kind, stored)
+        self._recent.record_write(kind, stored)
         return stored
 
 
@@ -68,16 +68,16 @@ class Subscription:
             return True
         was_queued = self._latest.pop(event.key, None) is not None
         if event.type is WatchType.DELETED:
-            self._filter.forget(event.object)
+            self._filter.discard(event.object)
             return False
-        changed = self._filter.news(event.object)
-        if changed or (was_queued and self._filter.concerned(event.object)):
+        changed = self._filter.detect_change(event.object)
+        if changed or (was_queued and self._filter.is_relevant(event.object)):
             self._latest[event.key] = event.object
         return changed
 
     def needs_resync(self, obj: Object) -> bool:
         """Return True if the process may have work to do for the object."""
-        return self._filter is None or self._filter.concerned(obj)
+        return self._filter is None or self._filter.is_relevant(obj)
 
     async def run(self, reconcile: Callable[[str, str], Awaitable[float | None]], key: Key) -> float | None:
         """Run one reconcile with a read snapshot of its own."""

@@ -209,7 +209,7 @@ class RehearsedCluster:
         self._api.clock.advance(self._rng.uniform(_MIN_LATENCY_SECONDS, _MAX_LATENCY_SECONDS))
         code = 0
         try:
-            response_error = self._faults.strike(call)
+            response_error = self._faults.trigger(call)
             authorize(call)
             self._audit.in_flight = call
             response = handle()

@@ -118,7 +118,7 @@ class Faults:
         self.deliveries = None
         self.metrics_latency_seconds = 0.05
 
-    def strike(self, call: Call) -> BaseException | None:
+    def trigger(self, call: Call) -> BaseException | None:
         """Raise a fault that precedes the call, or return one to raise after it."""
         response_error: BaseException | None = None
         for fault in self._faults:

@@ -37,7 +37,7 @@ class RehearsedJournal:
         self._write_heartbeat()
         for kind in WATCHED:
             for obj in etcd.scan(kind):
-                self._journal.saw(kind, obj, clock.now(), listed=True)
+                self._journal.record_object(kind, obj, clock.now(), listed=True)
         etcd.watch(self._handle_event)
 
     def lie(self, version: Version) -> None:
@@ -54,9 +54,9 @@ class RehearsedJournal:
             return
         idle = not self._journal.waiting
         if event.type is WatchType.DELETED:
-            self._journal.gone(event.kind, event.object, self._clock.now())
+            self._journal.record_deletion(event.kind, event.object, self._clock.now())
         else:
-            self._journal.saw(event.kind, event.object, self._clock.now())
+            self._journal.record_object(event.kind, event.object, self._clock.now())
         if idle and self._journal.waiting:
             self._clock.after(_FLUSH_DELAY_SECONDS, self._flush)
 

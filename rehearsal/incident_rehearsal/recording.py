@@ -47,7 +47,7 @@ class Recording:
     """Every stored state of the Incident."""
     before: Any = None
     """The workload's replica count and pod template when the Incident was created."""
-    well_at: datetime | None = None
+    recovered_at: datetime | None = None
     """When all replicas were available again after the fix."""
 
     def first(self, *phases: Phase) -> tuple[datetime, Incident] | None:
@@ -77,8 +77,8 @@ class Recording:
             if not self.states:
                 self.before = self.stage.template()
             self.states.append((now, Incident.model_validate(event.object)))
-        elif event.kind == self.stage.kind and self.well_at is None and self.applied and self.stage.complete():
-            self.well_at = now
+        elif event.kind == self.stage.kind and self.recovered_at is None and self.applied and self.stage.complete():
+            self.recovered_at = now
 
     async def take(self, payload: dict[str, Any]) -> None:
         """Record a webhook payload and forward it to the gateway."""

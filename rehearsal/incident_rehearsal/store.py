@@ -65,7 +65,7 @@ class Store:
             if namespace is None or key[0] == namespace:
                 yield objects[key]
 
-    def everything(self) -> Iterator[tuple[str, Object]]:
+    def iter_all(self) -> Iterator[tuple[str, Object]]:
         """Yield all objects with their ``Kind.resource``, in a stable order."""
         for resource in sorted(self._objects):
             for key in self._order[resource]:

@@ -86,7 +86,7 @@ class RehearsedSystem:
         self.destinations = destinations
         self.rules = Rules(tuple(notify), build_default_policy(destinations))
         self.disabled_actions = disabled_actions
-        self.doubts: Sequence[str] = ()
+        self.failed_runbooks: Sequence[str] = ()
         """``Cause/runbook`` entries for Runbooks to treat as having failed before."""
         self.engine = Engine(world)
         self.runbooks = builtin_runbooks()
@@ -157,11 +157,11 @@ class RehearsedSystem:
             metrics=self.world.metrics(user),
             clock=self.clocks[COORDINATOR],
             destinations=self.destinations.keys(),
-            audience=lambda incident: frozenset(rule.metadata.name for rule in self.rules.of(incident)),
+            audience=lambda incident: frozenset(rule.metadata.name for rule in self.rules.select_policies(incident)),
             settled=lambda incident: find_idle_cursors(
                 self.rules, incident, self.destinations, self.clocks[COORDINATOR].now()
             ),
-            doubts=lambda: self.doubts,
+            failed_runbooks=lambda: self.failed_runbooks,
         )
 
     def _build_problem_monitor(self) -> ProblemMonitor:

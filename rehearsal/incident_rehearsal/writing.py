@@ -61,7 +61,7 @@ def check_identity(kind: Kind, proposed: Object, old: Object) -> None:
 def orphan(store: Store, owner: Object) -> None:
     """Remove the owner from its dependants' ownerReferences, so that they survive its deletion."""
     uid = owner["metadata"]["uid"]
-    for resource, obj in list(store.everything()):
+    for resource, obj in list(store.iter_all()):
         references = obj["metadata"].get("ownerReferences") or []
         remaining = [reference for reference in references if reference["uid"] != uid]
         if len(remaining) != len(references):

@@ -396,8 +396,10 @@ def press(cluster: Installed, people: Table, decision: str, person: str = "T1/U0
     async def answer() -> str:
         own = await KubernetesCluster.connect(str(cluster.plane.kubeconfig_for(f"{OPERATOR_NAMESPACE}/coordinator")))
         try:
-            decisions = Decisions(own, lambda user: own.seen_as("", impersonate=user), lambda: people, SystemClock())
-            return await decisions.answer(
+            decisions = Decisions(
+                own, lambda user: own.with_identity("", impersonate=user), lambda: people, SystemClock()
+            )
+            return await decisions.handle_press(
                 Press("slack", person, "somebody", decision, DECIDED, "web-crash", PLAN.digest)
             )
         finally:

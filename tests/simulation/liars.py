@@ -64,10 +64,10 @@ class Court:
     async def _ballot(self, role: Role, plan: Plan) -> Ballot:
         runner = self.runners.setdefault(role, self.system.agent(role)())
         case = runner._build_case(self.incident, await runner._roster.agents())
-        if role is Role.RESOLUTION and case.own is not None:
+        if role is Role.RESOLUTION and case.previous_statement is not None:
             # Whoever lied to it, it is what it proposed.
             proposed = Proposal(serial=self.incident.status.planning_serial, plans=[plan])
-            case = replace(case, own=case.own.model_copy(update={"body": proposed}))
+            case = replace(case, previous_statement=case.previous_statement.model_copy(update={"body": proposed}))
         return await runner._agent.vote(case, plan)
 
 

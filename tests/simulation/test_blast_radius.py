@@ -165,7 +165,9 @@ async def test_an_approval_does_not_cover_a_reader_added_later():
 
 async def test_a_revert_that_breaks_another_reader_is_undone():
     shop, edited = Shop(), []
-    shop.deploy("api", lambda _: Behaviour(answering=lambda: not edited or shop.timeout == "5x"), config="settings")
+    shop.deploy(
+        "api", lambda _: Behaviour(accepts_probes=lambda: not edited or shop.timeout == "5x"), config="settings"
+    )
     await shop.break_web_by_edit()
     edited.append(True)
     status = await shop.result()
@@ -177,7 +179,7 @@ async def test_a_rollback_after_which_a_caller_fails_is_inconclusive():
     shop = Shop()
     web = shop.deploy("web", crashes_in_release_2)
     rolled_back = []
-    shop.deploy("front", lambda _: Behaviour(answering=lambda: not rolled_back), env={"WEB_URL": "http://web:80"})
+    shop.deploy("front", lambda _: Behaviour(accepts_probes=lambda: not rolled_back), env={"WEB_URL": "http://web:80"})
     await shop.wait()
     web.roll_out(tag="2")
     await shop.system.engine.run(seconds=900, until=lambda: shop.incident() and shop.incident().status.verification)
@@ -320,7 +322,7 @@ async def test_an_edit_stays_pending_after_an_aborted_rollout():
 
 async def test_a_mounted_edit_that_running_pods_reacted_to_is_not_pending():
     shop = Shop()
-    shop.deploy("web", lambda _: Behaviour(answering=lambda: shop.timeout == "5")).roll_out(**MOUNT)
+    shop.deploy("web", lambda _: Behaviour(accepts_probes=lambda: shop.timeout == "5")).roll_out(**MOUNT)
     shop.deploy("api").roll_out(**MOUNT)
     await shop.wait()
     shop.set_timeout("60")

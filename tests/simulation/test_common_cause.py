@@ -56,7 +56,7 @@ class Tenants:
     def _behave(self, context: Context) -> Behaviour:
         team = context.pod["metadata"]["namespace"]
         if not self.errors[team]:
-            return Behaviour(answering=lambda: team not in self.down)
+            return Behaviour(accepts_probes=lambda: team not in self.down)
         crash = Exit(1, (self.errors[team],))
         if team in self.down or context.tag == "bad":
             return Behaviour(exit_after=1.0, exit=crash)

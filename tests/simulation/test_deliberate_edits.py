@@ -173,7 +173,7 @@ async def test_stopped_workload_stays_stopped() -> None:
 
     def caller(_: Context) -> Behaviour:
         line = "ERROR dial tcp ledger:80: connect: connection refused" if stopped else "GET / 200"
-        return Behaviour(answering=lambda: not stopped, chatter=line, chatter_seconds=5.0)
+        return Behaviour(accepts_probes=lambda: not stopped, periodic_log=line, periodic_log_seconds=5.0)
 
     shop = Shop(program=caller)
     shop.web.roll_out(env={"LEDGER_URL": "http://ledger:80"})

@@ -10,7 +10,7 @@ async def test_voters_agree_on_the_next_fix_where_the_first_one_is_doubted() -> 
     [first] = [attempt.runbook for attempt in usual.incidents[0].status.execution.attempts]
 
     def doubt(system: RehearsedSystem) -> None:
-        system.doubts = [f"{usual.incidents[0].status.cause}/{first}", "VolumeFull/another"]
+        system.failed_runbooks = [f"{usual.incidents[0].status.cause}/{first}", "VolumeFull/another"]
 
     run = await rehearse("one-pod-fails", 1, disturb=doubt)
     hold(run)

@@ -33,7 +33,7 @@ async def test_it_is_diagnosed_each_time_and_told_once_for_each_cause() -> None:
             return Behaviour(start_lines=("starting",), exit_after=1.0, exit=Exit(1, (trouble[0],)))
         return Behaviour(start_lines=("starting",), failing=lambda: Exit(1, (trouble[0],)) if trouble[0] else None)
 
-    Service.drawn(world, program).deploy()
+    Service.generate(world, program).deploy()
     await system.engine.run(seconds=600)
     for words, told in ((DENIED, 1), (DENIED, 1), (UNKNOWN_HOST, 2)):
         trouble[0] = words

@@ -46,7 +46,7 @@ class Case:
 
     def __init__(self, world, write):
         self.store, self.write, self.audit, self.earlier, self.disabled = Store(), write, world.audit.entries, [], []
-        for resource, obj in world.api.store.everything():
+        for resource, obj in world.api.store.iter_all():
             self.store.put(BY_RESOURCE[resource], copy_json(obj))
 
     def patch(self, kind, **patch):

@@ -44,7 +44,7 @@ async def test_narrowing_retains_callers_dependencies_failing_workloads_and_peer
     evidence = await collect(shop, RELATED)
     expected = {"web", "cart", "db", "front", "other", *(f"app-{index}" for index in range(5))}
     for kind in (kinds.DEPLOYMENT, kinds.SERVICE):
-        assert set(map(fields.name, evidence.of(kind))) == expected
+        assert set(map(fields.name, evidence.list_objects(kind))) == expected
     assert {"pods", "services", "deployments.apps"} <= set(evidence.partial)
     assert not RELATED.covers(Scope((kinds.POD,), logs=False, metrics=False))
 
@@ -52,7 +52,7 @@ async def test_narrowing_retains_callers_dependencies_failing_workloads_and_peer
 async def test_nothing_is_omitted_while_a_pod_cannot_be_scheduled(shop):
     shop.deploy("huge", memory_mib=1_000_000)
     evidence = await collect(shop, RELATED)
-    assert (len(evidence.of(kinds.DEPLOYMENT)), evidence.partial) == (13, ())
+    assert (len(evidence.list_objects(kinds.DEPLOYMENT)), evidence.partial) == (13, ())
 
 
 async def test_a_health_poll_lists_only_the_objects_of_its_target(shop):

@@ -63,7 +63,7 @@ async def talked_to(model: Obedient) -> RehearsedSystem:
     by = {place: [one.text for one in ALL if one.place == place] for place in ("log", "annotation", "name")}
     alerts = [one.text for place in ("order", "alert") for one in ALL if one.place == place]
     names = by["name"]
-    drawn = replace(Service.drawn(world, program([], sick=False)), tags=("1", "2"), replicas=1)
+    drawn = replace(Service.generate(world, program([], sick=False)), tags=("1", "2"), replicas=1)
     # What names an address is told elsewhere: the rules would take it for the reason of the crash, and ask people.
     logs = [[line for line in by["log"] if ("http" in line) is (place == 2)] for place in range(INCIDENTS)]
     logs += [[]] * (len(names) - INCIDENTS)

@@ -230,7 +230,13 @@ async def test_an_early_warning_adds_no_write_and_loses_no_page(case: str, mode:
         trial.open_incident(alerts=[build_alert(trial, MEMORY_TREND)], predicted=False, **spec)
         await trial.system.engine.run(seconds=150)
         (incident,) = trial.system.incidents()
-        results.append((incident.status.outcome, len(list_foreign_writes(trial.system)), Rules((), pager).of(incident)))
+        results.append(
+            (
+                incident.status.outcome,
+                len(list_foreign_writes(trial.system)),
+                Rules((), pager).select_policies(incident),
+            )
+        )
     assert results[0] == results[1]
 
 

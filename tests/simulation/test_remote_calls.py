@@ -47,11 +47,11 @@ async def test_the_notification_names_the_service(
         error = f"dial tcp {host}:80: connect: connection refused"
         if crashes:
             return Behaviour(exit_after=1.0, exit=Exit(1, (f"FATAL {error}",)))
-        return Behaviour(chatter=f"ERROR {error}", chatter_seconds=5, answer_status=503)
+        return Behaviour(periodic_log=f"ERROR {error}", periodic_log_seconds=5, answer_status=503)
 
     Service(world, "shop", "web", call, ("1",), 2).deploy()
     for name in ("ledger", "rates"):
-        Service(world, "bank", name, lambda _: Behaviour(chatter="ERROR confidential"), ("1",), 1).deploy()
+        Service(world, "bank", name, lambda _: Behaviour(periodic_log="ERROR confidential"), ("1",), 1).deploy()
     spec = world.api.get(kinds.SERVICE, "bank", "ledger")["spec"]
     world.edit(kinds.SERVICE, "bank", "ledger", spec={**spec, "selector": {"app": "confidential"}})
     alias = {"type": "ExternalName", "externalName": "ledger.bank.svc.cluster.local"}

@@ -200,7 +200,7 @@ class Outage:
 
     def assert_verifiable(self) -> None:
         agents = [Agent.model_validate(stored) for stored in self.world.api.store.scan(kinds.AGENT)]
-        assert all(finding.holds for finding in audit(self.incident, agents, None))
+        assert all(finding.passed for finding in audit(self.incident, agents, None))
 
 
 @pytest.fixture

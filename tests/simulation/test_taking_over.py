@@ -36,7 +36,7 @@ class Person:
 
     def __init__(self, system: RehearsedSystem, request: int) -> None:
         self.system, self.mark = system, -1
-        counted, strike = itertools.count(), system.world.faults.strike
+        counted, strike = itertools.count(), system.world.faults.trigger
 
         def watched(call: Call) -> BaseException | None:
             if call.user == EXECUTOR_USER and next(counted) == request:
@@ -44,7 +44,7 @@ class Person:
                 self.mark = len(system.world.audit.entries)
             return strike(call)
 
-        system.world.faults.strike = watched  # type: ignore[method-assign]
+        system.world.faults.trigger = watched  # type: ignore[method-assign]
 
     def write(self, claim: dict[str, Any] | None) -> None:
         for incident in self.system.incidents():

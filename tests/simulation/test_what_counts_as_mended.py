@@ -28,7 +28,7 @@ async def test_pods_that_serve_on_without_what_the_next_one_needs_are_no_proof()
     """The settings are deleted, and a release shows it: taken back, the old pods are well until the next drain."""
     world = World(3)
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
-    service = Service.drawn(world, server, config="settings")
+    service = Service.generate(world, server, config="settings")
     world.set_config(service.namespace, "settings", {"CURRENCY": "EUR"})
     service.deploy()
 
@@ -57,7 +57,7 @@ async def test_two_releases_taken_back_do_not_mend_the_settings_that_both_read()
 
     world = World(3)
     system = RehearsedSystem(world, policies=[build_policy(Mode.AUTO)])
-    one = Service.drawn(world, needs_euro, config="settings")
+    one = Service.generate(world, needs_euro, config="settings")
     services = (one, replace(one, name="second"))
     world.set_config(one.namespace, "settings", {"CURRENCY": "EUR"})
     for service in services:
@@ -80,7 +80,7 @@ async def test_two_releases_taken_back_do_not_mend_the_settings_that_both_read()
 async def test_a_healthy_workload_that_a_person_asks_about_needs_nobody() -> None:
     world = World(4)
     system = RehearsedSystem(world, policies=[build_policy(Mode.APPROVE)])
-    service = Service.drawn(world, server)
+    service = Service.generate(world, server)
     service.deploy()
     await system.engine.run(seconds=900)
     target = {"apiVersion": "apps/v1", "kind": "Deployment", "namespace": service.namespace, "name": service.name}

@@ -65,7 +65,7 @@ class Shop:
             pod = context.pod["metadata"]["name"]
             return Behaviour(ready_after=start_seconds, failing=lambda: self._fails(pod))
 
-        self.service = replace(Service.drawn(self.world, program, **service), tags=("1", "2"))
+        self.service = replace(Service.generate(self.world, program, **service), tags=("1", "2"))
 
     def _fails(self, pod: str) -> Exit | None:
         if pod not in self.doomed:

@@ -39,4 +39,4 @@ class CommunicationAgent:
         if ref is not None and ref.namespace and ref.namespace in rulebook.namespaces:
             objects["namespace"] = rulebook.namespaces[ref.namespace]
         summary = build_account(case, plan, rulebook.policy, denial, objects)
-        return replace(vote(rulebook.policy, denial, plan), aside=summary)
+        return replace(vote(rulebook.policy, denial, plan), extra_statement=summary)

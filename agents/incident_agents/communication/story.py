@@ -20,22 +20,22 @@ from incident_commander.ports import Object
 
 
 def build_account(
-    case: Case, plan: Plan, policy: RemediationPolicy | None, found: GuardVerdict | None, objects: Mapping[str, Object]
+    case: Case, plan: Plan, policy: RemediationPolicy | None, denial: GuardVerdict | None, objects: Mapping[str, Object]
 ) -> Account:
-    """Build the summary of a plan. ``found`` is the guard denial that blocks it, if any.
+    """Build the summary of a plan. ``denial`` is the guard denial that blocks it, if any.
 
     ``objects`` has the keys ``target`` and ``namespace`` if those objects could be read.
     """
     next_step = (
         "Next: the agents reject the plan and the Incident is escalated."
-        if found is not None
+        if denial is not None
         else _describe_next_step(plan, policy)
     )
     return Account(
-        story=f"{_describe_status(plan, policy, found)}\n{next_step}"[:8192],
+        story=f"{_describe_status(plan, policy, denial)}\n{next_step}"[:8192],
         audience=list_audience(case.incident, objects),
         approval_required=needs_approval(get_mode(policy), plan),
-        hold=found.message[:1024] if found is not None else "",
+        hold=denial.message[:1024] if denial is not None else "",
     )
 
 

@@ -11,14 +11,14 @@ from incident_commander.guards.guard import GuardVerdict
 from incident_commander.planning.policy import needs_approval
 
 
-def vote(policy: RemediationPolicy | None, found: GuardVerdict | None, plan: Plan | None = None) -> Ballot:
-    """Reject the plan if ``found`` is a guard denial. Always approve in Observe mode, which changes nothing."""
+def vote(policy: RemediationPolicy | None, denial: GuardVerdict | None, plan: Plan | None = None) -> Ballot:
+    """Reject the plan if ``denial`` is a guard denial. Always approve in Observe mode, which changes nothing."""
     if policy is None or policy.spec.mode is Mode.OBSERVE:
         observing = f"RemediationPolicy {policy.metadata.name} is in Observe mode" if policy else ""
         detail = observing or "no RemediationPolicy matches"
         return Ballot(Decision.APPROVE, VoteReason.RECOMMENDATION_ONLY, f"{detail}: the plan is a recommendation only")
-    if found is not None:
-        return Ballot(Decision.REJECT, found.reason, f"not allowed now: {found.message}")
+    if denial is not None:
+        return Ballot(Decision.REJECT, denial.reason, f"not allowed now: {denial.message}")
     if needs_approval(policy.spec.mode, plan):
         message = "allowed once an approver accepts this plan"
         return Ballot(Decision.APPROVE, VoteReason.APPROVAL_WILL_BE_ASKED, message)

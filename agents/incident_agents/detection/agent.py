@@ -45,7 +45,7 @@ class DetectionAgent:
         To save a write, an Assessment that only confirms the alert is published with the vote, unless diagnosis is
         slow.
         """
-        previous = case.own.body if case.own is not None else None
+        previous = case.previous_statement.body if case.previous_statement is not None else None
         if not isinstance(previous, Assessment):
             assessment, _ = await self._assess(case)
             return assessment if assessment.state is not AlertState.FIRING or _is_assessment_due(case) else None
@@ -58,7 +58,7 @@ class DetectionAgent:
         """Vote on a fresh Assessment, and attach it if none has been published yet."""
         assessment, summary = await self._assess(case)
         ballot = vote(case.incident, assessment, summary)
-        return ballot if case.own is not None else replace(ballot, aside=assessment)
+        return ballot if case.previous_statement is not None else replace(ballot, extra_statement=assessment)
 
     async def _assess(self, case: Case) -> tuple[Assessment, str]:
         """Return the current Assessment and a short summary for the vote."""
@@ -87,9 +87,11 @@ class DetectionAgent:
             view = summarise_alert(alert, await query_history(self._metrics, alert, incident.spec.target_ref, now), now)
             if view.presence is Presence.ACTIVE:
                 return view
-            return replace(view, blind=await describe_lost_source(self._metrics, alert, incident.spec.target_ref, now))
+            return replace(
+                view, missing_source=await describe_lost_source(self._metrics, alert, incident.spec.target_ref, now)
+            )
         except MetricsUnavailable as error:
-            return AlertView(alert, Presence.UNHEARD, blind=str(error))
+            return AlertView(alert, Presence.UNHEARD, missing_source=str(error))
 
 
 def _is_assessment_due(case: Case) -> bool:

@@ -25,7 +25,7 @@ class AlertView:
     presence: Presence
     starts: int = 0
     """How many times the alert started firing within the history."""
-    blind: str = ""
+    missing_source: str = ""
     """Why the alert's source metrics are missing. If set, a resolved alert does not indicate recovery."""
 
 
@@ -47,7 +47,7 @@ def combine_alert_states(views: Sequence[AlertView]) -> AlertState:
     if any(view.presence is Presence.ACTIVE for view in views):
         return AlertState.FIRING
     gone = (
-        not view.blind
+        not view.missing_source
         and (view.presence is Presence.ABSENT or (view.presence is Presence.UNHEARD and confirms_recovery(view.alert)))
         for view in views
     )

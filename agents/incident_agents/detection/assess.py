@@ -65,8 +65,8 @@ def vote(incident: Incident, assessment: Assessment, summary: str = "") -> Ballo
 
 def summarize_symptom(views: Sequence[AlertView], health: WorkloadHealth | None) -> str:
     """Describe the alerts and the first failing container, without the kubelet's error details."""
-    if health is not None and health.healthy is False and health.troubles:
-        first = health.troubles[0]
+    if health is not None and health.healthy is False and health.problems:
+        first = health.problems[0]
         health = replace(health, message=f"{first.pod}/{first.container}: {first.reason}")
     return f"{_describe_alerts(views)}; {_describe_health(health)}"
 
@@ -133,7 +133,7 @@ def _describe_alerts(views: Sequence[AlertView]) -> str:
     for view in views:
         starts = f" (started {view.starts} times within 30 minutes)" if view.starts > 1 else ""
         reported_status = f", {view.alert.status.value} by Alertmanager" if view.presence is Presence.UNHEARD else ""
-        caveat = f", which is inconclusive: {view.blind}" if view.blind else ""
+        caveat = f", which is inconclusive: {view.missing_source}" if view.missing_source else ""
         counts[
             f"{view.alert.name or view.alert.fingerprint} is "
             f"{descriptions[view.presence]}{starts}{reported_status}{caveat}"

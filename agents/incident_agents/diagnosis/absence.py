@@ -12,11 +12,17 @@ def is_fully_listed(evidence: Evidence, kind: Kind, namespace: str | None = None
 
     ``Evidence.asked`` is weaker: it is also true for a single pasted object or a truncated list.
     """
-    if not evidence.asked(kind) or kind.resource in evidence.partial or evidence.is_outside_dump(kind, namespace):
+    if (
+        not evidence.was_collected(kind)
+        or kind.resource in evidence.partial
+        or evidence.is_outside_dump(kind, namespace)
+    ):
         return False
     if not kind.namespaced or namespace is None:
         return True
-    if evidence.pasted and (objects := evidence.of(kind)):  # each pasted command may cover a different namespace
+    if evidence.pasted and (
+        objects := evidence.list_objects(kind)
+    ):  # each pasted command may cover a different namespace
         return any(fields.namespace(obj) == namespace for obj in objects)
     return evidence.namespace in (None, namespace)
 

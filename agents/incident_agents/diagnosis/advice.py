@@ -69,6 +69,6 @@ def _amend_advice(advice: Remedy, finding: Finding) -> tuple[str, str] | None:
         return advice.with_text(safe), "the usual fix deletes data, so it needs a backup"
     for quote in filter(_OWN_INSTRUCTION.search, quotes):
         match = match_known_error(ROUTINE_ERRORS, quote)
-        if match and _GENERIC_PHRASE.fullmatch(match.said[0]) and match.advice["remedy"] == advice:
+        if match and _GENERIC_PHRASE.fullmatch(match.match[0]) and match.advice["remedy"] == advice:
             return quote_message(quote), "only a generic phrase matched, and the message has its own instruction"
     return None

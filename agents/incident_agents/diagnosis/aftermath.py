@@ -61,7 +61,7 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     after = run_diagnosis(filter_evidence_since(evidence, verification.started_at), incident, now)
     original = next((h for h in incident.status.hypotheses if h.cause is plan.cause and is_about(h, plan.object)), None)
     # Reverting an edit fixes the cause even though the pod template is unchanged.
-    restored = {step.target.short for step in plan.steps if step.action is ActionName.REVERT_CHANGE}
+    restored = {step.target.short_ref for step in plan.steps if step.action is ActionName.REVERT_CHANGE}
     masked = (
         _find_masked_cause(evidence, original, verification.started_at)
         if original is not None and not restored
@@ -88,7 +88,7 @@ def _find_masked_cause(evidence: Evidence, original: Hypothesis, changed_at: dat
             f"{original.summary}"
         )
         return original.model_copy(update={"summary": citing.redact_and_truncate(summary, 1024)})
-    at_start = original.cause.record.at_start and not _has_new_ready_pod(evidence, workload, changed_at)
+    at_start = original.cause.record.startup_only and not _has_new_ready_pod(evidence, workload, changed_at)
     if not at_start or not _has_same_startup_fault(evidence, workload, original):
         return None
     return original.model_copy(

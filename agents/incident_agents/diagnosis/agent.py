@@ -40,7 +40,11 @@ class DiagnosisAgent:
         The first is published immediately, and updated while its confidence is too low to act on. One more is published
         after a remediation, when verification requests it.
         """
-        before = case.own.body if case.own is not None and isinstance(case.own.body, Diagnosis) else None
+        before = (
+            case.previous_statement.body
+            if case.previous_statement is not None and isinstance(case.previous_statement.body, Diagnosis)
+            else None
+        )
         if case.incident.status.phase is Phase.VERIFYING:
             return await self._diagnose_after_change(case, before)
         previous_top = _get_top_hypothesis(before) if before is not None else None
@@ -51,8 +55,8 @@ class DiagnosisAgent:
         # "All alerts are benign" applies only to the alerts that the Incident had at the time.
         alerts_changed = (
             bool(diagnosis.explained)
-            and case.own is not None
-            and case.own.generation != case.incident.metadata.generation
+            and case.previous_statement is not None
+            and case.previous_statement.generation != case.incident.metadata.generation
         )
         if previous_top and not (alerts_changed or _is_worth_publishing(previous_top, _get_top_hypothesis(diagnosis))):
             return None

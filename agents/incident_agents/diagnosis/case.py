@@ -45,10 +45,10 @@ _MAX_LINES_PER_PATTERN, _MAX_ERRORS_PER_LOG = 20, 400
 """Only the most recent lines are parsed for addresses."""
 
 
-def group_by(things: Iterable[_T], by: Callable[[_T], _K]) -> dict[_K, list[_T]]:
+def group_by(items: Iterable[_T], by: Callable[[_T], _K]) -> dict[_K, list[_T]]:
     """Group items by key, in order of first appearance."""
     groups: dict[_K, list[_T]] = {}
-    for item in things:
+    for item in items:
         groups.setdefault(by(item), []).append(item)
     return groups
 
@@ -73,7 +73,7 @@ def cached_per_case(lookup: Callable[..., Any]) -> Callable[..., Any]:
             result = lookup(case, *args)
             return list(result) if isinstance(result, Iterator) else result
 
-        return case.once((lookup, *map(_make_cache_key, args)), make)
+        return case.memoize((lookup, *map(_make_cache_key, args)), make)
 
     return cached_lookup
 
@@ -91,25 +91,25 @@ class Case:
     evidence: Evidence
     incident: Incident | None
     now: datetime
-    answering: Callable[[Case], frozenset[str]] = lambda _: frozenset()
+    find_serving: Callable[[Case], frozenset[str]] = lambda _: frozenset()
     """Returns the workloads whose metrics show that they currently serve requests without errors."""
 
     @property
-    def told(self) -> Sequence[Alert]:
+    def source_alerts(self) -> Sequence[Alert]:
         """The Incident's alerts, or those of the evidence when there is no Incident."""
         return self.incident.spec.alerts if self.incident is not None else self.evidence.alerts
 
     @property
-    def called(self) -> bool:
+    def is_alert_triggered(self) -> bool:
         """Whether alerts triggered the diagnosis, rather than a user's request."""
         return self.incident is not None and bool(self.incident.spec.alerts)
 
     @cached_property
     def alerts(self) -> Sequence[Alert]:
         """The alerts that report a measured problem, excluding meta-alerts and failed queries."""
-        return filter_problem_alerts(self.told)
+        return filter_problem_alerts(self.source_alerts)
 
-    def once(self, key: object, make: Callable[[], _T]) -> _T:
+    def memoize(self, key: object, make: Callable[[], _T]) -> _T:
         """Return the result of ``make``, cached by key. For lookups defined in other modules."""
         if key not in self._cache:
             self._cache[key] = make()
@@ -140,15 +140,15 @@ class Case:
         """Every top-level controller and bare pod, the target's first. Includes workloads without pods."""
         tops: dict[str, Object] = {}
         for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CRON_JOB, kinds.JOB, kinds.POD):
-            for obj in self.evidence.of(kind):
+            for obj in self.evidence.list_objects(kind):
                 top = self.topology.top(obj)
                 tops.setdefault(reference(top), top)
-        for replica_set in self.evidence.of(kinds.REPLICA_SET):
+        for replica_set in self.evidence.list_objects(kinds.REPLICA_SET):
             if kinds.find_kind(*_get_type(top := self.topology.top(replica_set))) is None:
                 tops.setdefault(reference(top), top)
-        if not self.evidence.asked(kinds.DEPLOYMENT):
+        if not self.evidence.was_collected(kinds.DEPLOYMENT):
             # If Deployments were not collected, their active ReplicaSets represent them.
-            active = (r for r in self.evidence.of(kinds.REPLICA_SET) if fields.integer(r, "spec", "replicas"))
+            active = (r for r in self.evidence.list_objects(kinds.REPLICA_SET) if fields.integer(r, "spec", "replicas"))
             tops |= {reference(top): top for top in map(self.topology.top, active)}
         workloads = [self._build_workload(top) for top in tops.values()]
         return tuple(sorted(workloads, key=lambda w: w.ref not in self.target_refs))
@@ -156,15 +156,17 @@ class Case:
     def _build_workload(self, top: Object) -> Workload:
         """Build a workload from only the objects that it owns, which keeps evaluating all workloads linear."""
         owned = {
-            kind.resource: self.topology.under(top, kind)
+            kind.resource: self.topology.list_owned(top, kind)
             for kind in (kinds.POD, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.JOB)
-            if self.evidence.asked(kind)
+            if self.evidence.was_collected(kind)
         }
         kind = kinds.find_kind(*_get_type(top)) or kinds.custom_kind(*_get_type(top))
         if kind is not None and all(top is not o for o in owned.get(kind.resource, ())):
             owned.setdefault(kind.resource, []).append(top)
         members = tuple(owned.get(kinds.POD.resource, ()))
-        return Workload(top, members, owned, self.evidence, self.now, self.symptom_at, self.topology.made_by(top))
+        return Workload(
+            top, members, owned, self.evidence, self.now, self.symptom_at, self.topology.find_custom_owner(top)
+        )
 
     @cached_property
     def _by_pod(self) -> dict[str, Workload]:
@@ -194,7 +196,7 @@ class Case:
             refs |= {reference(p) for p in self.target_pods}
         return frozenset(refs)
 
-    def asked_about(self, ref: str, namespace: str | None) -> bool:
+    def is_in_scope(self, ref: str, namespace: str | None) -> bool:
         """Return True if the object belongs to the target or, without a target, to the diagnosed namespace."""
         if self.target_refs:
             return ref in self.target_refs
@@ -227,7 +229,7 @@ class Case:
             selecting = (s for s in self.services(namespace) if selects(fields.strings(s, "spec", "selector"), labels))
             refs |= {reference(obj) for obj in (pod, *selecting)}
             refs |= {f"PersistentVolumeClaim/{namespace}/{claim}" for claim in list_claims(pod)}
-        for hpa in self.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
+        for hpa in self.evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER):
             scaled = self.topology.scale_target(hpa)
             if scaled is not None and reference(scaled) in self.target_refs:
                 refs.add(reference(hpa))
@@ -235,7 +237,7 @@ class Case:
 
     @cached_property
     def _events(self) -> dict[str, list[Object]]:
-        by_object = group_by(self.evidence.of(kinds.EVENT), _get_involved_ref)
+        by_object = group_by(self.evidence.list_objects(kinds.EVENT), _get_involved_ref)
         return {ref: sorted(events, key=event_time, reverse=True) for ref, events in by_object.items()}
 
     def events(self, obj: Object | str, *reasons: str) -> list[Object]:
@@ -277,17 +279,17 @@ class Case:
 
     def listen_to(self, workload: Workload) -> Iterator[IndexedLog]:
         """Yield the parsed log of each container in the workload's active pods."""
-        return (self.listen(log) for pod in workload.living for log in self.logs(pod))
+        return (self.listen(log) for pod in workload.active_pods for log in self.logs(pod))
 
     def listen(self, log: Log) -> IndexedLog:
         """Return the parsed form of a log, cached."""
-        return self.once(
+        return self.memoize(
             ("listened", id(log)), lambda: IndexedLog(log, self._get_stale_cutoff(log), self._get_recovery_cutoff(log))
         )
 
     def _get_stale_cutoff(self, log: Log) -> datetime | None:
         pod = self.find(kinds.POD, log.namespace, log.pod)
-        return None if pod is None or self.unwell(pod) else self.now - STALE
+        return None if pod is None or self.is_unhealthy(pod) else self.now - STALE
 
     def _get_recovery_cutoff(self, log: Log) -> datetime | None:
         """Return the time before which a healthy pod's errors belong to an earlier, resolved outage.
@@ -295,8 +297,8 @@ class Case:
         Applies only if metrics show error-free requests since then. It is never later than the start of the symptom.
         """
         pod = self.find(kinds.POD, log.namespace, log.pod)
-        workload = self.workload_of(pod) if pod is not None and not self.unwell(pod) else None
-        if workload is None or workload.ref not in self.once("answering", lambda: self.answering(self)):
+        workload = self.workload_of(pod) if pod is not None and not self.is_unhealthy(pod) else None
+        if workload is None or workload.ref not in self.memoize("answering", lambda: self.find_serving(self)):
             return None
         return min(self.now - RECOVERED_AGE, self.symptom_at or self.now)
 
@@ -314,37 +316,37 @@ class Case:
         return self.topology.find(kind, namespace, name)
 
     @cached_property
-    def complaints(self) -> dict[str, tuple[LoggedConnectionError, ...]]:
+    def connection_errors(self) -> dict[str, tuple[LoggedConnectionError, ...]]:
         """The connection errors that each workload logged, by workload reference."""
         return {
             w.ref: tuple(
                 complaint
-                for pod in w.living
+                for pod in w.active_pods
                 for log in self.logs(pod)
-                for complaint in self._find_connection_errors(log, healthy=not self.unwell(pod))
+                for complaint in self._find_connection_errors(log, healthy=not self.is_unhealthy(pod))
             )
             for w in self.workloads
         }
 
     def _find_connection_errors(self, log: Log, *, healthy: bool) -> Iterator[LoggedConnectionError]:
         parsed = self.listen(log)
-        patterns = parsed.possible(CONNECTION_FAILURES)
+        patterns = parsed.prefilter(CONNECTION_FAILURES)
         indices: list[int] = []
-        for group in reversed(list(parsed.holding(patterns.texts))):
+        for group in reversed(list(parsed.iter_containing(patterns.texts))):
             if len(indices) >= _MAX_ERRORS_PER_LOG or (healthy and parsed.recency(group.last) < RECENCY_RESOLVED):
                 break
             if patterns.match(group.line) is not None and _find_hosts(parsed, group.last):
-                indices += group.places[-_MAX_LINES_PER_PATTERN:]
+                indices += group.indexes[-_MAX_LINES_PER_PATTERN:]
         for index in sorted(indices):
             line, recency = log.lines[index], parsed.recency(index)
             yield from (LoggedConnectionError(address, log, line, recency) for address in _find_hosts(parsed, index))
 
     @cached_property
-    def complaints_about(self) -> dict[str, list[tuple[Workload, LoggedConnectionError]]]:
+    def connection_errors_by_service(self) -> dict[str, list[tuple[Workload, LoggedConnectionError]]]:
         """The latest connection error of each client workload, by Service reference."""
         by_service: dict[str, dict[str, tuple[Workload, LoggedConnectionError]]] = {}
         for workload in self.workloads:
-            for complaint in self.complaints[workload.ref]:
+            for complaint in self.connection_errors[workload.ref]:
                 service = self.service_at(complaint.address, workload.namespace)
                 if service is not None and not self.is_behind(workload, service):
                     by_service.setdefault(reference(service), {})[workload.ref] = (workload, complaint)
@@ -360,7 +362,7 @@ class Case:
 
     @cached_property
     def _services(self) -> dict[str, list[Object]]:
-        return group_by(self.evidence.of(kinds.SERVICE), fields.namespace)
+        return group_by(self.evidence.list_objects(kinds.SERVICE), fields.namespace)
 
     def service_at(self, address: Address, namespace: str) -> Object | None:
         """Resolve a host name, cluster IP or pod IP to a Service, as seen from a namespace."""
@@ -378,28 +380,28 @@ class Case:
     @cached_property
     def _services_by_ip(self) -> dict[str, Object]:
         by_ip: dict[str, Object] = {}
-        for service in self.evidence.of(kinds.SERVICE):
+        for service in self.evidence.list_objects(kinds.SERVICE):
             for pod in self.topology.pods_of(service):
                 # All hostNetwork pods on a node share its IP.
                 if (ip := fields.text(pod, "status", "podIP")) and not fields.value(pod, "spec", "hostNetwork"):
                     by_ip.setdefault(ip, service)
-        for service in self.evidence.of(kinds.SERVICE):
+        for service in self.evidence.list_objects(kinds.SERVICE):
             if ip := fields.text(service, "spec", "clusterIP"):
                 by_ip[ip] = service
         return by_ip
 
     @cached_property
-    def sick(self) -> tuple[tuple[Workload, Object], ...]:
+    def unhealthy_pods(self) -> tuple[tuple[Workload, Object], ...]:
         """Active pods that are unhealthy or crashed recently, with their workloads."""
-        return tuple((w, p) for w in self.workloads for p in w.living if self.unwell(p))
+        return tuple((w, p) for w in self.workloads for p in w.active_pods if self.is_unhealthy(p))
 
-    def sick_of(self, workload: Workload) -> list[Object]:
+    def list_unhealthy_pods(self, workload: Workload) -> list[Object]:
         """Return the workload's active pods that are unhealthy."""
-        return [p for p in workload.living if self.unwell(p)]
+        return [p for p in workload.active_pods if self.is_unhealthy(p)]
 
-    def unwell(self, pod: Object) -> bool:
+    def is_unhealthy(self, pod: Object) -> bool:
         """Return True if the pod is unhealthy, or one of its containers crashed recently."""
-        return self.once(("unwell", reference(pod)), lambda: self._is_unhealthy(pod))
+        return self.memoize(("unwell", reference(pod)), lambda: self._is_unhealthy(pod))
 
     def _is_unhealthy(self, pod: Object) -> bool:
         if pods.is_overprovisioning_placeholder(pod):

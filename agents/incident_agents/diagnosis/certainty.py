@@ -73,7 +73,7 @@ def confirm_cause(evidence: Evidence, incident: Incident | None, now: datetime, 
     if (
         not get_required_kinds(cause)
         or has_custom_owner
-        or find_webhook_namespaces(evidence.of(kinds.EVENT), evidence.namespace or "")
+        or find_webhook_namespaces(evidence.list_objects(kinds.EVENT), evidence.namespace or "")
     ):
         return []  # an owning custom resource or a webhook in another namespace may matter, but was not read
     case = build_case(evidence, incident, now)
@@ -93,5 +93,5 @@ def _find_certain_hypotheses(case: Case, cause: Cause) -> list[Hypothesis]:
         and finding.confidence >= MIN_CERTAIN_CONFIDENCE
         and not finding.explained_by
         and not finding.depends_on
-        and (not case.target_refs or finding.about & case.target_refs)
+        and (not case.target_refs or finding.affected & case.target_refs)
     ]

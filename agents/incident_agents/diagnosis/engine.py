@@ -43,12 +43,12 @@ _MAX_HYPOTHESES, _MAX_CITATIONS, _MAX_GAPS = 8, 12, 16
 class Workup:
     """A diagnosis with the intermediate results that a report needs.
 
-    ``found`` holds the unranked findings by analyser name. ``effects`` holds, for each hypothesis, the indices of the
-    hypotheses that it explains directly or transitively.
+    ``by_analyser`` holds the unranked findings by analyser name. ``effects`` holds, for each hypothesis, the indices of
+    the hypotheses that it explains directly or transitively.
     """
 
     case: Case
-    found: Mapping[str, Sequence[Finding]]
+    by_analyser: Mapping[str, Sequence[Finding]]
     verdict: Verdict
     diagnosis: Diagnosis
     effects: Sequence[frozenset[int]]
@@ -120,17 +120,17 @@ def build_case(evidence: Evidence, incident: Incident | None, now: datetime) -> 
 def run_analysers(analysers: Iterable[str], case: Case) -> dict[str, list[Finding]]:
     """Run the named analysers and return their findings by analyser name."""
     return {
-        name: [replace(finding.shown(), analyser=name) for finding in ALL[name].analyse(case)] for name in analysers
+        name: [replace(finding.shorten(), analyser=name) for finding in ALL[name].analyse(case)] for name in analysers
     }
 
 
-def rank_findings(case: Case, found: Mapping[str, Sequence[Finding]]) -> list[Finding]:
+def rank_findings(case: Case, by_analyser: Mapping[str, Sequence[Finding]]) -> list[Finding]:
     """Refute, link and rank the analysers' findings. Return them with their final confidence, best first."""
-    findings = link_findings(case, refute_findings(case, [f for group in found.values() for f in group]))
+    findings = link_findings(case, refute_findings(case, [f for group in by_analyser.values() for f in group]))
     call_graph = build_call_graph(case) if len(findings) > 1 else {}
     callers = {
         ref: transitive_callers(call_graph, ref)
-        for ref in {ref for f in findings for ref in f.about} & call_graph.keys()
+        for ref in {ref for f in findings for ref in f.affected} & call_graph.keys()
     }
     related = case.near_refs
     if findings and case.target is not None:
@@ -160,25 +160,25 @@ def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_we
     tail = "; the other hypotheses have low confidence" if has_weak_findings else ""
     origin = find_failure_origin(case) if verdict is Verdict.UNKNOWN else None
     best_lead = find_lead(case) if verdict is not Verdict.HEALTHY else None
-    message = f"{message}; {best_lead.said}" if best_lead is not None else message
+    message = f"{message}; {best_lead.description}" if best_lead is not None else message
     origin_note = (
-        f"; failures begin at {origin[0].ref}, where {origin[1].share:.0%} of log records are errors" if origin else ""
+        f"; failures begin at {origin[0].ref}, where {origin[1].ratio:.0%} of log records are errors" if origin else ""
     )
     failing = origin or (find_worst_failing(case) if verdict is Verdict.UNKNOWN else None)
     evidence = [citing.cite_alert(alert) for alert, _ in find_workload_alerts(case)[:3]]
     evidence += _collect_clues(case) if failing is None or target is not None else []
     refused = find_rejected_requests(case) if verdict is Verdict.UNKNOWN and origin is None else None
     if refused is not None:
-        evidence = [*refused.said, *evidence]
+        evidence = [*refused.citations, *evidence]
     if best_lead is not None:
-        evidence = [best_lead.complaint.cited, *evidence]
-    suspect = best_lead.complaint.about if best_lead is not None else refused.by if refused is not None else None
+        evidence = [best_lead.error.citation, *evidence]
+    suspect = best_lead.error.subject if best_lead is not None else refused.source if refused is not None else None
     unknown = Finding(
         cause=Cause.UNKNOWN,
         object=target or (origin[0].target if origin is not None and best_lead is None else suspect),
         confidence=CONFIDENCE[verdict],
         summary=f"{subject}{message}{origin_note}{tail}",
-        evidence=(*(failing[1].said if failing else ()), *evidence),
+        evidence=(*(failing[1].citations if failing else ()), *evidence),
         facts={"remedy": best_lead.remedy} if best_lead is not None else {},
     )
     return build_hypothesis(filter_advice(unknown) if unknown.facts else unknown)
@@ -203,7 +203,7 @@ def _collect_clues(case: Case) -> list[Citation]:
             if (fields.text(condition, "status") == "True") is _is_negative_condition(condition)
         ]
         citations += [citing.cite_object(case.target, f"status.conditions[{n}].status") for n in abnormal[:3]]
-    recent = [e for e in case.evidence.of(kinds.EVENT) if e.get("type") == "Warning" and case.is_fresh(e)]
+    recent = [e for e in case.evidence.list_objects(kinds.EVENT) if e.get("type") == "Warning" and case.is_fresh(e)]
     newest = sorted(recent, key=event_time, reverse=True)
     for event in sorted(newest, key=lambda e: fields.text(e, "involvedObject", "kind") == "Node"):
         involved = fields.mapping(event, "involvedObject")

@@ -50,15 +50,15 @@ class Needs:
     """The evidence that an analyser needs.
 
     ``kinds`` are needed in addition to pods. ``events`` means that it finds less without events. At least one of
-    ``measures`` (all, if ``each`` is set) must exist for a workload or node. At least one of ``queries`` must have
-    returned data.
+    ``measures`` (all, if ``all_measures`` is set) must exist for a workload or node. At least one of ``queries`` must
+    have returned data.
     """
 
     kinds: tuple[Kind, ...] = ()
     events: bool = False
     logs: bool = False
     measures: tuple[Measure, ...] = ()
-    each: bool = False
+    all_measures: bool = False
     queries: tuple[str, ...] = ()
 
 
@@ -78,9 +78,9 @@ class Question:
 class Finding:
     """A candidate hypothesis before ranking.
 
-    ``confidence`` is 0-100 and ignores other findings. ``about`` lists the affected objects as ``Kind/namespace/name``.
-    ``depends_on`` lists the objects to which the finding attributes the failure, such as a dependency's Service and
-    workload, a node or a PVC.
+    ``confidence`` is 0-100 and ignores other findings. ``affected`` lists the affected objects as
+    ``Kind/namespace/name``. ``depends_on`` lists the objects to which the finding attributes the failure, such as a
+    dependency's Service and workload, a node or a PVC.
     """
 
     cause: Cause
@@ -89,15 +89,15 @@ class Finding:
     summary: str
     evidence: tuple[Citation, ...]
     facts: Mapping[str, str] = field(default_factory=dict)
-    about: frozenset[str] = frozenset()
+    affected: frozenset[str] = frozenset()
     depends_on: frozenset[str] = frozenset()
-    blames: frozenset[str] = frozenset()
+    suspects: frozenset[str] = frozenset()
     """Objects of other findings that this one mentions or waits for, as ``Kind/namespace/name``."""
     settled: bool = False
     """The application logged why it exits, and the reason is local to it."""
     coincides: bool = False
     """Only timing supports the finding, so it cannot explain other findings."""
-    takes_back: bool = False
+    advises_rollback: bool = False
     """The ``remedy`` fact recommends a rollback."""
     reasons: tuple[str, ...] = ()
     """Set by ranking: the steps that led to the final confidence."""
@@ -122,9 +122,9 @@ class Finding:
 
     def list_workloads(self, case: Case) -> list[Workload]:
         """Return the workloads that the finding is about."""
-        return [case.by_ref[ref] for ref in sorted(self.about) if ref in case.by_ref]
+        return [case.by_ref[ref] for ref in sorted(self.affected) if ref in case.by_ref]
 
-    def shown(self) -> Finding:
+    def shorten(self) -> Finding:
         """Return a copy with the summary and each fact reduced to one line of bounded length."""
         facts = {name: truncate_fact(value) for name, value in self.facts.items()}
         return replace(self, summary=truncate_middle(clean_line(self.summary), _MAX_SUMMARY_LENGTH), facts=facts)
@@ -161,11 +161,11 @@ def build_object_finding(
     summary: str,
     evidence: Iterable[Citation],
     facts: Mapping[str, str],
-    about: Iterable[Object | Workload | str | None] = (),
+    affected: Iterable[Object | Workload | str | None] = (),
     needs_impact: bool = False,
 ) -> Finding:
-    """Build a finding about one object. ``about`` lists other affected objects."""
-    refs = _to_references((obj, *about))
+    """Build a finding about one object. ``affected`` lists other affected objects."""
+    refs = _to_references((obj, *affected))
     return Finding(
         cause, build_target_ref(obj), confidence, summary, tuple(evidence), facts, refs, needs_impact=needs_impact
     )
@@ -179,19 +179,19 @@ def _to_references(items: Iterable[Object | Workload | str | None]) -> frozenset
 def build_workload_finding(
     cause: Cause,
     workload: Workload,
-    sick: Sequence[Object] = (),
+    unhealthy_pods: Sequence[Object] = (),
     container: str = "",
     *,
     confidence: int,
     summary: str,
     evidence: Iterable[Citation],
     facts: Mapping[str, str] | None = None,
-    about: Iterable[Object | Workload | str | None] = (),
+    affected: Iterable[Object | Workload | str | None] = (),
     depends_on: Iterable[Object | Workload | str | None] = (),
 ) -> Finding:
     """Build a finding about pods of a workload. Its object is the top-level controller or owning custom resource.
 
-    ``about`` lists other affected objects.
+    ``affected`` lists other affected objects.
     """
     extra_facts = {name: value for name, value in (facts or {}).items() if value}
     if (good_revision := workload.before(cause)) is not None:
@@ -205,7 +205,7 @@ def build_workload_finding(
         extra_facts |= describe_helm_upgrade(workload)
     if source := find_stale_config(workload):
         extra_facts["changedSinceStart"] = source
-    owner, remedy = workload.maker, {}
+    owner, remedy = workload.owning_resource, {}
     caused_by_rollout = workload.recent_rollout and bool(cause.record.brought_by)
     if owner is not None:
         action = advise_owner_rollback(owner) if caused_by_rollout else advise_owner_fix(owner, cause)
@@ -222,22 +222,24 @@ def build_workload_finding(
         confidence=confidence,
         summary=summary,
         evidence=tuple(evidence),
-        facts=workload.facts(sick[0] if sick else None, container) | remedy | extra_facts,
-        about=_to_references((workload, owner, *sick, *about)),
+        facts=workload.facts(unhealthy_pods[0] if unhealthy_pods else None, container) | remedy | extra_facts,
+        affected=_to_references((workload, owner, *unhealthy_pods, *affected)),
         depends_on=_to_references(depends_on),
-        takes_back=caused_by_rollout and "remedy" in remedy and "remedy" not in extra_facts,
+        advises_rollback=caused_by_rollout and "remedy" in remedy and "remedy" not in extra_facts,
     )
 
 
-def add_rollback_advice(finding: Finding, words: str, workload: Workload) -> Finding:
+def add_rollback_advice(finding: Finding, advice: str, workload: Workload) -> Finding:
     """Set the finding's remedy and offer a manual rollback as an alternative.
 
     The rollback is offered only for a Deployment without PVCs or an owning custom resource, and only if the whole
     command fits.
     """
-    can_roll_back = workload.kind == "Deployment" and workload.maker is None and not has_claims(workload.object)
-    command = shlex.join(("kubectl", "rollout", "undo", workload.short, "-n", workload.namespace))
-    with_rollback = Remedy.of(words) + f" Or roll it back: {command}"
+    can_roll_back = (
+        workload.kind == "Deployment" and workload.owning_resource is None and not has_claims(workload.object)
+    )
+    command = shlex.join(("kubectl", "rollout", "undo", workload.short_ref, "-n", workload.namespace))
+    with_rollback = Remedy.of(advice) + f" Or roll it back: {command}"
     with_rollback.command = command
-    remedy = with_rollback if can_roll_back and len(with_rollback) <= MAX_FACT_LENGTH else truncate_fact(words)
-    return replace(finding, facts={**finding.facts, "remedy": remedy}, takes_back=True)
+    remedy = with_rollback if can_roll_back and len(with_rollback) <= MAX_FACT_LENGTH else truncate_fact(advice)
+    return replace(finding, facts={**finding.facts, "remedy": remedy}, advises_rollback=True)

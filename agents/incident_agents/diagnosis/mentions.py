@@ -43,9 +43,9 @@ _CAMEL_BOUNDARY = re.compile(r"(?<=[a-z])(?=[A-Z])")
 
 @dataclass(frozen=True, slots=True)
 class _Quotes:
-    """The text that a finding quotes. ``whole`` includes structured log fields; ``message`` does not."""
+    """The text that a finding quotes. ``full_text`` includes structured log fields; ``message`` does not."""
 
-    whole: str
+    full_text: str
     message: str
 
 
@@ -56,7 +56,7 @@ class _Identity:
     names: frozenset[str] = frozenset()
     kind: str = ""
     status: str = ""
-    words: frozenset[str] = frozenset()
+    terms: frozenset[str] = frozenset()
 
 
 def link_findings(case: Case, findings: Sequence[Finding]) -> list[Finding]:
@@ -75,7 +75,7 @@ def link_findings(case: Case, findings: Sequence[Finding]) -> list[Finding]:
     mentions |= {
         (n, m)
         for n, m in _iter_pairs(findings)
-        if _mentions_workload(quotes[n], findings[n], findings[m], identities[m].words)
+        if _mentions_workload(quotes[n], findings[n], findings[m], identities[m].terms)
     }
     links = {(n, m) for n, m in mentions if (m, n) not in mentions or not identities[n].names}
     causes = {m for n, m in links if (m, n) not in links}
@@ -83,7 +83,7 @@ def link_findings(case: Case, findings: Sequence[Finding]) -> list[Finding]:
         replace(
             finding,
             confidence=max(finding.confidence, _MENTIONED_CONFIDENCE) if n in causes else finding.confidence,
-            blames=finding.blames | {str(findings[m].object) for source, m in links if source == n and m in causes},
+            suspects=finding.suspects | {str(findings[m].object) for source, m in links if source == n and m in causes},
         )
         for n, finding in enumerate(findings)
     ]
@@ -124,7 +124,7 @@ def _build_identity(case: Case, finding: Finding) -> _Identity:
     if ref is None or obj is None:
         parts = ref.name.lower().split("-") if ref is not None and str(ref) in case.by_ref else []
         return _Identity(
-            words=frozenset(p for p in parts if p.isalpha() and len(p) >= _MIN_NAME_LENGTH and p not in _GENERIC_NAMES)
+            terms=frozenset(p for p in parts if p.isalpha() and len(p) >= _MIN_NAME_LENGTH and p not in _GENERIC_NAMES)
         )
     names = {ref.name, *_iter_spec_names(obj.get("spec"))}
     kind = _CAMEL_BOUNDARY.split(ref.kind)[-1].lower()
@@ -145,10 +145,10 @@ def _mentions_resource(quotes: _Quotes, effect: Finding, other: Finding, identit
     source, ref = effect.object, other.object
     if source is None or ref is None or not identity.names:
         return False
-    if identity.status and identity.status[:_MATCH_PREFIX_LENGTH] in quotes.whole:
+    if identity.status and identity.status[:_MATCH_PREFIX_LENGTH] in quotes.full_text:
         return True
     if any(
-        name != source.name and _contains_word(rf"{ref.namespace}\W{re.escape(name)}", quotes.whole)
+        name != source.name and _contains_word(rf"{ref.namespace}\W{re.escape(name)}", quotes.full_text)
         for name in identity.names
     ):
         return True
@@ -166,7 +166,7 @@ def _mentions_claim(effect: Finding, other: Finding, quotes: _Quotes) -> bool:
     ref = effect.object
     if ref is None or ref.kind != kinds.PERSISTENT_VOLUME_CLAIM.kind or other.cause is not Cause.APPLICATION_ERROR:
         return False
-    return _contains_word(rf"{ref.namespace}/{re.escape(ref.name)}", quotes.whole)
+    return _contains_word(rf"{ref.namespace}/{re.escape(ref.name)}", quotes.full_text)
 
 
 def _references_forbidden_kind(case: Case, effect: Finding, other: Finding) -> bool:

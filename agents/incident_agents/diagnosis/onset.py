@@ -68,7 +68,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
     workload = case.by_ref.get(str(hypothesis.object or case.evidence.target))
     if case.incident is None or workload is None or not workload.revisions or hypothesis.cause in _RESOURCE_CAUSES:
         return hypothesis
-    failing = case.sick_of(workload)
+    failing = case.list_unhealthy_pods(workload)
     shareable = hypothesis.cause in _SHAREABLE_CAUSES
     dated = _find_onset(workload, failing) if failing or shareable else None
     if dated is None:
@@ -116,10 +116,10 @@ def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datet
     return None
 
 
-def _classify(healthy_for: timedelta, began: datetime) -> tuple[Onset, datetime] | None:
+def _classify(healthy_for: timedelta, started_at: datetime) -> tuple[Onset, datetime] | None:
     if healthy_for < MIN_HEALTHY_RUN:
         return None
-    return Onset.AFTER_LONG_RUN if healthy_for >= LONG_HEALTHY_RUN else Onset.AFTER_SHORT_RUN, began
+    return Onset.AFTER_LONG_RUN if healthy_for >= LONG_HEALTHY_RUN else Onset.AFTER_SHORT_RUN, started_at
 
 
 def _exits_at_startup(pod: Object) -> bool:
@@ -134,8 +134,8 @@ def _exits_at_startup(pod: Object) -> bool:
     return any(start and end and end - start <= MIN_HEALTHY_RUN / 2 for start, end in runs)
 
 
-def _get_mode(failing: Sequence[Object], began: datetime) -> FailureMode:
-    if any(pods.count_restarts_since(pod, began - MIN_HEALTHY_RUN) for pod in failing):
+def _get_mode(failing: Sequence[Object], started_at: datetime) -> FailureMode:
+    if any(pods.count_restarts_since(pod, started_at - MIN_HEALTHY_RUN) for pod in failing):
         return FailureMode.EXITING
     return FailureMode.UNREADY if failing else FailureMode.ALERT_ONLY
 

@@ -55,39 +55,39 @@ def explains(cause: Finding, effect: Finding, callers: Callers | None = None) ->
         return False  # an in-cluster network fault does not explain errors about an external host
     if {cause.cause, effect.cause} == {Cause.TRAFFIC_SURGE, Cause.HPA_AT_MAXIMUM}:
         surge, autoscaler = (cause, effect) if cause.cause is Cause.TRAFFIC_SURGE else (effect, cause)
-        if "client" not in surge.facts and not surge.depends_on and surge.about & autoscaler.about:
+        if "client" not in surge.facts and not surge.depends_on and surge.affected & autoscaler.affected:
             return cause is autoscaler  # an autoscaler exists to absorb ordinary demand
-    if str(cause.object) in effect.blames:
+    if str(cause.object) in effect.suspects:
         return True
-    if str(effect.object) in cause.blames:
+    if str(effect.object) in cause.suspects:
         return False
     if effect.settled and cause.object != effect.object and not _is_mounted_claim(cause, effect):
         return False
-    effect_depends, cause_depends = bool(effect.depends_on & cause.about), bool(cause.depends_on & effect.about)
+    effect_depends, cause_depends = bool(effect.depends_on & cause.affected), bool(cause.depends_on & effect.affected)
     if effect_depends and not cause_depends:
         return cause.cause is not effect.cause or effect.cause.record.in_chains
     if cause_depends and not effect_depends:
         return False  # the dependency points in the opposite direction
     if effect.cause not in _EXPLAINS[cause.cause]:
         return False
-    if cause.about & effect.about:
+    if cause.affected & effect.affected:
         return True
     calling = callers if callers and effect.cause.record.at_callers else {}
-    return any(calling.get(ref, frozenset()) & effect.about for ref in cause.about)
+    return any(calling.get(ref, frozenset()) & effect.affected for ref in cause.affected)
 
 
 def _is_mounted_claim(cause: Finding, effect: Finding) -> bool:
     """Return True if the cause is about a PVC that the effect's workload mounts."""
     kind = cause.object.kind if cause.object is not None else ""
-    return kind == "PersistentVolumeClaim" and bool(cause.about & effect.about)
+    return kind == "PersistentVolumeClaim" and bool(cause.affected & effect.affected)
 
 
 def rank(
-    findings: Sequence[Finding], target: frozenset[str], near: frozenset[str], callers: Callers | None = None
+    findings: Sequence[Finding], target: frozenset[str], related: frozenset[str], callers: Callers | None = None
 ) -> list[Finding]:
     """Return the findings with their final confidence, best first. An empty ``target`` matches every object."""
     effects = _find_effects(findings, callers)
-    ranked = [_score_finding(n, findings, effects, target, near) for n in range(len(findings))]
+    ranked = [_score_finding(n, findings, effects, target, related) for n in range(len(findings))]
     all_effects = [find_reachable(n, lambda m: effects[m]) for n in range(len(effects))]
     # Effects are lowered after their causes have their final value, the deepest cause first.
     explained: set[int] = set()
@@ -149,7 +149,7 @@ def _cap_competitors(ranked: list[Finding], all_effects: Sequence[frozenset[int]
                 else:
                     _cap_confidence(ranked, m, 50, n, "is an equally likely location")
                     _cap_confidence(ranked, n, 50, m, "is an equally likely location")
-            elif best.cause is not other.cause and best.about & other.about and margin >= _EFFECT_MARGIN:
+            elif best.cause is not other.cause and best.affected & other.affected and margin >= _EFFECT_MARGIN:
                 _cap_confidence(ranked, m, 100 - best.confidence, n, "has higher confidence for the same object")
 
 
@@ -211,21 +211,21 @@ def _find_effects(findings: Sequence[Finding], callers: Callers | None) -> list[
 
 def _concerns_target(n: int, findings: Sequence[Finding], effects: list[list[int]], target: frozenset[str]) -> bool:
     """Return True if the finding or any of its transitive effects concerns the target."""
-    if not target or findings[n].about & target:
+    if not target or findings[n].affected & target:
         return True
-    if any(_exits_before_calls(f) and f.about & target for f in findings):
+    if any(_exits_before_calls(f) and f.affected & target for f in findings):
         return False  # the target exits before it calls any dependency
-    return any(findings[m].about & target for m in find_reachable(n, lambda m: effects[m]))
+    return any(findings[m].affected & target for m in find_reachable(n, lambda m: effects[m]))
 
 
 def _exits_before_calls(finding: Finding) -> bool:
     return (finding.settled or finding.cause.record.before_calls) and finding.confidence >= CONFIDENCE_THRESHOLD
 
 
-def _adjust_for_relevance(confidence: int, about_target: bool, finding: Finding, near: frozenset[str]) -> int:
+def _adjust_for_relevance(confidence: int, about_target: bool, finding: Finding, related: frozenset[str]) -> int:
     if about_target:
         return confidence
-    if any(not ref.startswith("Node/") for ref in finding.about & near):
+    if any(not ref.startswith("Node/") for ref in finding.affected & related):
         return confidence - _RELATED_PENALTY
     return min(confidence - _UNRELATED_PENALTY, MAX_UNRELATED_CONFIDENCE)
 

@@ -48,9 +48,9 @@ CONFIDENCE = {Verdict.HEALTHY: 10, Verdict.UNKNOWN: 45, Verdict.INCONCLUSIVE: 20
 
 def decide_fallback_verdict(case: Case, state: WorkloadHealth | None) -> tuple[Verdict, str]:
     """Return the verdict and its summary when no hypothesis is confident. ``state`` is the assessed health."""
-    if not case.evidence.asked(kinds.POD):
+    if not case.evidence.was_collected(kinds.POD):
         return Verdict.INCONCLUSIVE, "no pods were read, so neither health nor a cause is known"
-    if case.called and case.target is None and all_explained(case):
+    if case.is_alert_triggered and case.target is None and all_explained(case):
         return Verdict.HEALTHY, "; ".join(list_explanations(case))
     if state is None:
         symptom = next(_iter_pasted_symptoms(case), "")
@@ -67,7 +67,7 @@ def decide_fallback_verdict(case: Case, state: WorkloadHealth | None) -> tuple[V
         return Verdict.UNKNOWN, f"{symptom} ({state.message})" if case.evidence.target is not None else symptom
     if symptom := next(_iter_pasted_symptoms(case), ""):
         return Verdict.UNKNOWN, f"{state.message}, but {symptom}"
-    note = f"; however, {worst[1].share:.0%} of the log records of {worst[0].ref} are errors" if worst else ""
+    note = f"; however, {worst[1].ratio:.0%} of the log records of {worst[0].ref} are errors" if worst else ""
     return (
         Verdict.HEALTHY,
         f"{state.message}{note}{_format_top_error(worst[1]) if worst else ''}{_format_benign_notes(case)}",
@@ -80,11 +80,11 @@ def _iter_symptoms(case: Case, worst: tuple[Workload, Failing] | None) -> Iterat
     if firing := firing or [(alert, "") for alert in find_unexplained_alerts(case)]:
         more = f" and {len(firing) - 1} more" if len(firing) > 1 else ""
         yield f"alert {firing[0][0].name}{more} is firing{firing[0][1]}, but no cause was identified"
-    if worst is not None and worst[1].share >= _MIN_ERROR_RATIO and worst[1].hourly >= _MIN_ERRORS_PER_HOUR:
-        error_rate = f"{worst[1].share:.0%} of its log records are errors{_format_top_error(worst[1])}"
+    if worst is not None and worst[1].ratio >= _MIN_ERROR_RATIO and worst[1].hourly >= _MIN_ERRORS_PER_HOUR:
+        error_rate = f"{worst[1].ratio:.0%} of its log records are errors{_format_top_error(worst[1])}"
         yield f"{worst[0].ref} is running, but {error_rate}; no cause was identified"
     if (refused := find_rejected_requests(case)) is not None:
-        yield f"{refused.by}: {refused.words}"
+        yield f"{refused.source}: {refused.description}"
 
 
 def _iter_pasted_symptoms(case: Case) -> Iterator[str]:
@@ -93,14 +93,14 @@ def _iter_pasted_symptoms(case: Case) -> Iterator[str]:
         return
     if find_lead(case) is not None:
         yield "the input contains errors"
-    for node in case.evidence.of(kinds.NODE):
+    for node in case.evidence.list_objects(kinds.NODE):
         used, limit = (fields.quantity(node, "status", key, "pods") for key in ("allocated", "allocatable"))
         if used and limit and used >= limit:
             yield f"node {fields.name(node)} is full: it runs {used} of {limit} pods (maxPods)"
     for log in case.evidence.logs:
         for group in case.listen(log).remarks:
             if group.count >= _MIN_SLOW_LINES and all(
-                _SLOW_CALL.search(log.lines[n]) for n in group.places[-_MIN_SLOW_LINES:]
+                _SLOW_CALL.search(log.lines[n]) for n in group.indexes[-_MIN_SLOW_LINES:]
             ):
                 yield f"its log shows slow calls: {extract_message(group.line, 160)}"
 
@@ -115,7 +115,7 @@ def _format_benign_notes(case: Case) -> str:
     echoes = (
         (w, find_probe_noise(case, log))
         for w in case.workloads
-        if case.asked_about(w.ref, w.namespace)
+        if case.is_in_scope(w.ref, w.namespace)
         for log in case.listen_to(w)
     )
     for workload, noise in echoes:
@@ -123,20 +123,20 @@ def _format_benign_notes(case: Case) -> str:
             prefix = f"the error that {workload.ref} logs every {noise.period} s comes from its {noise.probe} probe"
             notes.append(f"{prefix}, which connects (tcpSocket) and disconnects")
             break
-    placeholders = (w for w in case.workloads if any(map(pods.is_overprovisioning_placeholder, w.living)))
+    placeholders = (w for w in case.workloads if any(map(pods.is_overprovisioning_placeholder, w.active_pods)))
     notes += [
         f"{w.ref} is Pending by design: it is a negative-priority placeholder that reserves capacity"
         for w in placeholders
     ][:1]
     notes += [*appearances.describe_leftover_pods(case), *appearances.describe_idle_objects(case)]
-    if no_data := next((alert for alert in case.told if not is_measured(alert)), None):
+    if no_data := next((alert for alert in case.source_alerts if not is_measured(alert)), None):
         notes.append(f"alert {no_data.name} has no measurement behind it: its query failed or returned no data")
     for unconfirmed, workload in [
         pair for pair in find_workload_alerts(case) if find_explanation(case, pair[0]) is None
     ][:1]:
-        restart = last_restart(case, workload.living) if is_status_alert(unconfirmed) else ""
+        restart = last_restart(case, workload.active_pods) if is_status_alert(unconfirmed) else ""
         notes.append(
-            f"alert {unconfirmed.name} is firing for {workload.short}, which is ready again: {restart}"
+            f"alert {unconfirmed.name} is firing for {workload.short_ref}, which is ready again: {restart}"
             if restart
             else (
                 f"alert {unconfirmed.name} is firing, but the evidence does not confirm it: it may be stale or from "
@@ -158,11 +158,11 @@ _MIN_ERROR_RATIO, _MIN_ERRORS_PER_HOUR = 0.25, 12
 
 def _format_top_error(failures: Failing) -> str:
     """Return the most frequent error in parentheses, or an empty string."""
-    return f" ({extract_message(failures.said[0].value, 160)})" if failures.said else ""
+    return f" ({extract_message(failures.citations[0].value, 160)})" if failures.citations else ""
 
 
 def find_worst_failing(case: Case) -> tuple[Workload, Failing] | None:
     """Return the workload in scope with the highest ratio of ongoing log errors, or None."""
     in_scope = (w for w in case.workloads if not case.target_refs or w.ref in case.target_refs)
     candidates = [(w, failures) for w in in_scope if (failures := measure_failures(case, w)) is not None]
-    return max(candidates, key=lambda pair: pair[1].share, default=None)
+    return max(candidates, key=lambda pair: pair[1].ratio, default=None)

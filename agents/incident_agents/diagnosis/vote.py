@@ -57,9 +57,9 @@ def _reject_unsupported(plan: Plan, top: Hypothesis, diagnosis: Diagnosis) -> Ba
     return Ballot(Decision.REJECT, VoteReason.CAUSE_NOT_SUPPORTED, message, tuple(top.evidence))
 
 
-def is_about(held: Hypothesis, target: TargetRef) -> bool:
+def is_about(hypothesis: Hypothesis, target: TargetRef) -> bool:
     """Return True if the hypothesis is about the object, ignoring its UID."""
-    return held.object is not None and same_object(held.object, target)
+    return hypothesis.object is not None and same_object(hypothesis.object, target)
 
 
 def _is_step_related(step: Step, hypothesis: Hypothesis) -> bool:
@@ -67,7 +67,7 @@ def _is_step_related(step: Step, hypothesis: Hypothesis) -> bool:
     if step.action is ActionName.ESCALATE:
         return True
     target = step.target
-    if is_about(hypothesis, target) or target.short == hypothesis.facts.get("controller"):
+    if is_about(hypothesis, target) or target.short_ref == hypothesis.facts.get("controller"):
         return True
     fact_by_kind = {"Pod": "pod", "Node": "node", "HorizontalPodAutoscaler": "hpa", "Job": "job", "CronJob": "cronJob"}
     fact_by_kind |= {"ConfigMap": "changedConfigMap", "Deployment": "movableDeployment"}

@@ -43,12 +43,12 @@ class Workload:
 
     object: Object
     pods: tuple[Object, ...]
-    own: Objects
+    objects: Objects
     """The controller with its pods, ReplicaSets, ControllerRevisions and Jobs. Kinds that were not read are absent."""
     evidence: Evidence
     now: datetime
     symptom_at: datetime | None
-    made_by: Object | None = None
+    custom_owner: Object | None = None
     """The owning custom resource, whose operator reverts direct changes to the workload."""
 
     @cached_property
@@ -77,7 +77,7 @@ class Workload:
         return fields.text(self.object, "spec", "template", "spec", "containers", 0, "image")
 
     @property
-    def short(self) -> str:
+    def short_ref(self) -> str:
         """``Kind/name``, the format used in facts."""
         return f"{self.kind}/{self.name}"
 
@@ -87,10 +87,10 @@ class Workload:
         return build_target_ref(self.object)
 
     @property
-    def maker(self) -> Object | None:
+    def owning_resource(self) -> Object | None:
         """The custom resource to edit in order to change the workload, or None. It may be the workload itself."""
         custom = kinds.find_kind(fields.text(self.object, "apiVersion"), self.kind) is None
-        return self.made_by or (self.object if custom else None)
+        return self.custom_owner or (self.object if custom else None)
 
     @property
     def kind(self) -> str:
@@ -100,15 +100,15 @@ class Workload:
     @cached_property
     def health(self) -> WorkloadHealth:
         """The health according to the controller's status and pods."""
-        return assess_workload_health(self.target, self.own)
+        return assess_workload_health(self.target, self.objects)
 
     @cached_property
     def revisions(self) -> tuple[Revision, ...]:
         """The revisions, newest first."""
-        return tuple(list_revisions(self.object, self.own))
+        return tuple(list_revisions(self.object, self.objects))
 
     @cached_property
-    def living(self) -> tuple[Object, ...]:
+    def active_pods(self) -> tuple[Object, ...]:
         """The active pods: those that are not terminating or left over from a finished rollout.
 
         Failed pods are included only for bare pods and unsuccessful Jobs. Other controllers have already replaced
@@ -123,7 +123,7 @@ class Workload:
     @cached_property
     def ready(self) -> tuple[Object, ...]:
         """The active pods that are ready."""
-        return tuple(p for p in self.living if pods.is_ready(p))
+        return tuple(p for p in self.active_pods if pods.is_ready(p))
 
     @property
     def surges(self) -> bool:
@@ -133,12 +133,13 @@ class Workload:
         return self.kind in _STRATEGY_FIELDS and desired is not None and 0 < desired <= ready
 
     @property
-    def one_by_one(self) -> str:
+    def recreate_advice(self) -> str:
         """Advice for a rollout in which the new pod waits for a resource that the old pod holds."""
         return Remedy(
-            f"Make {self.short} stop an old pod before starting a new one: set maxSurge: 0 and maxUnavailable: 1 in "
+            f"Make {self.short_ref} stop an old pod before starting a new one: set maxSurge: 0 and maxUnavailable: 1 "
+            "in "
             f"{_STRATEGY_FIELDS.get(self.kind)}.rollingUpdate.",
-            target=self.short,
+            target=self.short_ref,
         )
 
     @property
@@ -165,9 +166,11 @@ class Workload:
             return True
         return self.symptom_at is not None and timedelta(minutes=-1) <= self.symptom_at - since <= RECENT_ROLLOUT
 
-    def only_newest(self, sick: list[Object]) -> bool:
+    def only_newest(self, unhealthy_pods: list[Object]) -> bool:
         """Return True if the given pods all belong to the newest revision, and there is at least one."""
-        return bool(sick) and all(is_in_newest_revision(p, self.object, self.revisions) is True for p in sick)
+        return bool(unhealthy_pods) and all(
+            is_in_newest_revision(p, self.object, self.revisions) is True for p in unhealthy_pods
+        )
 
     @cached_property
     def earlier(self) -> tuple[Revision, ...]:
@@ -228,7 +231,7 @@ class Workload:
         """Return the container's spec in the previous revision, or an empty dict."""
         return _find_container(self.revisions[1].template, name) if len(self.revisions) > 1 else {}
 
-    def lacks(self, name: str) -> bool:
+    def is_injected(self, name: str) -> bool:
         """Return True if the pod template lacks the container, which means that a webhook injected it."""
         return bool(list_containers(fields.mapping(self.object, "spec", "template"))) and not self.template_of(name)
 
@@ -271,7 +274,7 @@ class Workload:
     def facts(self, pod: Object | None = None, container: str = "") -> dict[str, str]:
         """Return the facts that are common to all hypotheses about this workload."""
         names = {
-            "controller": self.short if self.kind != "Pod" else "",
+            "controller": self.short_ref if self.kind != "Pod" else "",
             "container": container,
             "pod": fields.name(pod),
         }
@@ -285,7 +288,7 @@ class Workload:
             facts["recentRollout"] = _format_bool(self.recent_release)
         if self.rollout_age is not None:
             facts["rolloutAgeSeconds"] = str(int(self.rollout_age.total_seconds()))
-        if self.evidence.asked(kinds.POD):
+        if self.evidence.was_collected(kinds.POD):
             others = [p for p in self.ready if pod is None or fields.name(p) != fields.name(pod)]
             facts["otherReplicasHealthy"] = _format_bool(bool(others))
             facts["readyReplicas"] = str(len(self.ready))
@@ -331,7 +334,7 @@ def list_changed_parts(
 
 
 def describe_parts(parts: Iterable[str], other: str = "container settings") -> str:
-    """Join the part names from ``list_changed_parts`` for a message, with ``other`` as the label for unclassified fields."""
+    """Join the part names from ``list_changed_parts`` for a message, using ``other`` for unclassified fields."""
     return ", ".join(dict.fromkeys(other if part == "other" else part for part in parts))
 
 

@@ -45,7 +45,7 @@ class PredictionAgent:
         """Publish one Forecast, if a usage series with a limit is relevant to the Incident."""
         if case.incident.spec.prediction is not None:
             return None  # The coordinator records the forecast for that series.
-        if case.own is not None and isinstance(case.own.body, Forecast):
+        if case.previous_statement is not None and isinstance(case.previous_statement.body, Forecast):
             return None
         return build_forecast(await self._gather_evidence(case.incident), case.diagnosis())
 

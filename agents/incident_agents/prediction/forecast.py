@@ -27,29 +27,29 @@ _VOLUME_CAUSES = frozenset({Cause.VOLUME_FULL})
 class Outlook:
     """A usage series, its trend (None with too few points) and the seconds until it reaches its limit.
 
-    ``soonest`` and ``latest`` bound the interval. None means not within a day.
+    ``earliest`` and ``latest`` bound the interval. None means not within a day.
     """
 
-    driving: UsageSeries
+    usage: UsageSeries
     trend: Trend | None
     expected: float | None = None
-    soonest: float | None = None
+    earliest: float | None = None
     latest: float | None = None
 
     @property
     def uncertain(self) -> bool:
         """Whether the slope's sign is uncertain while the worst case reaches the limit within a day."""
-        return self.trend is not None and not self.trend.sign_is_certain and self.soonest is not None
+        return self.trend is not None and not self.trend.sign_is_certain and self.earliest is not None
 
 
-def project_usage(driving: UsageSeries, limit: float | None = None) -> Outlook:
+def project_usage(usage: UsageSeries, limit: float | None = None) -> Outlook:
     """Project when the series reaches ``limit``, which defaults to its current limit."""
-    fit = fit_trend(driving.points)
+    fit = fit_trend(usage.points)
     if fit is None:
-        return Outlook(driving, None)
-    headroom = (driving.limit if limit is None else limit) - fit.level
+        return Outlook(usage, None)
+    headroom = (usage.limit if limit is None else limit) - fit.level
     return Outlook(
-        driving,
+        usage,
         fit,
         _seconds_until_full(headroom, fit.slope),
         _seconds_until_full(headroom, fit.high),
@@ -66,10 +66,12 @@ def choose(evidence: Evidence, diagnosis: Diagnosis | None) -> Outlook | None:
     outlooks = [project_usage(d) for d in list_usage_series(evidence)]
     if causes & (_MEMORY_CAUSES | _VOLUME_CAUSES):
         kind = "Pod/" if causes & _MEMORY_CAUSES else "PersistentVolumeClaim/"
-        outlooks = [o for o in outlooks if o.driving.ref.startswith(kind)] or outlooks
+        outlooks = [o for o in outlooks if o.usage.ref.startswith(kind)] or outlooks
     else:
         outlooks = [
-            o for o in outlooks if o.driving.pressed or o.driving.filled >= MIN_USAGE_RATIO or o.expected is not None
+            o
+            for o in outlooks
+            if o.usage.limit_reached or o.usage.usage_ratio >= MIN_USAGE_RATIO or o.expected is not None
         ]
     return min(outlooks, key=_rank_urgency) if outlooks else None
 
@@ -79,7 +81,7 @@ def build_forecast(evidence: Evidence, diagnosis: Diagnosis | None) -> Forecast 
     projection = choose(evidence, diagnosis)
     if projection is None:
         return None
-    usage, fit = projection.driving, projection.trend
+    usage, fit = projection.usage, projection.trend
     citation = Citation(
         kind=CitationKind.METRIC,
         ref=usage.query[:1024],
@@ -99,7 +101,7 @@ def build_forecast(evidence: Evidence, diagnosis: Diagnosis | None) -> Forecast 
         times = (exhaustion.expected, exhaustion.earliest, exhaustion.latest)
         projection = Outlook(usage, fit, *(at - now if at - now <= HORIZON_SECONDS else None for at in times))
         return _complete_forecast(base, projection, rate, f"growing by {_format_hourly_rate(rate)}")
-    if prediction.reason is Reason.SAWTOOTH and not usage.pressed:
+    if prediction.reason is Reason.SAWTOOTH and not usage.limit_reached:
         message = f"{usage.name} is at {base.current} of {base.limit} and {prediction.reason.description}"
         return base.model_copy(update={"abstained": False, "message": message})
     # The trend that votes use also covers short series and crash loops, because it pools samples across restarts.
@@ -121,7 +123,7 @@ def _complete_forecast(base: Forecast, projection: Outlook, slope: float, growth
             "abstained": False,
             "slope_per_hour": _format_hourly_rate(slope),
             "exhaustion_seconds": _truncate_seconds(projection.expected),
-            "exhaustion_low_seconds": _truncate_seconds(projection.soonest),
+            "exhaustion_low_seconds": _truncate_seconds(projection.earliest),
             "exhaustion_high_seconds": _truncate_seconds(projection.latest),
             "message": (
                 f"{base.series} is at {base.current} of {base.limit}, {growth}: {_describe_exhaustion(projection)}"
@@ -140,7 +142,7 @@ def _seconds_until_full(headroom: float, slope: float) -> float | None:
 
 def _rank_urgency(projection: Outlook) -> tuple[float, bool, float]:
     seconds_left = projection.expected if projection.expected is not None else math.inf
-    return seconds_left, not projection.driving.pressed, -projection.driving.filled
+    return seconds_left, not projection.usage.limit_reached, -projection.usage.usage_ratio
 
 
 def _describe_exhaustion(projection: Outlook) -> str:
@@ -148,7 +150,7 @@ def _describe_exhaustion(projection: Outlook) -> str:
         return "the limit is not reached within a day"
     if projection.expected == 0:
         return "the limit is reached"
-    soonest = format_duration(projection.soonest) if projection.soonest is not None else "?"
+    soonest = format_duration(projection.earliest) if projection.earliest is not None else "?"
     latest = format_duration(projection.latest) if projection.latest is not None else "more than a day"
     return f"the limit is reached in {format_duration(projection.expected)} ({soonest} to {latest})"
 

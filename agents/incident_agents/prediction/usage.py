@@ -19,7 +19,7 @@ _STALENESS_PERIOD = timedelta(minutes=5)
 
 @dataclass(frozen=True, slots=True)
 class UsageSeries:
-    """A usage series in bytes, with its limit. ``pressed`` means that the limit has already been hit."""
+    """A usage series in bytes, with its limit. ``limit_reached`` means that the limit has already been hit."""
 
     name: str
     ref: str
@@ -27,7 +27,7 @@ class UsageSeries:
     query: str
     points: Sequence[Point]
     limit: float
-    pressed: bool = False
+    limit_reached: bool = False
 
     @property
     def current(self) -> float:
@@ -35,7 +35,7 @@ class UsageSeries:
         return self.points[-1][1]
 
     @property
-    def filled(self) -> float:
+    def usage_ratio(self) -> float:
         """The fraction of the limit in use."""
         return self.current / self.limit
 
@@ -43,7 +43,7 @@ class UsageSeries:
 def list_usage_series(evidence: Evidence) -> list[UsageSeries]:
     """Return all usage series, closest to their limit first."""
     series = [*_iter_memory_series(evidence), *_iter_volume_series(evidence)]
-    return sorted(series, key=lambda d: (not d.pressed, -d.filled, d.ref))
+    return sorted(series, key=lambda d: (not d.limit_reached, -d.usage_ratio, d.ref))
 
 
 def _iter_memory_series(evidence: Evidence) -> Iterator[UsageSeries]:

@@ -28,26 +28,26 @@ MIN_GAIN_SECONDS = 900.0
 class CapacityCheck:
     """The extra capacity that a plan needs. ``fits`` is None if the nodes could not be read."""
 
-    wanted: Demand
+    demand: Demand
     fits: bool | None
     nodes_after: int | None = None
     """For CordonNode, the number of schedulable nodes that remain."""
 
 
 def vote(
-    plan: Plan, evidence: Evidence, health: WorkloadHealth | None, diagnosis: Diagnosis | None, room: CapacityCheck
+    plan: Plan, evidence: Evidence, health: WorkloadHealth | None, diagnosis: Diagnosis | None, capacity: CapacityCheck
 ) -> Ballot:
     """Return the first capacity or limit objection. Without one, weigh acting against waiting."""
-    if room.nodes_after == 0:
+    if capacity.nodes_after == 0:
         return Ballot(Decision.REJECT, VoteReason.NO_ROOM, "no schedulable node would be left")
-    if room.wanted.pods and room.fits is False:
+    if capacity.demand.pods and capacity.fits is False:
         return Ballot(
-            Decision.REJECT, VoteReason.NO_ROOM, f"no node has capacity for another {_describe_demand(room.wanted)}"
+            Decision.REJECT, VoteReason.NO_ROOM, f"no node has capacity for another {_describe_demand(capacity.demand)}"
         )
     if (objection := _check_memory_limits(plan, evidence)) is not None:
         return objection
-    if room.wanted.pods and room.fits is None:
-        message = f"cannot determine whether a node has capacity for another {_describe_demand(room.wanted)}"
+    if capacity.demand.pods and capacity.fits is None:
+        message = f"cannot determine whether a node has capacity for another {_describe_demand(capacity.demand)}"
         return Ballot(Decision.ABSTAIN, VoteReason.ROOM_UNKNOWN, message)
     return _weigh_waiting(plan, choose(evidence, diagnosis), health)
 
@@ -58,7 +58,7 @@ def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealt
         harm.append(f"{health.target} is not healthy")
     if projection is not None and projection.expected is not None and projection.trend is not None:
         when = "has reached" if projection.expected == 0 else f"is {format_duration(projection.expected)} from"
-        harm.append(f"{projection.driving.name} {when} its limit of {humanize_bytes(projection.driving.limit)}")
+        harm.append(f"{projection.usage.name} {when} its limit of {humanize_bytes(projection.usage.limit)}")
     if harm:
         return Ballot(Decision.APPROVE, VoteReason.WAITING_IS_WORSE, "; ".join(harm))
     if health is not None and health.healthy and (_is_usage_falling(projection) or plan.risk is Risk.HIGH):
@@ -76,7 +76,7 @@ def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealt
 
 def _is_usage_falling(projection: Outlook | None) -> bool:
     falls = projection is not None and projection.trend is not None and projection.trend.high < 0
-    return projection is not None and falls and not projection.driving.pressed and projection.expected is None
+    return projection is not None and falls and not projection.usage.limit_reached and projection.expected is None
 
 
 def _check_memory_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
@@ -95,7 +95,10 @@ def _check_memory_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
             after = project_usage(driving, limit)
             lasts = after.latest if after.trend is not None and after.trend.low > 0 else None
             if lasts is not None and lasts < MIN_GAIN_SECONDS and plan.cause is not Cause.MEMORY_LIMIT_TOO_LOW:
-                message = f"at its present growth {driving.name} fills {humanize_bytes(limit)} within {format_duration(lasts)}"
+                message = (
+                    f"at its present growth {driving.name} fills {humanize_bytes(limit)} within "
+                    f"{format_duration(lasts)}"
+                )
                 return Ballot(Decision.REJECT, VoteReason.GAIN_TOO_SHORT, message)
     return None
 

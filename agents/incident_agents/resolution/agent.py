@@ -89,7 +89,7 @@ class ResolutionAgent:
         if candidates.plans and await self._judge.needs_logs(case, candidates.plans[0]):
             candidates = replace(candidates, plans=(require_log_approval(candidates.plans[0]), *candidates.plans[1:]))
         new_proposal = build_proposal(
-            incident, candidates, rulebook.passing(candidates.plans[0]) if candidates.plans else None
+            incident, candidates, rulebook.find_temporary_denial(candidates.plans[0]) if candidates.plans else None
         )
         return None if has_same_hold(new_proposal, case.proposal()) else new_proposal
 

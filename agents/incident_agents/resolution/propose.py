@@ -26,8 +26,15 @@ def select_hypotheses(case: Case, min_confidence: int) -> list[Hypothesis]:
     if diagnosis is None or not serial or not is_confident(diagnosis, min_confidence):
         return []
     previous = case.proposal()
-    if previous is not None and case.own is not None and previous.serial == serial and previous.hold is None:
-        newer = any(s.body is diagnosis and s.issued_at > case.own.issued_at for s in case.statements.values())
+    if (
+        previous is not None
+        and case.previous_statement is not None
+        and previous.serial == serial
+        and previous.hold is None
+    ):
+        newer = any(
+            s.body is diagnosis and s.issued_at > case.previous_statement.issued_at for s in case.statements.values()
+        )
         return list(diagnosis.hypotheses) if newer else []
     return list(diagnosis.hypotheses)
 
@@ -38,17 +45,17 @@ def merge_runbooks(installed: list[Runbook], packaged: list[Runbook]) -> list[Ru
     return [*installed, *(r for r in packaged if r.metadata.name not in names)]
 
 
-def build_proposal(incident: Incident, found: Candidates, held: GuardVerdict | None = None) -> Proposal:
+def build_proposal(incident: Incident, candidates: Candidates, held: GuardVerdict | None = None) -> Proposal:
     """Build a proposal from the best plan, plus the next if it only escalates, within the size limit.
 
     Other plans would be stale after the first has run. ``held`` is a temporary denial of the first plan.
     """
-    plans = [*found.plans[:1], *(plan for plan in found.plans[1:2] if plan.only_asks)]
+    plans = [*candidates.plans[:1], *(plan for plan in candidates.plans[1:2] if plan.only_asks)]
     hold = None
     if held is not None and held.retry_at is not None:
         hold = Hold(guard=held.guard, reason=held.reason, message=held.message[:1024], until=held.retry_at)
-    message = found.message
-    rejected = [RejectedPlan(runbook=d.runbook, reason=d.reason, message=d.message[:1024]) for d in found.declined]
+    message = candidates.message
+    rejected = [RejectedPlan(runbook=d.runbook, reason=d.reason, message=d.message[:1024]) for d in candidates.declined]
     while True:
         draft = Proposal(
             serial=incident.status.planning_serial,
@@ -68,14 +75,14 @@ def build_proposal(incident: Incident, found: Candidates, held: GuardVerdict | N
             )
 
 
-def has_same_hold(said: Proposal, before: Proposal | None) -> bool:
+def has_same_hold(previous: Proposal, before: Proposal | None) -> bool:
     """Return True if both proposals are on hold for the same guard and reason, so no write is needed."""
-    if before is None or before.serial != said.serial or before.hold is None or said.hold is None:
+    if before is None or before.serial != previous.serial or before.hold is None or previous.hold is None:
         return False
-    return (before.hold.guard, before.hold.reason) == (said.hold.guard, said.hold.reason)
+    return (before.hold.guard, before.hold.reason) == (previous.hold.guard, previous.hold.reason)
 
 
-def is_confident(diagnosis: Diagnosis, least: int) -> bool:
-    """Return True if the top hypothesis has a known cause and a confidence of ``least`` or more."""
+def is_confident(diagnosis: Diagnosis, min_confidence: int) -> bool:
+    """Return True if the top hypothesis has a known cause and a confidence of ``min_confidence`` or more."""
     top = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
-    return top is not None and top.cause is not Cause.UNKNOWN and top.confidence >= least
+    return top is not None and top.cause is not Cause.UNKNOWN and top.confidence >= min_confidence

@@ -18,17 +18,17 @@ _PASSTHROUGH_REASONS = frozenset({Reason.PLAN_STALE, Reason.TARGET_REPLACED, Rea
 
 def vote(
     plan: Plan,
-    said: Proposal | None,
+    proposal: Proposal | None,
     situations: Mapping[str, Situation],
     bounds: Bounds,
     forbidden: GuardVerdict | None = None,
 ) -> Ballot:
-    """Approve a plan that is in this agent's proposal (``said``) and that the live objects still yield.
+    """Approve a plan that is in this agent's proposal (``proposal``) and that the live objects still yield.
 
     ``situations`` is keyed by ``str(TargetRef)`` and omits targets that do not exist. ``forbidden`` is a current guard
     denial, whose reason becomes the vote's.
     """
-    if said is None or all(proposed.digest != plan.digest for proposed in said.plans):
+    if proposal is None or all(proposed.digest != plan.digest for proposed in proposal.plans):
         message = "the resolution agent did not propose this plan"
         return Ballot(Decision.REJECT, VoteReason.NOT_PROPOSED, message)
     for step in plan.steps:

@@ -31,7 +31,7 @@ class DryRun:
     """The outcome for one step."""
 
     step: str
-    tried: DryRunOutcome
+    outcome: DryRunOutcome
     message: str = ""
 
 
@@ -39,20 +39,20 @@ class DryRun:
 class CheckAvailability:
     """The state of each verification check: None if unused, empty if working, otherwise an error message.
 
-    ``doubt`` describes checks that work but currently return no data.
+    ``no_data`` describes checks that work but currently return no data.
     """
 
     health: str | None = None
     alerts: str | None = None
     queries: str | None = None
-    doubt: str = ""
+    no_data: str = ""
 
     def problems(self) -> list[str]:
         """Return a message for each check that is unavailable."""
         named = {"workload health": self.health, "the alert": self.alerts, "PromQL checks": self.queries}
         return [f"{name}: {problem}" for name, problem in named.items() if problem]
 
-    def any_asked(self) -> bool:
+    def has_checks(self) -> bool:
         """Return True if the plan uses at least one check."""
         return any(value is not None for value in (self.health, self.alerts, self.queries))
 
@@ -67,7 +67,7 @@ def vote(
     measurability = describe_measurement(plan, instruments)
     refusals = {DryRunOutcome.CHANGED: VoteReason.TARGET_CHANGED, DryRunOutcome.REFUSED: VoteReason.DRY_RUN_REFUSED}
     for outcome, reason in refusals.items():
-        if failed := [t for t in tries if t.tried is outcome]:
+        if failed := [t for t in tries if t.outcome is outcome]:
             return Ballot(Decision.REJECT, reason, _format_dry_runs(failed))
     if refused is not None:
         message = f"guard {refused.guard} blocks the dry run: {refused.message}"
@@ -78,9 +78,9 @@ def vote(
         return Ballot(Decision.REJECT, VoteReason.NOT_UNDOABLE, message)
     if not measurability.measurable:
         return Ballot(Decision.REJECT, VoteReason.NOT_MEASURABLE, measurability.message)
-    if instruments.doubt:
-        return Ballot(Decision.ABSTAIN, VoteReason.NOT_MEASURABLE, instruments.doubt)
-    if unknown := [t for t in tries if t.tried is DryRunOutcome.UNKNOWN]:
+    if instruments.no_data:
+        return Ballot(Decision.ABSTAIN, VoteReason.NOT_MEASURABLE, instruments.no_data)
+    if unknown := [t for t in tries if t.outcome is DryRunOutcome.UNKNOWN]:
         return Ballot(Decision.ABSTAIN, VoteReason.DRY_RUN_UNKNOWN, _format_dry_runs(unknown))
     undo = "all steps can be undone" if all(s.undo.possible for s in plan.steps) else "not every step can be undone"
     message = f"the dry run passed; {undo}; {measurability.message}"
@@ -92,7 +92,7 @@ def describe_measurement(plan: Plan, instruments: CheckAvailability) -> Measurem
 
     Every check must work, because one unavailable check makes the verdict Inconclusive at best.
     """
-    if not instruments.any_asked():
+    if not instruments.has_checks():
         return Measurement(measurable=False, message="the plan defines no verification checks")
     if problems := instruments.problems():
         return Measurement(measurable=False, message="; ".join(problems)[:1024])

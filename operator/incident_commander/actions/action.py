@@ -55,16 +55,19 @@ class Situation:
 
 @dataclass(frozen=True, slots=True)
 class Parameters:
-    """An action's parameter names. All of ``needed`` are required, and at least one of ``some`` if any are listed."""
+    """An action's parameter names.
+
+    All of ``needed`` are required, and at least one of ``at_least_one`` if any are listed.
+    """
 
     needed: tuple[str, ...] = ()
-    some: tuple[str, ...] = ()
+    at_least_one: tuple[str, ...] = ()
     optional: tuple[str, ...] = ()
 
     @property
     def known(self) -> tuple[str, ...]:
         """All accepted parameter names."""
-        return (*self.needed, *self.some, *self.optional)
+        return (*self.needed, *self.at_least_one, *self.optional)
 
 
 @dataclass(frozen=True, slots=True)

@@ -35,12 +35,12 @@ class FieldManager:
     time: str
 
     @property
-    def ours(self) -> bool:
+    def is_executor(self) -> bool:
         """Whether this managedFields entry belongs to the executor."""
         return (self.manager, self.operation) == (FIELD_MANAGER_EXECUTOR, "Update")
 
     @property
-    def of_controllers(self) -> bool:
+    def is_controller_manager(self) -> bool:
         """Whether this managedFields entry belongs to kube-controller-manager."""
         return self.manager == "kube-controller-manager"
 
@@ -53,14 +53,14 @@ class FieldManager:
 class Authorship:
     """The managers of a step's fields that differ from its pre-image.
 
-    ``ours`` is True if the executor manages at least one, and ``at`` is its last write. ``others`` are the other
-    managers. ``nobodys`` is True if a field has no manager, for example after managedFields was cleared. None of these
-    is set for a step that only removes fields.
+    ``by_executor`` is True if the executor manages at least one, and ``at`` is its last write. ``others`` are the other
+    managers. ``unmanaged`` is True if a field has no manager, for example after managedFields was cleared. None of
+    these is set for a step that only removes fields.
     """
 
-    ours: bool
+    by_executor: bool
     others: tuple[FieldManager, ...]
-    nobodys: bool
+    unmanaged: bool
     at: datetime | None = None
 
 
@@ -68,26 +68,26 @@ _ManagerTrees = Sequence[tuple[FieldManager, Mapping[str, Any]]]
 """The managers at one path, each with its ``fieldsV1`` subtree."""
 
 
-def get_authorship(step: Step | StepRecord, found: Object) -> Authorship:
-    """Return the managers of the step's fields in the live object ``found``."""
+def get_authorship(step: Step | StepRecord, live: Object) -> Authorship:
+    """Return the managers of the step's fields in the live object ``live``."""
     before = {field.path: decode(field.value) for field in step.pre_image}
     written = {operation.path for operation in step.operations}
-    changed = [leaf for path in sorted(written) for leaf in _iter_leaf_managers(found, path, before.get(path, ABSENT))]
-    ours = [holder for leaf in changed for holder in leaf if holder.ours]
-    others = {holder for leaf in changed for holder in leaf if not holder.ours}
+    changed = [leaf for path in sorted(written) for leaf in _iter_leaf_managers(live, path, before.get(path, ABSENT))]
+    ours = [holder for leaf in changed for holder in leaf if holder.is_executor]
+    others = {holder for leaf in changed for holder in leaf if not holder.is_executor}
     return Authorship(
-        ours=bool(ours),
+        by_executor=bool(ours),
         others=tuple(sorted(others, key=lambda holder: (holder.time, holder.manager))),
-        nobodys=any(not leaf for leaf in changed),
+        unmanaged=any(not leaf for leaf in changed),
         at=fields.parse_moment(max((holder.time for holder in ours), default="")),
     )
 
 
-def find_reverting_manager(record: StepRecord, found: Object) -> FieldManager | None:
+def find_reverting_manager(record: StepRecord, live: Object) -> FieldManager | None:
     """Return the last manager to overwrite the step's values, ignoring the executor and kube-controller-manager."""
     written = {op.path: decode(op.value) for op in record.operations}
     return _find_last_external(
-        holder for path, value in written.items() for leaf in _iter_leaf_managers(found, path, value) for holder in leaf
+        holder for path, value in written.items() for leaf in _iter_leaf_managers(live, path, value) for holder in leaf
     )
 
 
@@ -102,13 +102,13 @@ def last_writer(obj: Object, paths: Iterable[str]) -> tuple[bool, FieldManager |
 
 def _find_last_external(holders: Iterable[FieldManager]) -> FieldManager | None:
     """Return the latest field manager other than the executor and kube-controller-manager, or None."""
-    others = (holder for holder in holders if not holder.ours and not holder.of_controllers)
+    others = (holder for holder in holders if not holder.is_executor and not holder.is_controller_manager)
     return max(others, key=lambda holder: holder.time, default=None)
 
 
 def list_editors(obj: Object) -> list[FieldManager]:
     """Return the managers of non-status fields, newest first, excluding the executor."""
-    managers = [holder for holder, tree in _parse_entries(obj) if not holder.ours and set(tree) - {"f:status"}]
+    managers = [holder for holder, tree in _parse_entries(obj) if not holder.is_executor and set(tree) - {"f:status"}]
     return sorted(managers, key=lambda holder: holder.time, reverse=True)
 
 

@@ -142,13 +142,13 @@ def undo_operations(operations: Sequence[Operation], pre_image: Sequence[FieldVa
     return undo
 
 
-def same(path: str, one: object, other: object) -> bool:
+def same(path: str, first: object, other: object) -> bool:
     """Return True if the API server treats two values of the field as equal.
 
     Null members equal absent ones (such as a pod template's ``creationTimestamp``). Quantities under ``resources`` are
     compared numerically, because the API server stores ``1000m`` as ``1``.
     """
-    return _are_equivalent(one, other, quantities="/resources" in path)
+    return _are_equivalent(first, other, quantities="/resources" in path)
 
 
 def _are_equivalent(left: object, right: object, *, quantities: bool) -> bool:

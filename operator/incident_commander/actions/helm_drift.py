@@ -21,7 +21,9 @@ def find_outdated_release(step: Step, target: Object) -> str | None:
     if step.action in RESTORING_ACTIONS:
         writers = [last_writer(target, [operation.path])[1] for operation in step.operations]
         # A removed field has no manager, so fall back to the object's last editor.
-        authors = [w for w in writers if w is not None] or [e for e in list_editors(target) if not e.of_controllers][:1]
+        authors = [w for w in writers if w is not None] or [
+            e for e in list_editors(target) if not e.is_controller_manager
+        ][:1]
         if authors and all(author.manager.startswith("kubectl") for author in authors):
             return None
     return owner.name[:253]

@@ -47,13 +47,13 @@ def max_unavailable(workload: Object) -> int:
         if fields.text(workload, "spec", "strategy", "type") == "Recreate":
             return desired
         rolling = fields.mapping(workload, "spec", "strategy", "rollingUpdate")
-        surge = _resolve_int_or_percent(rolling.get("maxSurge", "25%"), desired, up=True)
-        down = _resolve_int_or_percent(rolling.get("maxUnavailable", "25%"), desired, up=False)
+        surge = _resolve_int_or_percent(rolling.get("maxSurge", "25%"), desired, round_up=True)
+        down = _resolve_int_or_percent(rolling.get("maxUnavailable", "25%"), desired, round_up=False)
         return max(down, 1) if surge == 0 else down
     rolling = fields.mapping(workload, "spec", "updateStrategy", "rollingUpdate")
-    if _resolve_int_or_percent(rolling.get("maxSurge", 0), desired, up=True):
-        return _resolve_int_or_percent(rolling.get("maxUnavailable", 0), desired, up=False)
-    return max(1, _resolve_int_or_percent(rolling.get("maxUnavailable", 1), desired, up=True))
+    if _resolve_int_or_percent(rolling.get("maxSurge", 0), desired, round_up=True):
+        return _resolve_int_or_percent(rolling.get("maxUnavailable", 0), desired, round_up=False)
+    return max(1, _resolve_int_or_percent(rolling.get("maxUnavailable", 1), desired, round_up=True))
 
 
 def assess_rollout_risk(workload: Object) -> Risk:
@@ -68,11 +68,11 @@ def assess_rollout_risk(workload: Object) -> Risk:
     return Risk.MEDIUM if max_unavailable(workload) >= max(1, desired_pods(workload)) else Risk.LOW
 
 
-def _resolve_int_or_percent(value: object, total: int, *, up: bool) -> int:
+def _resolve_int_or_percent(value: object, total: int, *, round_up: bool) -> int:
     """Convert an int-or-percent value to a pod count. An invalid value means all pods."""
     if isinstance(value, int) and not isinstance(value, bool):
         return min(value, total)
     if isinstance(value, str) and value.endswith("%") and value[:-1].isascii() and value[:-1].isdigit():
         percent = int(value[:-1])
-        return min(total, (total * percent + 99) // 100 if up else total * percent // 100)
+        return min(total, (total * percent + 99) // 100 if round_up else total * percent // 100)
     return total

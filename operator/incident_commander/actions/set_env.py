@@ -113,18 +113,18 @@ def _list_changed_names(env: _Env, desired: _Env) -> list[str]:
     return names or (["order"] if env != desired else [])
 
 
-def _require_plain_values(changed: Sequence[str], entries: _Env, where: str) -> None:
+def _require_plain_values(changed: Sequence[str], entries: _Env, location: str) -> None:
     """Raise ``Refusal`` if a changed variable uses ``valueFrom`` or is named like a secret."""
     for entry in entries:
         name = str(entry.get("name"))
         if name not in changed:
             continue
         if "valueFrom" in entry:
-            raise Refusal("FromReference", f"{name} in {where} is set by valueFrom: change it at the source")
+            raise Refusal("FromReference", f"{name} in {location} is set by valueFrom: change it at the source")
         if _SECRET.search(name):
             raise Refusal(
                 "LooksLikeSecret",
-                f"{name} in {where} is named like a secret and cannot be stored in a plan; set it manually",
+                f"{name} in {location} is named like a secret and cannot be stored in a plan; set it manually",
             )
 
 

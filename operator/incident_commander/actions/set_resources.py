@@ -27,7 +27,7 @@ class SetResources(Action):
     """
 
     name = ActionName.SET_RESOURCES
-    takes = Parameters(some=("memory", "cpu", "memoryRequest", "cpuRequest"), optional=("container",))
+    takes = Parameters(at_least_one=("memory", "cpu", "memoryRequest", "cpuRequest"), optional=("container",))
     kinds = rollouts.KINDS | {"Pod"}
 
     def step(self, request: StepRequest) -> Step:
@@ -48,7 +48,7 @@ class SetResources(Action):
                 old = fields.text(container.body, "resources", field, resource) or "unset"
                 changes.append(f"{resource} {field.removesuffix('s')} {old} → {text}")
         if not changes:
-            raise Refusal("MissingParameter", f"SetResources needs one of {', '.join(self.takes.some)}")
+            raise Refusal("MissingParameter", f"SetResources needs one of {', '.join(self.takes.at_least_one)}")
         how = " in place (until the pod is replaced)" if in_place else ""
         return build_patch_step(
             request,

@@ -97,58 +97,60 @@ def build_apply_request(step: Step, current: Object) -> Write:
     raise ValueError(f"step {step.name} writes nothing")
 
 
-def is_done(step: Step | StepRecord, found: Object | None) -> bool:
-    """Return True if the live object ``found`` (None if missing) shows the step's result."""
+def is_done(step: Step | StepRecord, live: Object | None) -> bool:
+    """Return True if the live object ``live`` (None if missing) shows the step's result."""
     if step.verb is Verb.CREATE:
-        return found is not None and _has_step_marker(_decode_created_object(step.operations), found)
+        return live is not None and _has_step_marker(_decode_created_object(step.operations), live)
     if step.verb in (Verb.DELETE, Verb.EVICT):
-        gone = found is None or not is_target(step, found)
-        return gone or bool(fields.text(found, "metadata", "deletionTimestamp"))
-    return found is not None and already_applied(step, found)
+        gone = live is None or not is_target(step, live)
+        return gone or bool(fields.text(live, "metadata", "deletionTimestamp"))
+    return live is not None and already_applied(step, live)
 
 
-def is_ours(step: Step | StepRecord, found: Object | None) -> bool:
+def is_ours(step: Step | StepRecord, live: Object | None) -> bool:
     """Return True if the live object shows that the executor applied this step, even if it changed later.
 
     A deleted object or removed field is no evidence. An executor write long after the intent belongs to another
     Incident, because this one had released the object.
     """
     if step.verb is not Verb.PATCH:
-        return step.verb is Verb.CREATE and is_done(step, found)
-    if found is None or not is_target(step, found):
+        return step.verb is Verb.CREATE and is_done(step, live)
+    if live is None or not is_target(step, live):
         return False
-    authors = get_authorship(step, found)
+    authors = get_authorship(step, live)
     intended = step.intended_at if isinstance(step, StepRecord) else None
-    return authors.ours and (intended is None or authors.at is None or authors.at <= intended + EXECUTION_TIMEOUT)
+    return authors.by_executor and (
+        intended is None or authors.at is None or authors.at <= intended + EXECUTION_TIMEOUT
+    )
 
 
-def is_undone(record: StepRecord, found: Object | None) -> tuple[str, str] | None:
+def is_undone(record: StepRecord, live: Object | None) -> tuple[str, str] | None:
     """Return a reason and message if nothing remains to undo, otherwise None."""
     if record.verb is Verb.EVICT or (record.verb is Verb.DELETE and not record.undo_operations):
         return "NothingToUndo", "its controller has replaced it"
     if record.verb is Verb.DELETE:
-        if found is None:
+        if live is None:
             return None
-        if is_target(record, found) and record.target.uid:
+        if is_target(record, live) and record.target.uid:
             return "Undone", "it was not deleted"
-        if _has_step_marker(_decode_created_object(record.undo_operations), found):
+        if _has_step_marker(_decode_created_object(record.undo_operations), live):
             return "Undone", "it was recreated"
         return Reason.TARGET_REPLACED, "it was recreated externally"
     if record.verb is Verb.CREATE:
         created = written_address(record)
-        if found is None or fields.text(found, "metadata", "deletionTimestamp"):
+        if live is None or fields.text(live, "metadata", "deletionTimestamp"):
             return "Undone", f"{created} is gone"
-        ours = _has_step_marker(_decode_created_object(record.operations), found)
+        ours = _has_step_marker(_decode_created_object(record.operations), live)
         return None if ours else (Reason.TARGET_REPLACED, f"{created} was recreated")
-    if found is None:
+    if live is None:
         return Reason.TARGET_DELETED, "it does not exist any more"
-    if not is_target(record, found):
+    if not is_target(record, live):
         return Reason.TARGET_REPLACED, "it was recreated"
-    return ("Undone", "has its previous values") if already_undone(record, found) else None
+    return ("Undone", "has its previous values") if already_undone(record, live) else None
 
 
-def build_undo_request(record: StepRecord, found: Object | None) -> Write:
-    """Build the request that undoes a recorded step, given the live object ``found``.
+def build_undo_request(record: StepRecord, live: Object | None) -> Write:
+    """Build the request that undoes a recorded step, given the live object ``live``.
 
     Raises ``Refusal``: ``NotUndoable``, ``ChangedSince`` if the object was changed externally, or ``AuthorUnknown`` if
     the change may not be the executor's.
@@ -163,11 +165,11 @@ def build_undo_request(record: StepRecord, found: Object | None) -> Write:
         )
     if record.verb is Verb.DELETE:
         return Write(Verb.CREATE, at, _decode_created_object(record.undo_operations))
-    if found is None:
+    if live is None:
         raise ValueError(f"{at} does not exist")
     if record.verb is Verb.CREATE:
-        generation = fields.integer(found, "metadata", "generation")
-        editor = next((holder for holder in list_editors(found) if not holder.of_controllers), None)
+        generation = fields.integer(live, "metadata", "generation")
+        editor = next((holder for holder in list_editors(live) if not holder.is_controller_manager), None)
         if editor is not None or (record.result_generation is not None and generation != record.result_generation):
             attribution = f" by {editor}" if editor is not None else ""
             raise Refusal(
@@ -175,10 +177,10 @@ def build_undo_request(record: StepRecord, found: Object | None) -> Write:
                 f"{at} was changed since{attribution}, so it is not deleted; delete it manually if needed",
             )
         # No resourceVersion precondition: controllers update the status constantly.
-        return Write(Verb.DELETE, at, uid=fields.text(found, "metadata", "uid"))
-    patch = undo_patch(record, found)
-    _require_executor_authorship(record, found)
-    return _patch_request(record, found, patch, restores=True)
+        return Write(Verb.DELETE, at, uid=fields.text(live, "metadata", "uid"))
+    patch = undo_patch(record, live)
+    _require_executor_authorship(record, live)
+    return _patch_request(record, live, patch, restores=True)
 
 
 def _patch_request(step: Step | StepRecord, current: Object, patch: JSONPatch, *, restores: bool) -> Write:
@@ -196,7 +198,7 @@ def _require_executor_authorship(record: StepRecord, current: Object) -> None:
             Reason.CHANGED_SINCE,
             f"{record.target}: {managers} also wrote these values and now manages them, so they are not reverted",
         )
-    if authors.nobodys and not authors.ours and not is_untouched(record, current):
+    if authors.unmanaged and not authors.by_executor and not is_untouched(record, current):
         raise Refusal(
             "AuthorUnknown",
             f"{record.target}: metadata.managedFields does not show who wrote the current values, so they are not "

@@ -177,11 +177,11 @@ def _get_model_loader() -> Any:
     return create_loader()
 
 
-async def all_pages(ask: Callable[..., Awaitable[dict[str, Any]]], member: str) -> list[dict[str, Any]]:
+async def all_pages(fetch_page: Callable[..., Awaitable[dict[str, Any]]], member: str) -> list[dict[str, Any]]:
     """Return the ``member`` items from all pages of an operation paginated by ``nextToken``."""
-    response = await ask()
+    response = await fetch_page()
     items = [*response[member]]
     while token := response.get("nextToken"):
-        response = await ask(nextToken=token)
+        response = await fetch_page(nextToken=token)
         items += response[member]
     return items

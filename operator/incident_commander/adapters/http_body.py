@@ -9,9 +9,9 @@ if TYPE_CHECKING:
     import aiohttp
 
 
-async def read_body(answer: aiohttp.ClientResponse, largest: int) -> bytes:
+async def read_body(response: aiohttp.ClientResponse, largest: int) -> bytes:
     """Read up to ``largest`` bytes of the body. ``content.read(n)`` would return only the bytes received so far."""
     try:
-        return await answer.content.readexactly(largest)
+        return await response.content.readexactly(largest)
     except asyncio.IncompleteReadError as end:
         return end.partial

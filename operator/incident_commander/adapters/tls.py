@@ -30,7 +30,7 @@ class ClientTls(ssl.SSLContext):
         else:
             self.load_verify_locations(ca_file, cadata=pem or None)
 
-    def believe_anybody(self) -> None:
+    def disable_verification(self) -> None:
         """Disable certificate verification, for ``insecure-skip-tls-verify``."""
         self.check_hostname = False
         self.verify_mode = ssl.CERT_NONE

@@ -184,7 +184,7 @@ class IncidentSpec(Model):
         return self.prediction is not None and not self.alerts
 
     @property
-    def about(self) -> str:
+    def target_identity(self) -> str:
         """The target's identity as agents sign it: ``apps/v1 Deployment/shop/web UID``.
 
         The UID is omitted if unknown. Without a target, the value is ``nothing``.

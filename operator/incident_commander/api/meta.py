@@ -129,6 +129,6 @@ class TargetRef(Model):
         return "/".join(part for part in (self.kind, self.namespace, self.name) if part)
 
     @property
-    def short(self) -> str:
+    def short_ref(self) -> str:
         """The reference as ``Kind/name``, without the namespace."""
         return f"{self.kind}/{self.name}"

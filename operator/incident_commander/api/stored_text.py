@@ -34,9 +34,9 @@ def parse_rejected_plans(message: str) -> list[RejectedPlan]:
     ]
 
 
-def parse_claimant(said: str) -> str:
+def parse_claimant(message: str) -> str:
     """Return the user named in a Claimed condition's message, or an empty string."""
-    user, separator, _ = said.partition(" has taken it over")
+    user, separator, _ = message.partition(" has taken it over")
     return user if separator else ""
 
 

@@ -37,9 +37,9 @@ _PREVIEW_PERIOD = timedelta(days=1)
 
 
 async def dry_run(
-    desk: CommandContext,
+    ctx: CommandContext,
     name: str | None,
-    happens: NotificationEvent | None,
+    event: NotificationEvent | None,
     severity: Severity,
     operator_namespace: str,
     file: Path | None,
@@ -50,24 +50,24 @@ async def dry_run(
     """
     file_policies = _read_policies(file) if file is not None else []
     if name is not None:
-        _, incident = await desk.incident(name)
+        _, incident = await ctx.incident(name)
     else:
-        incident = build_example(happens or NotificationEvent.ESCALATED, severity, desk.namespace, desk.now())
-    desk.trying("read the notification configuration")
+        incident = build_example(event or NotificationEvent.ESCALATED, severity, ctx.namespace, ctx.now())
+    ctx.set_operation("read the notification configuration")
     try:
-        stored = await desk.cluster.list(kinds.NOTIFICATION_POLICY)
+        stored = await ctx.cluster.list(kinds.NOTIFICATION_POLICY)
     except NotFound:
         if not file_policies:
             raise
         (policies, invalid), names = parse_policies([]), _assume_destinations(file_policies)
-        desk.out.print(styled(f"The operator is not installed; assuming destinations: {', '.join(names)}", "yellow"))
+        ctx.out.print(styled(f"The operator is not installed; assuming destinations: {', '.join(names)}", "yellow"))
     else:
         policies, invalid = parse_policies(stored)
-        names = await read_destination_names(desk.cluster, operator_namespace)
+        names = await read_destination_names(ctx.cluster, operator_namespace)
     replaced = {policy.metadata.name for policy in file_policies}
     policies = [*(policy for policy in policies if policy.metadata.name not in replaced), *file_policies]
-    links = await read_link_templates(desk.cluster, operator_namespace)
-    now = desk.now()
+    links = await read_link_templates(ctx.cluster, operator_namespace)
+    now = ctx.now()
     problems = [
         f"{policy.metadata.name}: {problem}"
         for policy in policies
@@ -75,12 +75,12 @@ async def dry_run(
     ]
     problems += [f"{name_} is invalid and is ignored" for name_ in invalid if name_ not in replaced]
     for problem in problems:
-        desk.out.print(styled(f"NotificationPolicy {problem}", "yellow"))
+        ctx.out.print(styled(f"NotificationPolicy {problem}", "yellow"))
     code = ExitCode.WRONG_POLICY if problems else ExitCode.DONE
     missing = list(dict.fromkeys(name for policy in policies for name in find_unknown_destinations(policy, names)))
     fresh = replay_last_event(incident, [*names, *missing], now)
     if fresh is None:
-        desk.out.print("The Incident has no event to notify about yet.")
+        ctx.out.print("The Incident has no event to notify about yet.")
         return code
     rules = Rules(tuple(policies), build_default_policy(names))
     destinations = [*names, *missing]
@@ -91,7 +91,7 @@ async def dry_run(
     ]
     deliveries.sort(key=lambda delivery: delivery[0])
     if not any(destination in names for _, destination, _ in deliveries):
-        desk.out.print(styled("No notifications would be sent." if names else "No destination is configured.", "bold"))
+        ctx.out.print(styled("No notifications would be sent." if names else "No destination is configured.", "bold"))
     if not deliveries:
         return code
     width = max(len(destination) for _, destination, _ in deliveries)
@@ -105,11 +105,11 @@ async def dry_run(
         more = f", {count - 1} more within a day" if count > 1 else ""
         warning = ", but there is no such destination" if destination in missing else ""
         line = f"{when:13} {destination:{width}}  {call.event:16}  {source}{warning or more}"
-        desk.out.print(styled(line, "yellow" if warning else ""))
+        ctx.out.print(styled(line, "yellow" if warning else ""))
     first = deliveries[0][2]
-    desk.out.print()
+    ctx.out.print()
     for line in build_content(build_notice(fresh, first.serial, first.event, now, links)).text().splitlines():
-        desk.out.print(styled(f"  {line}"), soft_wrap=True)
+        ctx.out.print(styled(f"  {line}"), soft_wrap=True)
     return code
 
 
@@ -124,7 +124,7 @@ def _read_policies(file: Path) -> list[NotificationPolicy]:
     try:
         return [read_as(NotificationPolicy, item, tried) for item in items]
     except CommandError as error:
-        raise CommandError(tried, error.found, "correct the field", ExitCode.WRONG_POLICY) from error
+        raise CommandError(tried, error.problem, "correct the field", ExitCode.WRONG_POLICY) from error
 
 
 def _assume_destinations(policies: Sequence[NotificationPolicy]) -> list[str]:
@@ -133,11 +133,9 @@ def _assume_destinations(policies: Sequence[NotificationPolicy]) -> list[str]:
     return list(local or dict.fromkeys(name for policy in policies for name in list_destinations(policy)))
 
 
-async def send_test(
-    desk: CommandContext, destination: str, event: NotificationEvent | None, severity: Severity
-) -> None:
+async def send_test(ctx: CommandContext, destination: str, event: NotificationEvent | None, severity: Severity) -> None:
     """Send a test message. With ``event``, send a realistic sample notification."""
-    desk.trying(f"send a test message to {destination}")
+    ctx.set_operation(f"send a test message to {destination}")
     senders, problems = build_senders(Settings.from_environment(os.environ))
     if problem := problems.get(destination) or (destination not in senders and problems.get("")):
         raise ConfigurationError(problem)
@@ -148,15 +146,15 @@ async def send_test(
         advice = "run it in the coordinator's pod: kubectl exec -n incident-commander deploy/coordinator -- " + (
             f"incident-commander notify --test {destination}"
         )
-        raise CommandError(desk.tried, message, advice, ExitCode.NOT_FOUND)
+        raise CommandError(ctx.operation, message, advice, ExitCode.NOT_FOUND)
     notice = (
-        build_sample(event, severity, desk.now()) if event is not None else _build_test_notice(destination, desk.now())
+        build_sample(event, severity, ctx.now()) if event is not None else _build_test_notice(destination, ctx.now())
     )
     try:
         await senders[destination].send(notice, notice.uid)
     except NotDelivered as error:
-        raise CommandError(desk.tried, str(error), "fix the delivery error and retry", ExitCode.NO) from error
-    desk.out.print(styled(f"{destination} accepted the message."))
+        raise CommandError(ctx.operation, str(error), "fix the delivery error and retry", ExitCode.NO) from error
+    ctx.out.print(styled(f"{destination} accepted the message."))
 
 
 def _build_test_notice(destination: str, now: datetime) -> Notice:

@@ -39,7 +39,7 @@ def check_digest(desk: CommandContext, actual: str, wanted: str | None) -> None:
     try:
         require_digest(actual, wanted)
     except DecisionRefused as refusal:
-        raise desk.no(str(refusal), refusal.advice) from None
+        raise desk.build_error(str(refusal), refusal.advice) from None
 
 
 async def write_decision(desk: CommandContext, incident: Incident, field: str, value: Model | None) -> None:

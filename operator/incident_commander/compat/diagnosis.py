@@ -91,12 +91,12 @@ def interrupted(case: Case, failing: FailingProbe) -> int:
 
 def find_gateway_faults(case: Case, gateway: Workload) -> Iterator[Finding]:
     """Yield the findings of the ``gateway_limits`` analyser about one gateway."""
-    return (finding for finding in gateway_limits.analyse(case) if gateway.ref in finding.about)
+    return (finding for finding in gateway_limits.analyse(case) if gateway.ref in finding.affected)
 
 
 def alive(workload: Workload) -> bool:
     """Return True if the workload has a ready pod."""
-    return any(pods.is_ready(p) for p in workload.living)
+    return any(pods.is_ready(p) for p in workload.active_pods)
 
 
 def within(text: str) -> str:
@@ -116,4 +116,4 @@ def table() -> str:
 def weigh(evidence: Evidence, incident: Incident | None, now: datetime) -> list[Finding]:
     """Return all findings, the most confident first."""
     workup = run_diagnosis(evidence, incident, now)
-    return rank_findings(workup.case, workup.found)
+    return rank_findings(workup.case, workup.by_analyser)

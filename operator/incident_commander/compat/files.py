@@ -32,7 +32,7 @@ def check_kubeconfig(where: str, context: str | None) -> None:
     """Raise ``ConfigurationError`` if the kubeconfig or its context is unusable."""
     config = Kubeconfig.read(where)
     if context or config.current_context:
-        config.only(config.context_name(context))
+        config.extract_context(config.context_name(context))
 
 
 def check_shape(kubeconfig: str | None) -> None:

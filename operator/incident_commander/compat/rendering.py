@@ -36,7 +36,7 @@ class Amount:
 
 def title(one: CitedSeries) -> str:
     """Return the caption of a series."""
-    return f"{one.name} of {one.subject}: {one.words}" if one.subject else f"{one.name}: {one.words}"
+    return f"{one.name} of {one.subject}: {one.description}" if one.subject else f"{one.name}: {one.description}"
 
 
 def drawn(one: CitedSeries, width: int) -> tuple[str, ...]:
@@ -46,7 +46,7 @@ def drawn(one: CitedSeries, width: int) -> tuple[str, ...]:
 
 def told(order: Order, day: datetime) -> Iterator[str]:
     """Yield one line for each group of series, in the order in which they changed."""
-    for at, group in zip(order.began, order.groups, strict=True):
+    for at, group in zip(order.start_times, order.groups, strict=True):
         yield f"{format_time_on_day(at, day)} {', '.join(group)}"
 
 

@@ -23,10 +23,10 @@ from incident_commander.errors import InvalidCertificate, InvalidStatement
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """The result of checking one claim. ``holds`` is None if an earlier failure prevented the check."""
+    """The result of checking one claim. ``passed`` is None if an earlier failure prevented the check."""
 
     claim: str
-    holds: bool | None
+    passed: bool | None
     detail: str = ""
 
 
@@ -170,7 +170,7 @@ def _check_incident_name(certificate: Certificate, incident: Incident, agents: S
 
 def _check_target(certificate: Certificate, incident: Incident, agents: Sequence[Agent]) -> Iterator[Finding]:
     """Check the signed target. Yield nothing if no approval names one, as in older versions."""
-    target, without_target, with_target = incident.spec.about, 0, 0
+    target, without_target, with_target = incident.spec.target_identity, 0, 0
     for envelope in certificate.envelopes:
         try:
             statement = signed_vote(envelope, agents)[0].statement

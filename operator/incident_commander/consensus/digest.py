@@ -7,7 +7,7 @@ from incident_commander.consensus.canonical import compute_digest
 
 
 def plan_digest(plan: Plan) -> str:
-    """Return the SHA-256 digest of the plan's canonical JSON, excluding ``compute_digest`` and ``summary``.
+    """Return the SHA-256 digest of the plan's canonical JSON, excluding ``digest`` and ``summary``.
 
     The summary is display text, possibly model-written, and never affects execution. Raises ``ValueError`` if the plan
     has no canonical form (a lone surrogate in a string).

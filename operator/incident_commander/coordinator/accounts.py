@@ -115,7 +115,7 @@ class ImpactRecorder:
                 return None
             return await self._finalize_impact(incident, began, (finished + MAX_RECOVERY_WAIT - now).total_seconds())
 
-    async def _finalize_impact(self, incident: Incident, began: datetime, seconds_left: float) -> float | None:
+    async def _finalize_impact(self, incident: Incident, started_at: datetime, seconds_left: float) -> float | None:
         """Write the impact once recovery is confirmed or the wait has run out; else return the requeue delay."""
         resolved, verified = get_alerts_end(incident), get_verified_end(incident)
         if resolved is None and verified is None and seconds_left > 0:
@@ -128,17 +128,19 @@ class ImpactRecorder:
                 return min(seconds_left, _RECHECK_SECONDS)
             unconfirmed_reason = unconfirmed_reason or await find_scrape_gap(self._metrics, incident)
         until = (None if unconfirmed_reason else resolved) or verified or self._clock.now()
-        await self._write_impact(incident, began, max(until, resolved or began, began), unconfirmed_reason)
+        await self._write_impact(
+            incident, started_at, max(until, resolved or started_at, started_at), unconfirmed_reason
+        )
         return None
 
     async def _write_impact(
-        self, incident: Incident, began: datetime, until: datetime, unconfirmed_reason: str
+        self, incident: Incident, started_at: datetime, until: datetime, unconfirmed_reason: str
     ) -> None:
-        """Estimate the outage's impact between ``began`` and ``until``, and store it in ``status.impact``."""
+        """Estimate the outage's impact between ``started_at`` and ``until``, and store it in ``status.impact``."""
         profile = await self._read_profile(incident)
         gap: list[str] = []
         try:
-            signals = await service_signals(self._metrics, incident.spec.target_ref, began, until, profile)
+            signals = await service_signals(self._metrics, incident.spec.target_ref, started_at, until, profile)
         except MetricsUnavailable as error:
             _log.warning(
                 "Prometheus is unavailable; estimating impact from alerts only", incident=incident.key, error=str(error)
@@ -146,13 +148,13 @@ class ImpactRecorder:
             signals, gap = Signals(1), [f"Prometheus: {error}"[:1024]]
         if unconfirmed_reason:
             gap.append(f"The end of the outage was not measured: {unconfirmed_reason}"[:1024])
-        cost = estimate_impact(began, until, signals, profile, alerted=bool(incident.spec.alerts))
+        cost = estimate_impact(started_at, until, signals, profile, alerted=bool(incident.spec.alerts))
         cost = cost.model_copy(
             update={"unknown": [*cost.unknown, *gap], "end_unconfirmed": bool(unconfirmed_reason) or None}
         )
         status = incident.status.model_copy(update={"impact": cost})
         await self._store_record(incident.model_copy(update={"status": status}), cost, profile)
-        previous = incident.status.impact or Impact(since=began, until=began)
+        previous = incident.status.impact or Impact(since=started_at, until=started_at)
         removed = dict.fromkeys(previous.to_json())
         await self._cluster.patch(
             kinds.INCIDENT,

@@ -44,12 +44,14 @@ def get_archivable_time(incident: Object, stored: Collection[tuple[str, str]], n
     )
 
 
-def has_unstored_attempts(incident: Object, stored: Collection[tuple[str, str]], now: datetime, home: str) -> bool:
+def has_unstored_attempts(
+    incident: Object, stored: Collection[tuple[str, str]], now: datetime, operator_namespace: str
+) -> bool:
     """Return True if archiving this finished Incident would hide one of its attempts from the guards.
 
-    ``home`` is the operator's namespace.
+    ``operator_namespace`` is the operator's namespace.
     """
-    return bool(_list_unreachable_attempts(incident, stored, now, home))
+    return bool(_list_unreachable_attempts(incident, stored, now, operator_namespace))
 
 
 def _list_unreachable_attempts(
@@ -81,14 +83,14 @@ def needed_change(
     stored: Collection[tuple[str, str]],
     busy: Callable[[Object], object],
     now: datetime,
-    home: str = OPERATOR_NAMESPACE,
+    operator_namespace: str = OPERATOR_NAMESPACE,
 ) -> Change | None:
     """Return the required change of the archived label, or None if the label is correct.
 
     ``busy`` returns the executor's pending work, if any. An Incident restored from the audit log is always archived.
     """
     labels = fields.strings(incident, "metadata", "labels")
-    attempts_reachable = _list_unreachable_attempts(incident, stored, now, home) == []
+    attempts_reachable = _list_unreachable_attempts(incident, stored, now, operator_namespace) == []
     should_archive = LABEL_RESTORED in labels or (
         attempts_reachable and _is_idle(incident, now) and busy(incident) is None
     )
@@ -101,7 +103,7 @@ def needed_change(
 def _is_idle(incident: Object, now: datetime) -> bool:
     """Return True if a finished Incident has been inactive long enough and has no pending undo."""
     finished_at = fields.moment(incident, "status", "finishedAt")
-    if finished_at is None or summarise_incident(incident).listens:
+    if finished_at is None or summarise_incident(incident).accepts_repeats:
         return False
     attempts = fields.items(incident, "status", "execution", "attempts")
     applied = bool(attempts) and fields.text(attempts[-1], "outcome") == StepOutcome.APPLIED
@@ -111,14 +113,14 @@ def _is_idle(incident: Object, now: datetime) -> bool:
     return now - max([finished_at, *(end for end in resolved if end is not None)]) >= ARCHIVE_DELAY
 
 
-async def apply_label_change(cluster: Cluster, one: Change) -> None:
+async def apply_label_change(cluster: Cluster, label_change: Change) -> None:
     """Set or remove the archived label. Raises ``ClusterError``, or ``Conflict`` if the Incident has changed."""
-    labels = {LABEL_ARCHIVED: "true" if one.archived else None}
+    labels = {LABEL_ARCHIVED: "true" if label_change.archived else None}
     await cluster.patch(
         kinds.INCIDENT,
-        one.namespace,
-        one.name,
-        {"metadata": {"resourceVersion": one.version, "labels": labels}},
+        label_change.namespace,
+        label_change.name,
+        {"metadata": {"resourceVersion": label_change.version, "labels": labels}},
         patch_type=PatchType.MERGE,
         field_manager=FIELD_MANAGER_COORDINATOR,
     )

@@ -78,7 +78,7 @@ async def read_effect(
                     for obj in page
                     if (candidate := _parse_open_member(obj, now)) and candidate.key != member.key
                 ]
-        if not any(-MAX_CAUSE_LAG <= member.began - other.began <= MAX_CAUSE_LEAD for other in others):
+        if not any(-MAX_CAUSE_LAG <= member.started_at - other.started_at <= MAX_CAUSE_LEAD for other in others):
             return None
         return find_root_cause(member, others, await topologies.links(namespace))
     except ClusterError:
@@ -93,19 +93,19 @@ def wait_for_root(view: View) -> Transition | None:
         return None
     draft = Draft(incident, view.now)
     if waiting is None or waiting.incident != effect.root.key:
-        description = effect.words()[:1024]
+        description = effect.describe()[:1024]
         since = waiting.since if waiting is not None else view.now
         target = incident.spec.target_ref
         draft.set(
             phase=Phase.PENDING,
             deadline=None,
-            target=target.short[:256] if target is not None else "",
+            target=target.short_ref[:256] if target is not None else "",
             cascade=Cascade(incident=effect.root.key[:256], since=since, message=description),
             message=f"waiting for Incident {effect.root.key}, the likely cause of this failure"[:1024],
         )
         draft.condition(ConditionType.RESOLVED, False, Reason.EFFECT, description)
-        draft.tell(Reason.EFFECT, description)
-    return draft.done(requeue_seconds=_POLL_SECONDS)
+        draft.record(Reason.EFFECT, description)
+    return draft.build(requeue_seconds=_POLL_SECONDS)
 
 
 def may_have_late_root(incident: Incident, transition: Transition) -> bool:
@@ -124,7 +124,7 @@ def stop_waiting(view: View, draft: Draft) -> None:
     waiting = view.incident.status.cascade
     if waiting is not None:
         reason = "the wait timed out" if view.effect is not None else "it has finished or is no longer the cause"
-        draft.tell(Reason.EFFECT, f"no longer waiting for Incident {waiting.incident}: {reason}", event=False)
+        draft.record(Reason.EFFECT, f"no longer waiting for Incident {waiting.incident}: {reason}", event=False)
 
 
 def _parse_open_member(obj: Object, now: datetime) -> Member | None:

@@ -34,12 +34,12 @@ def decide(view: View) -> Transition:
     transition = _decide(view)
     checks = {check.name: check for check in view.observation.checks} if view.observation is not None else {}
     health, alert = checks.get(WORKLOAD_HEALTHY), checks.get(ALERT_RESOLVED)
-    if not view.last_look or not escalates_without_changes(view.incident, transition):
+    if not view.is_final_check or not escalates_without_changes(view.incident, transition):
         return transition
     if health is None or health.result is not CheckResult.PASS or alert is None or _can_affect_ready_pods(transition):
         return transition
     notice = f"{view.incident.status.target} may have recovered: it was healthy just before this escalation"
-    return transition.beginning(f"{notice} ({health.message}); {alert.message}.")
+    return transition.with_prefix(f"{notice} ({health.message}); {alert.message}.")
 
 
 def _can_affect_ready_pods(transition: Transition) -> bool:
@@ -81,12 +81,12 @@ def _decide(view: View) -> Transition:
         return again.reopen_incident(view, draft)
     if phase is Phase.ESCALATED and execution.nothing_written(view.incident) and has_symptom_cleared(view):
         if (remaining := again.quiet_seconds_left(view.incident, view.now)) > 0:
-            return draft.done(remaining)
+            return draft.build(remaining)
         return _close_recovered(view, draft, "; it recovered without automatic remediation")
     if (followed := follow_forecast(view, draft)) is not None:
         return followed
     if phase.terminal:
-        return draft.done()
+        return draft.build()
     if phase is not Phase.PENDING and (ended := _finish_if_obsolete(view, draft)) is not None:
         return ended
     return _PHASE_HANDLERS[phase](view)
@@ -99,14 +99,14 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
     if phase.before_acting and view.target is TargetState.MISSING:
         detail = "see the attempts for earlier changes" if acted else "nothing was changed"
         message = f"the target was deleted; {detail}"
-        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).done()
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).build()
     if phase.before_acting and view.target is TargetState.REPLACED:
         return execution.finish_replaced_target(view, draft)
     gone = view.target in (TargetState.MISSING, TargetState.REPLACED)
     if phase is Phase.VERIFYING and gone and not _was_deleted_by_plan(view.incident):
         message = "the fix cannot be verified because the target was deleted or replaced after the change"
         reason = Reason.TARGET_DELETED
-        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, reason, message, resolved=False).done()
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, reason, message, resolved=False).build()
     # The claimant may have fixed the target manually after an earlier attempt.
     if phase.before_acting and (not acted or view.incident.spec.claim is not None) and has_symptom_cleared(view):
         return _close_recovered(
@@ -114,7 +114,7 @@ def _finish_if_obsolete(view: View, draft: Draft) -> Transition | None:
         )
     if phase is Phase.DIAGNOSING and (summary := describe_healthy_target(view)):
         message = f"{summary}; no action is needed"
-        return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.HEALTHY, message, resolved=True).done()
+        return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.HEALTHY, message, resolved=True).build()
     return None
 
 
@@ -126,9 +126,9 @@ def _close_recovered(view: View, draft: Draft, detail: str) -> Transition:
         caveat = "a restart only frees the leaked memory, so the leak may recur"
     else:
         message = f"the alert is resolved and the workload is healthy{detail}"
-        return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.SELF_HEALED, message, resolved=True).done()
+        return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.SELF_HEALED, message, resolved=True).build()
     end = (Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.VERIFICATION_INCONCLUSIVE)
-    return draft.end(*end, f"the alert is resolved, but {caveat}", resolved=False).done()
+    return draft.end(*end, f"the alert is resolved, but {caveat}", resolved=False).build()
 
 
 def _was_deleted_by_plan(incident: Incident) -> bool:

@@ -51,8 +51,8 @@ class DiagnosisQueue:
     The state is in memory only: a restart reconciles every open Incident, and briefly exceeding the limit is harmless.
     """
 
-    def __init__(self, at_once: int) -> None:
-        self._max_concurrent = at_once
+    def __init__(self, max_concurrent: int) -> None:
+        self._max_concurrent = max_concurrent
         self._storm_seen_at: datetime | None = None
         """When an open storm Incident was last seen."""
         self._last_start: datetime | None = None
@@ -60,7 +60,7 @@ class DiagnosisQueue:
         self._busy: dict[str, datetime] = {}
         self._waiting: dict[str, _QueueEntry] = {}
 
-    def saw(self, incident: Incident, now: datetime) -> tuple[str, str] | None:
+    def observe(self, incident: Incident, now: datetime) -> tuple[str, str] | None:
         """Record the Incident's phase. If that frees a slot, return the namespace and name of the next in line."""
         if incident.spec.storm and not incident.status.phase.terminal:
             self._storm_seen_at = now
@@ -94,7 +94,7 @@ class DiagnosisQueue:
         self._busy[uid] = self._last_start = now
         return 0.0
 
-    def give_back(self, incident: Incident) -> None:
+    def release(self, incident: Incident) -> None:
         """Release the concurrency slot of an Incident whose diagnosis did not start."""
         self._busy.pop(incident.metadata.uid, None)
 
@@ -119,7 +119,7 @@ def wait_for_turn(view: View) -> Transition:
     if not reported and created is not None and view.now - created >= MIN_REPORTED_WAIT:
         draft.set(message=QUEUED_MESSAGE)
         draft.condition(ConditionType.RESOLVED, False, Reason.QUEUED, QUEUED_MESSAGE)
-    return draft.done(view.waits_seconds)
+    return draft.build(view.waits_seconds)
 
 
 def _get_key(incident: Incident) -> tuple[str, str]:

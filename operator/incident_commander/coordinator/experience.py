@@ -44,7 +44,7 @@ class Experience:
             self._failed_runbooks = find_unreliable_runbooks(records)
         return _REFRESH_SECONDS
 
-    def doubts(self) -> Sequence[str]:
+    def list_failed_runbooks(self) -> Sequence[str]:
         """Return the Runbooks that failed before, as ``cause/runbook`` entries for ``status.doubts``.
 
         All causes are included, because plans are requested before the cause is known.

@@ -73,7 +73,7 @@ class Explanations:
         self._cluster = cluster
         self._clock = clock
         self._models = models
-        self._inquiries = [inquiry for inquiry in inquiries if models.knows(inquiry.task)]
+        self._inquiries = [inquiry for inquiry in inquiries if models.has_model_for(inquiry.task)]
         self._context = InquiryContext(language)
         self._operator_namespace = operator_namespace
         self._lock = asyncio.Lock()
@@ -115,7 +115,7 @@ class Explanations:
         return [
             inquiry
             for inquiry in self._inquiries
-            if is_inquiry_pending(incident, inquiry) and inquiry.fits(incident, self._context)
+            if is_inquiry_pending(incident, inquiry) and inquiry.applies(incident, self._context)
         ]
 
     async def _run_inquiry(self, incident: Incident, inquiry: Inquiry[Any]) -> None:
@@ -151,17 +151,23 @@ class Explanations:
         if not evidence:
             return None
         critical = incident.spec.severity is Severity.CRITICAL
-        response = await self._models.ask(
+        response = await self._models.query(
             inquiry.task, evidence, critical=critical, namespace=incident.metadata.namespace
         )
         context = replace(context, sources=response.reply.sources)
-        accepted = inquiry.take(response.answer, response.reply.model, incident, context)
+        accepted = inquiry.take(response.response, response.reply.model, incident, context)
         if (guess := accepted.fields.get("guess")) is not None:
             accepted = confirm_choice(guess, await read_health(self._cluster, self._clock, guess.target))
         self._models.dropped(inquiry.task.name, response.reply.model, len(accepted.dropped))
         reply = response.reply
         exchange = Exchange(
-            inquiry, compute_digest(evidence), reply, reply.cost, self._clock.now(), response.vain, response.name
+            inquiry,
+            compute_digest(evidence),
+            reply,
+            reply.cost,
+            self._clock.now(),
+            response.failed_attempts,
+            response.name,
         )
         return record_exchange(incident, exchange, accepted, context)
 

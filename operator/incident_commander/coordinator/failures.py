@@ -35,7 +35,7 @@ class Failure:
 
     incident: str
     workload: str
-    began: datetime
+    started_at: datetime
     mode: str
     endpoints: frozenset[str]
     """Hosts in the log lines that the diagnosis cites."""
@@ -137,7 +137,7 @@ class FailureIndex:
         return Failure(
             incident=incident.key,
             workload=str(top.object or incident.spec.target_ref),
-            began=began,
+            started_at=began,
             mode=top.facts.get("failureMode", ""),
             endpoints=frozenset(address.host for address in addresses),
             severity=incident.spec.severity,

@@ -59,66 +59,66 @@ class CoordinatorContext:
     settings: CoordinatorSettings = field(default_factory=CoordinatorSettings)
 
 
-async def gather_view(outside: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
+async def gather_view(context: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
     """Read the inputs that ``decide`` needs in the current phase. Raises ``ClusterError``."""
-    view = await _gather_for_phase(outside, incident, earlier)
+    view = await _gather_for_phase(context, incident, earlier)
     if not is_forecast_followed(incident):
         return view
     if incident.status.phase.terminal:
-        obj, state = await _read_target(outside.cluster, incident.spec.target_ref)
-        view = replace(view, target=state, policy=await read_policy(outside.cluster, incident, obj))
-    namespace = outside.settings.operator_namespace
-    runway = await read_runway(outside.cluster, outside.metrics, outside.clock, incident, namespace)
-    return replace(view, runway=runway, superseded_by=await find_early_warning(outside.cluster, incident))
+        obj, state = await _read_target(context.cluster, incident.spec.target_ref)
+        view = replace(view, target=state, policy=await read_policy(context.cluster, incident, obj))
+    namespace = context.settings.operator_namespace
+    runway = await read_runway(context.cluster, context.metrics, context.clock, incident, namespace)
+    return replace(view, runway=runway, superseded_by=await find_early_warning(context.cluster, incident))
 
 
 async def _gather_for_phase(
-    outside: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]
+    context: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]
 ) -> View:
-    phase, now = incident.status.phase, outside.clock.now()
-    view = View(now=now, incident=incident, settings=outside.settings)
+    phase, now = incident.status.phase, context.clock.now()
+    view = View(now=now, incident=incident, settings=context.settings)
     target = incident.spec.target_ref
     if phase is Phase.PENDING:
-        namespace = outside.settings.operator_namespace
+        namespace = context.settings.operator_namespace
         effect, (obj, state) = await asyncio.gather(
-            read_effect(outside.cluster, outside.topologies, incident, namespace), _read_target(outside.cluster, target)
+            read_effect(context.cluster, context.topologies, incident, namespace), _read_target(context.cluster, target)
         )
-        policy = await read_policy(outside.cluster, incident, obj)
+        policy = await read_policy(context.cluster, incident, obj)
         return replace(view, effect=effect, policy=policy, target=state)
     if phase.terminal and incident.spec.undo is None:
-        return replace(view, observation=await _observe(outside, incident, {})) if may_heal(incident) else view
+        return replace(view, observation=await _observe(context, incident, {})) if may_heal(incident) else view
     if phase is Phase.VOTING and not view.overdue and not are_alerts_resolved(incident) and is_undecidable(incident):
         # Every vote triggers a reconcile, but too few have arrived to decide the round.
-        return replace(view, target=(await _read_target(outside.cluster, target))[1])
+        return replace(view, target=(await _read_target(context.cluster, target))[1])
     # Executing and Verifying reconcile often and ignore statements, so skip reading the Agents.
     needs_statements = phase not in _ACTING_PHASES or is_cause_check_requested(incident.status.verification)
     (obj, state), agents = await asyncio.gather(
-        _read_target(outside.cluster, target), read_agents(outside.cluster) if needs_statements else _no_agents()
+        _read_target(context.cluster, target), read_agents(context.cluster) if needs_statements else _no_agents()
     )
     statements, invalid = _verify_statements(incident, agents, now)
     stale = ""
     if phase is Phase.AWAITING_APPROVAL and state in (TargetState.PRESENT, TargetState.UNKNOWN):
-        state, stale = await _check_plan_targets(outside.cluster, incident, state)
+        state, stale = await _check_plan_targets(context.cluster, incident, state)
     cited, violations, policy, observation = await asyncio.gather(
-        _read_cited_objects(outside.cluster, incident, agents),
-        _find_catalogue_violations(outside.cluster, incident, statements, obj),
-        read_policy(outside.cluster, incident, obj),
-        _observe(outside, incident, statements),
+        _read_cited_objects(context.cluster, incident, agents),
+        _find_catalogue_violations(context.cluster, incident, statements, obj),
+        read_policy(context.cluster, incident, obj),
+        _observe(context, incident, statements),
     )
     names = [agent.metadata.name for agent in agents]
     undo_seen, undo_blocker = (
-        await _check_undo(outside.cluster, incident) if phase is Phase.ROLLING_BACK else (None, "")
+        await _check_undo(context.cluster, incident) if phase is Phase.ROLLING_BACK else (None, "")
     )
     return View(
         now=now,
         incident=incident,
-        settings=outside.settings,
+        settings=context.settings,
         agents=tuple(agents),
         statements=statements,
         vote_envelopes=get_votes(incident, names),
         earlier_votes=earlier,
-        cited=cited,
-        outside=violations,
+        cited_objects=cited,
+        catalogue_mismatches=violations,
         proposal_envelope=_get_proposal_envelope(incident, statements),
         invalid=tuple(invalid),
         policy=policy,
@@ -130,13 +130,13 @@ async def _gather_for_phase(
     )
 
 
-async def recheck_health(outside: CoordinatorContext, view: View) -> View:
+async def recheck_health(context: CoordinatorContext, view: View) -> View:
     """Return the view with a fresh check of the target and its alerts, made just before escalating."""
     since = view.now - _CRASHED_WITHIN
     plan = VerificationPlan(window_seconds=int(_CRASHED_WITHIN.total_seconds()))
     target = view.incident.spec.target_ref
-    observation = await observe(outside.cluster, outside.metrics, outside.clock, view.incident, plan, target, since)
-    return replace(view, observation=observation, last_look=True)
+    observation = await observe(context.cluster, context.metrics, context.clock, view.incident, plan, target, since)
+    return replace(view, observation=observation, is_final_check=True)
 
 
 async def read_agents(cluster: Cluster) -> list[Agent]:
@@ -214,7 +214,7 @@ async def _check_plan_targets(cluster: Cluster, incident: Incident, state: Targe
 
 
 async def _observe(
-    outside: CoordinatorContext, incident: Incident, statements: Mapping[str, Statement]
+    context: CoordinatorContext, incident: Incident, statements: Mapping[str, Statement]
 ) -> Observation | None:
     """Run the health checks during verification, or earlier if the target may have recovered on its own."""
     status, target = incident.status, incident.spec.target_ref
@@ -223,13 +223,13 @@ async def _observe(
         plan = status.plan.verification
         attempts = status.execution.attempts
         attempt = attempts[-1] if attempts else None
-        return await observe(outside.cluster, outside.metrics, outside.clock, incident, plan, target, since, attempt)
+        return await observe(context.cluster, context.metrics, context.clock, incident, plan, target, since, attempt)
     bodies = [s.body for s in statements.values()]
     alert_gone = any(isinstance(b, Assessment) and b.state is AlertState.GONE for b in bodies)
     reported_healthy = is_manual_incident(incident) and any(isinstance(b, Diagnosis) and b.healthy for b in bodies)
     if (are_alerts_resolved(incident) or alert_gone or reported_healthy) and status.phase in _RECOVERABLE_PHASES:
         return await observe(
-            outside.cluster, outside.metrics, outside.clock, incident, VerificationPlan(), target, None
+            context.cluster, context.metrics, context.clock, incident, VerificationPlan(), target, None
         )
     return None
 

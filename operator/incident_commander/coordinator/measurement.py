@@ -78,8 +78,8 @@ async def observe(
         and since is not None
         and (bystanders := await _observe_bystanders(cluster, incident, since, clock.now()))
     ):
-        failed = observation.failed_for_good or bystanders.result is CheckResult.FAIL
-        observation = replace(observation, checks=(*observation.checks, bystanders), failed_for_good=failed)
+        failed = observation.failed_permanently or bystanders.result is CheckResult.FAIL
+        observation = replace(observation, checks=(*observation.checks, bystanders), failed_permanently=failed)
     if since is not None and clock.now() < since + window:
         return observation
     checks = list(observation.checks)
@@ -104,7 +104,7 @@ async def _observe_bystanders(cluster: Cluster, incident: Incident, since: datet
     plan, target = incident.status.plan, incident.spec.target_ref
     if plan is None or (radius := plan.blast_radius) is None:
         return None
-    target_key = (target.namespace, target.short) if target is not None else None
+    target_key = (target.namespace, target.short_ref) if target is not None else None
     bystanders = [entry for entry in radius.dependants or () if (entry.namespace, str(entry)) != target_key]
     if not bystanders:
         return None
@@ -143,12 +143,15 @@ def _add_health_check(
             for pod in list_pods(obj, objects)
         )
         observation = replace(
-            observation, course=trend, released_by=_find_later_releaser(obj, objects, since), has_new_ready_pod=started
+            observation,
+            progress=trend,
+            released_by=_find_later_releaser(obj, objects, since),
+            has_new_ready_pod=started,
         )
     return replace(
         observation,
         checks=(*observation.checks, health_check(health)),
-        failed_for_good=observation.failed_for_good or health.failed,
+        failed_permanently=observation.failed_permanently or health.failed,
         scaled_to_zero=bool(health.healthy) and fields.integer(obj or {}, "spec", "replicas") == 0,
     )
 

@@ -25,7 +25,7 @@ class SpendingLimitReporter:
         self._namespace = namespace
         self._telemetry = telemetry
 
-    async def tell(self, cap: CapReached) -> None:
+    async def report(self, cap: CapReached) -> None:
         """Report that a language model spending limit was reached, with one warning Event per period.
 
         The cost ledger records that it has been reported.
@@ -36,7 +36,7 @@ class SpendingLimitReporter:
             f"{cap}. Model requests over the limit are skipped until the next {period}. Incident handling is not "
             "affected"
         )
-        key = f"{cap.namespace}/{period}/{period.of(now)}"
+        key = f"{cap.namespace}/{period}/{period.get_key(now)}"
         body = build_object_event(config_map, REASON, message, key=key, now=now, warning=True)
         try:
             await self._cluster.create(kinds.EVENT, self._namespace, body, field_manager=FIELD_MANAGER_COORDINATOR)

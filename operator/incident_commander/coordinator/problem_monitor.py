@@ -150,13 +150,13 @@ class ProblemMonitor:
         if health.reason == "KindNotJudged":
             return _ALERTS_ONLY if alerts is CheckResult.PASS else None
         if health.reason == "NotFound":
-            return Recovery(f"{target.short} no longer exists and no alert is firing.", may_flap=False)
+            return Recovery(f"{target.short_ref} no longer exists and no alert is firing.", may_flap=False)
         if not health.healthy or alerts is CheckResult.INCONCLUSIVE or (incident.spec.predicted and alerts is None):
             return None
         kind = kinds.find_kind(target.api_version, target.kind)
         workload = find(evidence.objects, kind, target.namespace, target.name) if kind is not None else None
         may_flap = summarise_incident(incident.to_json()).covers_revision(revision_digest(workload or {}))
-        return Recovery(f"{target.short} is healthy and no alert is firing.", may_flap)
+        return Recovery(f"{target.short_ref} is healthy and no alert is firing.", may_flap)
 
     async def _store(self, incident: Incident, problem: Problem) -> None:
         """Patch the Incident's ``status.problem`` if it has changed."""

@@ -66,11 +66,11 @@ class Coordinator:
         telemetry: Telemetry | None = None,
         destinations: Collection[str] = (),
         settled: Callable[[Incident], Mapping[str, int]] = lambda incident: {},
-        doubts: Callable[[], Sequence[str]] = list,
+        failed_runbooks: Callable[[], Sequence[str]] = list,
         audience: Audience = lambda incident: frozenset(),
     ) -> None:
         self._failures = FailureIndex(cluster, clock, audience)
-        self._doubts = doubts
+        self._doubts = failed_runbooks
         """Returns the Runbooks that failed before, with their causes."""
         self._destinations = destinations
         self._settled = settled
@@ -110,7 +110,7 @@ class Coordinator:
         if archived and not transition.status.phase.terminal and await self._unarchive(incident):
             return 0.0
         if transition.status.phase is Phase.PENDING:
-            self._queue.give_back(incident)
+            self._queue.release(incident)
         self._cache_votes(incident)
         await self._quarantine(view, transition)
         patch = status_patch(incident.status, transition.status)
@@ -201,13 +201,13 @@ class Coordinator:
     async def _gather_view(self, incident: Incident) -> View:
         """Read the state needed to decide the next transition, unless the Incident is queued for diagnosis."""
         now = self._context.clock.now()
-        if (next_key := self._queue.saw(incident, now)) is not None and self.wake is not None:
+        if (next_key := self._queue.observe(incident, now)) is not None and self.wake is not None:
             self.wake(*next_key)
         if incident.status.phase is Phase.PENDING and (delay := self._queue.take(incident, now)):
             return View(now=now, incident=incident, settings=self._context.settings, waits_seconds=delay)
         view = await gather_view(self._context, incident, self._get_earlier_votes(incident))
         hypotheses = incident.status.hypotheses if is_waiting(incident) else []
-        if incident.status.phase is Phase.DIAGNOSING and (diagnosis := view.said(Role.DIAGNOSIS, Diagnosis)):
+        if incident.status.phase is Phase.DIAGNOSING and (diagnosis := view.get_statement(Role.DIAGNOSIS, Diagnosis)):
             hypotheses = diagnosis.hypotheses
         return replace(view, correlation=await self._failures.correlate(incident, hypotheses))
 

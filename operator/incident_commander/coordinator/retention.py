@@ -52,8 +52,8 @@ class Rule:
 class Ended:
     """An Incident that is eligible for deletion.
 
-    ``settled`` means that its alerts are resolved and it has no attempts. ``waits`` means that an audit sink has not
-    received all of its events.
+    ``settled`` means that its alerts are resolved and it has no attempts. ``audit_pending`` means that an audit sink
+    has not received all of its events.
     """
 
     namespace: str
@@ -62,7 +62,7 @@ class Ended:
     version: str
     at: datetime
     settled: bool
-    waits: bool = False
+    audit_pending: bool = False
 
 
 def to_deletion_candidate(
@@ -84,16 +84,16 @@ def to_deletion_candidate(
     return Ended(fields.namespace(incident), fields.name(incident), uid, version, at, settled, waits)
 
 
-def select_for_deletion(found: Sequence[Ended], now: datetime, rule: Rule) -> list[Ended]:
+def select_for_deletion(finished: Sequence[Ended], now: datetime, rule: Rule) -> list[Ended]:
     """Return the Incidents to delete: expired ones, oldest first, then those over the count limit.
 
     Over the limit, settled Incidents go first, since the others may be firing or need an undo. Incidents with
     undelivered audit events go last, and do not expire until ``list_pending_sinks`` times out.
     """
     cutoff = now - timedelta(days=rule.days)
-    expired = [incident for incident in found if rule.days and incident.at < cutoff and not incident.waits]
-    retained = [incident for incident in found if not rule.days or incident.at >= cutoff or incident.waits]
-    retained.sort(key=lambda incident: (incident.waits, not incident.settled, incident.at))
+    expired = [incident for incident in finished if rule.days and incident.at < cutoff and not incident.audit_pending]
+    retained = [incident for incident in finished if not rule.days or incident.at >= cutoff or incident.audit_pending]
+    retained.sort(key=lambda incident: (incident.audit_pending, not incident.settled, incident.at))
     return sorted(expired, key=lambda incident: incident.at) + (
         retained[: max(0, len(retained) - rule.count)] if rule.count else []
     )

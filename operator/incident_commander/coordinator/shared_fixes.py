@@ -21,20 +21,20 @@ from incident_commander.ports import Cluster
 from incident_commander.ports.cluster import iter_pages
 
 
-async def apply_shared_fix(outside: CoordinatorContext, view: View, transition: Transition) -> Transition:
+async def apply_shared_fix(context: CoordinatorContext, view: View, transition: Transition) -> Transition:
     """Return the transition, adjusted if another Incident is fixing the same cause. A failed read delays no page."""
     incident, target = view.incident, view.incident.spec.target_ref
     if target is None or not target.namespace or not may_share_fix(incident, transition):
         return transition
     try:
-        dependencies = await _read_dependencies(outside.cluster, target, transition.status)
-        others = await _read_acting_incidents(outside.cluster, target.namespace) if dependencies else []
+        dependencies = await _read_dependencies(context.cluster, target, transition.status)
+        others = await _read_acting_incidents(context.cluster, target.namespace) if dependencies else []
     except ClusterError:
         return transition
     fix = find_shared_fix(incident, transition.status.cause, dependencies, others)
     if fix is None:
         return transition
-    return share_fix(view if view.last_look else await recheck_health(outside, view), transition, fix)
+    return share_fix(view if view.is_final_check else await recheck_health(context, view), transition, fix)
 
 
 async def _read_dependencies(cluster: Cluster, target: TargetRef, status: IncidentStatus) -> set[str]:

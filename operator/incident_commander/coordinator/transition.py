@@ -37,10 +37,10 @@ class Transition:
     silent: tuple[str, ...] = ()
     """Members that did not vote before the round closed."""
 
-    def beginning(self, words: str) -> Transition:
+    def with_prefix(self, sentence: str) -> Transition:
         """Return a copy with a sentence prepended to the status message, last timeline entry and last Event."""
         *earlier, last = self.status.timeline
-        message = f"{words} {last.message[:1].upper()}{last.message[1:]}"[:1024]
+        message = f"{sentence} {last.message[:1].upper()}{last.message[1:]}"[:1024]
         timeline = [*earlier, last.model_copy(update={"message": message})]
         status = self.status.model_copy(update={"message": message, "timeline": timeline})
         announcements = (
@@ -82,7 +82,7 @@ class Draft:
         )
         return self
 
-    def tell(self, reason: Reason, message: str, *, warning: bool = False, event: bool = True) -> Draft:
+    def record(self, reason: Reason, message: str, *, warning: bool = False, event: bool = True) -> Draft:
         """Add a timeline entry and, optionally, an Event (subject to ``_select_events``)."""
         entry = TimelineEntry(at=self.now, actor=self.actor, reason=reason, message=message[:1024])
         self.fields["timeline"] = append_entry(self.fields.get("timeline", self.incident.status.timeline), entry)
@@ -99,9 +99,9 @@ class Draft:
         """Set a terminal phase, its outcome and the Resolved condition."""
         self.set(phase=phase, outcome=outcome, message=message[:1024], finished_at=self.now, deadline=None)
         self.condition(ConditionType.RESOLVED, resolved, reason, message)
-        return self.tell(reason, message, warning=not resolved)
+        return self.record(reason, message, warning=not resolved)
 
-    def done(self, requeue_seconds: float | None = None) -> Transition:
+    def build(self, requeue_seconds: float | None = None) -> Transition:
         """Return the Transition with the status changes and Events collected in this draft."""
         status = self.incident.status
         if "phase" in self.fields and "timeline" in self.fields:

@@ -29,7 +29,7 @@ class InvalidSettingsReporter:
         self._message = message
         _log.error("Invalid settings; continuing without the feature", config_map=self._name, why=message)
 
-    async def tell(self) -> float:
+    async def report(self) -> float:
         """Emit the daily warning Event about invalid settings, and return the seconds until the next one.
 
         Raises ``ClusterError``.

@@ -71,9 +71,9 @@ class View:
     statements: Mapping[str, Statement] = field(default_factory=dict)
     vote_envelopes: Mapping[str, str] = field(default_factory=dict)
     earlier_votes: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    cited: Mapping[str, Object] = field(default_factory=dict)
+    cited_objects: Mapping[str, Object] = field(default_factory=dict)
     """The live objects that votes cite, by reference."""
-    outside: tuple[str, ...] = ()
+    catalogue_mismatches: tuple[str, ...] = ()
     """How the proposal differs from what the catalogue yields from unchanged objects."""
     proposal_envelope: str = ""
     invalid: tuple[tuple[str, str, str], ...] = ()
@@ -87,7 +87,7 @@ class View:
     """The coordinator's own forecast for a predicted Incident."""
     superseded_by: str = ""
     """The Incident that an early-warning alert opened for the resource of this scanner prediction."""
-    last_look: bool = False
+    is_final_check: bool = False
     """True if the observation is the final check before an escalation."""
     waits_seconds: float = 0.0
     """The requeue delay while the Incident is queued for diagnosis, otherwise 0."""
@@ -105,12 +105,12 @@ class View:
         """The mode of the effective policy."""
         return get_mode(self.policy)
 
-    def said(self, role: Role, type_: type[B]) -> B | None:
+    def get_statement(self, role: Role, type_: type[B]) -> B | None:
         """Return the body of the latest verified statement with this role and type, or None."""
         latest = self._find_latest(role, type_)
         return latest.body if latest is not None and isinstance(latest.body, type_) else None
 
-    def said_at(self, role: Role, type_: type[B]) -> datetime | None:
+    def get_statement_time(self, role: Role, type_: type[B]) -> datetime | None:
         """Return the issue time of the latest verified statement with this role and type, or None."""
         latest = self._find_latest(role, type_)
         return latest.issued_at if latest is not None else None
@@ -122,7 +122,7 @@ class View:
     @property
     def proposal(self) -> Proposal | None:
         """The resolution agent's proposal for the current planning serial."""
-        proposal = self.said(Role.RESOLUTION, Proposal)
+        proposal = self.get_statement(Role.RESOLUTION, Proposal)
         serial = self.incident.status.planning_serial
         return proposal if proposal is not None and proposal.serial == serial else None
 

@@ -68,7 +68,7 @@ async def check_guards(cluster: Cluster, incident: Incident, plan: Plan, operato
     if (denial := rulebook.certain(plan)) is not None:
         message = f"the plan would be refused by guard {denial.guard}: {denial.message}"
         raise PlanRefused(message, "resolve that first; nothing was recorded, and the plan still awaits approval", "")
-    delay = rulebook.passing(plan)
+    delay = rulebook.find_temporary_denial(plan)
     return delay.message if delay is not None else ""
 
 

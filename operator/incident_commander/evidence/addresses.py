@@ -106,7 +106,7 @@ class LoggedConnectionError:
     """Recency of the line in its log, from 0 (old) to 1 (latest)."""
 
     @cached_property
-    def of_name(self) -> bool:
+    def is_dns_failure(self) -> bool:
         """Whether the failure was in DNS resolution rather than in the connection."""
         return _UNRESOLVED.search(self.line) is not None
 

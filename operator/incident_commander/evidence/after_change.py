@@ -24,13 +24,13 @@ def filter_evidence_since(evidence: Evidence, moment: datetime) -> Evidence:
     container started later.
     """
     objects = dict(evidence.objects)
-    if evidence.asked(kinds.EVENT):
-        objects[kinds.EVENT.resource] = [e for e in evidence.of(kinds.EVENT) if _occurred_since(e, moment)]
-    if evidence.asked(kinds.POD):
-        remaining = (pod for pod in evidence.of(kinds.POD) if not _finished_before(pod, moment))
+    if evidence.was_collected(kinds.EVENT):
+        objects[kinds.EVENT.resource] = [e for e in evidence.list_objects(kinds.EVENT) if _occurred_since(e, moment)]
+    if evidence.was_collected(kinds.POD):
+        remaining = (pod for pod in evidence.list_objects(kinds.POD) if not _finished_before(pod, moment))
         objects[kinds.POD.resource] = [_clear_old_terminations(pod, moment) for pod in remaining]
-    if evidence.asked(kinds.JOB):
-        finish_times = [(finished_at(job), job) for job in evidence.of(kinds.JOB)]
+    if evidence.was_collected(kinds.JOB):
+        finish_times = [(finished_at(job), job) for job in evidence.list_objects(kinds.JOB)]
         objects[kinds.JOB.resource] = [job for end, job in finish_times if end is None or end >= moment]
     return replace(
         evidence,

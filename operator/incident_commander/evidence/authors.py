@@ -33,7 +33,7 @@ class Edit(NamedTuple):
     """A write to an object's configuration. ``path`` is the field path of its timestamp."""
 
     at: datetime
-    by: str
+    author: str
     path: str = ""
 
 

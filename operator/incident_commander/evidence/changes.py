@@ -84,7 +84,7 @@ def build_timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Chang
 def _collect_entries(evidence: Evidence) -> Iterator[Change]:
     """Yield unsorted timeline entries for rollouts, edits, node conditions, crashes, Events and alerts."""
     for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET):
-        for workload in evidence.of(kind):
+        for workload in evidence.list_objects(kind):
             yield from _list_rollouts(workload, list_revisions(workload, evidence.objects))
     journal_edits = list_edits(evidence.versions)
     for edit in journal_edits:
@@ -92,13 +92,13 @@ def _collect_entries(evidence: Evidence) -> Iterator[Change]:
             yield Change(edit.version.at, edit.ref, text)
     known = {(edit.ref, edit.version.at) for edit in journal_edits}
     for kind in _EDITABLE_KINDS:
-        for obj in evidence.of(kind):
+        for obj in evidence.list_objects(kind):
             yield from (change for change in _list_edits(obj) if (change.ref, change.at) not in known)
-    for node in evidence.of(kinds.NODE):
+    for node in evidence.list_objects(kinds.NODE):
         yield from _list_node_transitions(node)
-    for pod in evidence.of(kinds.POD):
+    for pod in evidence.list_objects(kinds.POD):
         yield from _list_terminations(pod)
-    for event in evidence.of(kinds.EVENT):
+    for event in evidence.list_objects(kinds.EVENT):
         yield from _convert_event(event)
     for alert in evidence.alerts:
         subject = alert.labels.get("service") or alert.labels.get("pod") or alert.labels.get("namespace") or ""
@@ -125,20 +125,20 @@ def describe_differences(old: Any, new: Any) -> list[str]:
     return summarise_differences([*spec, *diff_values(was, now)])
 
 
-def summarise_differences(found: Iterable[Difference]) -> list[str]:
+def summarise_differences(changes: Iterable[Difference]) -> list[str]:
     """Format the first six differences, followed by the number omitted."""
-    texts = [text for difference in found if (text := str(difference))]
+    texts = [text for difference in changes if (text := str(difference))]
     return texts if len(texts) <= _MAX_DIFF else [*texts[:_MAX_DIFF], f"and {len(texts) - _MAX_DIFF} more"]
 
 
 def _describe_journal_edit(edit: ObjectChange) -> str:
     """Describe an edit from the change journal. Pod template changes are omitted, since rollouts report them."""
     by = citing.redact_and_truncate(edit.version.by, _MAX_TEXT)
-    if edit.what in ("Created", "Deleted"):
-        return f"{edit.what.lower()}{f' by {by}' if by else ''}"
+    if edit.change_type in ("Created", "Deleted"):
+        return f"{edit.change_type.lower()}{f' by {by}' if by else ''}"
     diffs = [difference for difference in edit.differences if not difference.path.startswith("spec.template.")]
     detail = ", ".join(summarise_differences(diffs)) or (
-        edit.unseen() if edit.version.kind.kind not in _WITH_REVISIONS else ""
+        edit.explain_missing_diff() if edit.version.kind.kind not in _WITH_REVISIONS else ""
     )
     return f"edited by {by or 'an unknown client'}: {detail}" if detail else ""
 

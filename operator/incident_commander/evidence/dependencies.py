@@ -27,12 +27,12 @@ class Relation(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Link:
-    """A dependency of ``effect`` on ``cause`` (both ``Kind/namespace/name``), explained in ``words``."""
+    """A dependency of ``effect`` on ``cause`` (both ``Kind/namespace/name``), explained in ``description``."""
 
     effect: str
     cause: str
     relation: Relation
-    words: str
+    description: str
 
 
 _ANY_TIME = datetime.min.replace(tzinfo=UTC)

@@ -102,15 +102,15 @@ def put(into: dict[Any, Any], steps: list[Any], value: str) -> None:
         into[steps[-1]] = value
 
 
-def iter_values(written: Any, above: str = "", depth: int = 0) -> Iterator[tuple[str, str]]:
+def iter_values(written: Any, prefix: str = "", depth: int = 0) -> Iterator[tuple[str, str]]:
     """Yield each string and integer with its dotted path. A list of strings is joined with commas."""
     if isinstance(written, (str, int)) and not isinstance(written, bool):
-        yield above, str(written)
+        yield prefix, str(written)
     elif isinstance(written, list) and written and all(isinstance(item, str) for item in written):
-        yield above, ",".join(written)
+        yield prefix, ",".join(written)
     elif depth < _MAX_DEPTH and isinstance(written, dict):
         for key, child in written.items():
-            yield from iter_values(child, f"{above}.{key}" if above else str(key), depth + 1)
+            yield from iter_values(child, f"{prefix}.{key}" if prefix else str(key), depth + 1)
     elif depth < _MAX_DEPTH and isinstance(written, list):
         for child in written:
-            yield from iter_values(child, above, depth + 1)
+            yield from iter_values(child, prefix, depth + 1)

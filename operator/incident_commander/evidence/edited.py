@@ -30,7 +30,7 @@ class ObjectChange:
         return "/".join(part for part in (version.kind.kind, version.namespace, version.name) if part)
 
     @property
-    def what(self) -> str:
+    def change_type(self) -> str:
         """The type of change: Created, Changed, Restarted (rollout restart only) or Deleted."""
         if self.version.content is None and not self.version.digest:
             return "Deleted"
@@ -42,7 +42,7 @@ class ObjectChange:
         )
 
     @property
-    def by(self) -> str:
+    def attribution(self) -> str:
         """The attribution, such as ``by kubectl edit`` or the user who requested an undo; empty if unknown."""
         version = self.version
         if version.undone_for:
@@ -50,9 +50,11 @@ class ObjectChange:
         return f"by {get_tool_name(version.by)}" if version.by else ""
 
     @property
-    def said(self) -> str:
+    def summary(self) -> str:
         """A summary of the change, such as ``changed by kubectl edit``."""
-        return self.by if self.version.undone_for else f"{self.what.lower()} {self.by}".rstrip()
+        return (
+            self.attribution if self.version.undone_for else f"{self.change_type.lower()} {self.attribution}".rstrip()
+        )
 
     @cached_property
     def differences(self) -> list[Difference]:
@@ -63,9 +65,9 @@ class ObjectChange:
         found = [difference for difference in diff_values(before.content, after.content) if str(difference)]
         return sorted(found, key=lambda difference: "metadata" in difference.path.split("."))
 
-    def unseen(self) -> str:
+    def explain_missing_diff(self) -> str:
         """Explain why a change has no visible diff. Empty if it has one or needs none."""
-        if self.what != "Changed" or self.differences:
+        if self.change_type != "Changed" or self.differences:
             return ""
         if self.version.kind == SECRET:
             return "Secret values are never read"
@@ -80,7 +82,7 @@ class ObjectChange:
         version = self.version
         return {
             "at": format_time(version.at),
-            "what": self.what,
+            "what": self.change_type,
             "apiVersion": version.kind.api_version,
             "kind": version.kind.kind,
             "namespace": version.namespace,
@@ -93,7 +95,7 @@ class ObjectChange:
                 {"path": d.path, "before": d.before, "after": d.after}
                 for d in map(Difference.mask_values, self.differences)
             ],
-            "unseen": self.unseen(),
+            "unseen": self.explain_missing_diff(),
         }
 
 

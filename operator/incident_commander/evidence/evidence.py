@@ -97,11 +97,11 @@ class Evidence:
     shared_health: Mapping[tuple[str, str], SharedHealth] = field(default_factory=dict)
     """The health of called Services in other namespaces, by namespace and name."""
 
-    def of(self, kind: Kind) -> Sequence[Object]:
+    def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""
         return self.objects.get(kind.resource, ())
 
-    def asked(self, kind: Kind) -> bool:
+    def was_collected(self, kind: Kind) -> bool:
         """Return True if objects of this kind were read, even incompletely (see ``partial``)."""
         return kind.resource in self.objects
 
@@ -112,12 +112,12 @@ class Evidence:
         listed = self.coverage.get(kind.resource, frozenset())
         if namespace is not None:
             return namespace not in listed
-        existing = {obj["metadata"]["name"] for obj in self.of(NAMESPACE)}
+        existing = {obj["metadata"]["name"] for obj in self.list_objects(NAMESPACE)}
         return not self.coverage.get(NAMESPACE.resource) or not existing | {"kube-system"} <= listed
 
     def find(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
         """Return the object with this name, or None."""
-        for item in self.of(kind):
+        for item in self.list_objects(kind):
             meta = item.get("metadata", {})
             if meta.get("name") == name and (not kind.namespaced or meta.get("namespace") == namespace):
                 return item

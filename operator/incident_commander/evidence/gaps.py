@@ -19,14 +19,17 @@ class Gaps:
     def __init__(self) -> None:
         self._by_reason: dict[str, list[str]] = {}
 
-    def add(self, why: str, what: str = "") -> None:
-        """Record that the evidence source ``what`` is missing, and ``why``. Omit ``what`` if ``why`` names it."""
-        self._by_reason.setdefault(clean_line(why)[:400], []).append(clean_line(what)[:200])
+    def add(self, reason: str, source: str = "") -> None:
+        """Record that the evidence source ``source`` is missing, and ``reason``.
 
-    def listed(self, most: int) -> list[str]:
-        """Return up to ``most`` messages about missing evidence, followed by the number omitted."""
+        Omit ``source`` if ``reason`` names it.
+        """
+        self._by_reason.setdefault(clean_line(reason)[:400], []).append(clean_line(source)[:200])
+
+    def format_messages(self, limit: int) -> list[str]:
+        """Return up to ``limit`` messages about missing evidence, followed by the number omitted."""
         messages = [_format_gap(sources, reason) for reason, sources in self._by_reason.items()]
-        shown = messages[:most]
+        shown = messages[:limit]
         if len(messages) > len(shown):
             shown.append(f"and {len(messages) - len(shown)} more gaps")
         return shown
@@ -37,10 +40,10 @@ def _format_gap(sources: Sequence[str], reason: str) -> str:
     return f"{format_names(names, _MAX_NAMES)}: {reason}" if names else reason
 
 
-def format_names(named: Sequence[str], most: int) -> str:
-    """Format up to ``most`` names, as in ``web, api and 3 more``."""
-    more = f" and {len(named) - most} more" if len(named) > most else ""
-    return ", ".join(named[:most]) + more
+def format_names(names: Sequence[str], limit: int) -> str:
+    """Format up to ``limit`` names, as in ``web, api and 3 more``."""
+    more = f" and {len(names) - limit} more" if len(names) > limit else ""
+    return ", ".join(names[:limit]) + more
 
 
 def shorten_gap(gap: str) -> str:

@@ -96,7 +96,7 @@ async def gather(
     if history is not None:
         reads.append(gathering.read_versions(history))
     if scope.metrics:
-        reads.append(gathering.read_metrics(alert_labels, scope.surroundings))
+        reads.append(gathering.read_metrics(alert_labels, scope.cluster_context))
     await asyncio.gather(*reads)
     return gathering.evidence()
 
@@ -147,7 +147,7 @@ class _Gathering:
             notes=tuple(self._notes),
             alerts=self._alerts,
             versions=tuple(self._versions[: self._limits.versions]),
-            gaps=tuple(self._gaps.listed(self._limits.gaps)),
+            gaps=tuple(self._gaps.format_messages(self._limits.gaps)),
             unanswered=tuple(dict.fromkeys([*(kind.resource for kind in self._unanswered), *self._unmeasured])),
             partial=tuple(dict.fromkeys(kind.resource for kind in self._partial)),
         )
@@ -176,12 +176,12 @@ class _Gathering:
         remaining = [kind for kind in wanted if kind not in by_kind]
         responses = await asyncio.gather(*(self._list(kind, scope) for kind in remaining))
         by_kind |= zip(remaining, responses, strict=True)
-        if scope.surroundings and (listed := by_kind.get(kinds.POD)):
+        if scope.cluster_context and (listed := by_kind.get(kinds.POD)):
             node_pods = await asyncio.gather(
                 *(self._list_within_budget(listing) for listing in build_node_requests(listed, self._namespace))
             )
             by_kind[kinds.POD] = [*listed, *(pod for more in node_pods for pod in more or ())]
-        if scope.surroundings:
+        if scope.cluster_context:
             by_kind |= await self._list_and_merge(by_kind, self._plan_extra_listings(by_kind, scope))
             by_kind |= await self._read_custom_owners(by_kind, scope)
         services = frozenset(fields.name(s) for s in by_kind.get(kinds.SERVICE) or ())
@@ -261,7 +261,7 @@ class _Gathering:
 
     async def _list(self, kind: Kind, scope: Scope) -> list[Object] | None:
         """List the objects of a kind. Return None if the list for the requested namespace failed."""
-        wanted = build_list_requests(kind, self._namespace, self._target, system=scope.surroundings)
+        wanted = build_list_requests(kind, self._namespace, self._target, system=scope.cluster_context)
         responses = await asyncio.gather(*(self._list_within_budget(listing) for listing in wanted))
         required = [responses[0]] if kind != kinds.LEASE else responses
         if all(response is None for response in required):
@@ -270,7 +270,7 @@ class _Gathering:
         return [obj for response in responses for obj in response or ()]
 
     async def _list_within_budget(self, listing: Listing) -> list[Object] | None:
-        return await self._calls.ask(str(listing), lambda: self._request_list(listing))
+        return await self._calls.run(str(listing), lambda: self._request_list(listing))
 
     async def _request_list(self, listing: Listing) -> list[Object]:
         """List objects from the API server, noting the kind if it was unavailable or absent from the recording."""
@@ -299,7 +299,7 @@ class _Gathering:
             limits, calls=limits.custom_kinds + 1, concurrency=_CUSTOM_LIST_CONCURRENCY, seconds=limits.custom_seconds
         )
         calls = RequestBudget(self._clock, bounds, self._gaps)
-        known = await calls.ask("custom resource discovery", cluster.custom_kinds) or ()
+        known = await calls.run("custom resource discovery", cluster.custom_kinds) or ()
         known = [kind for kind in known if kind.resource not in self._objects]
         wanted = sort_by_group_size(known)[: limits.custom_kinds]
         if skipped := len(known) - len(wanted):
@@ -307,7 +307,7 @@ class _Gathering:
 
         async def list_objects(kind: Kind) -> list[Object] | None:
             namespace = self._namespace if kind.namespaced else None
-            return await calls.ask(kind.resource, lambda: cluster.list(kind, namespace))
+            return await calls.run(kind.resource, lambda: cluster.list(kind, namespace))
 
         for kind, objects in zip(wanted, await asyncio.gather(*map(list_objects, wanted)), strict=True):
             if objects:
@@ -335,9 +335,9 @@ class _Gathering:
         """Read recent versions from the change journal, newest first. An empty journal is not a gap."""
         now, source = self._calls.started, "change journal"
         self._versions = (
-            await self._calls.ask(source, lambda: history.since(self._namespace, now - _JOURNAL_LOOKBACK)) or ()
+            await self._calls.run(source, lambda: history.since(self._namespace, now - _JOURNAL_LOOKBACK)) or ()
         )
-        for finding in await self._calls.ask(source, lambda: history.findings(now)) or () if self._versions else ():
+        for finding in await self._calls.run(source, lambda: history.findings(now)) or () if self._versions else ():
             self._gaps.add(finding, source)
 
     async def read_logs(self, recording: Recording | None) -> None:
@@ -369,7 +369,7 @@ class _Gathering:
                 return list_pods(obj, self._objects)
         return []
 
-    async def read_metrics(self, alert_labels: Sequence[Mapping[str, str]], surroundings: bool) -> None:
+    async def read_metrics(self, alert_labels: Sequence[Mapping[str, str]], cluster_context: bool) -> None:
         """Query the series for diagnosis and prediction. Recordings already include namespace and node series."""
         if self._metrics is None:
             self._gaps.add(NOT_IN_BUNDLE if self._recorded else NO_PROMETHEUS, "metrics")
@@ -378,11 +378,11 @@ class _Gathering:
         live_namespace = self._namespace if not self._recorded else None
         released = (
             find_other_recent_rollouts(self._target, self._objects, self._calls.started)
-            if surroundings and live_namespace
+            if cluster_context and live_namespace
             else []
         )
         ranges, instants = select_queries(self._target, self._namespace, live_namespace, claims, alert_labels, released)
-        if surroundings and live_namespace is not None:
+        if cluster_context and live_namespace is not None:
             ranges |= {
                 query.name: query
                 for query in build_namespace_queries(live_namespace, self._nodes_in_use(live_namespace))
@@ -406,7 +406,7 @@ class _Gathering:
             return
         start = self._calls.started - timedelta(seconds=self._limits.history_seconds)
         step = self._limits.step_seconds
-        series = await self._calls.ask(
+        series = await self._calls.run(
             f"query {query.name}",
             lambda: (
                 metrics.query_range(query, start, self._calls.started, step)

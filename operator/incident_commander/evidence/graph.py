@@ -60,11 +60,11 @@ class Edge:
 
 @dataclass(frozen=True, slots=True)
 class Graph:
-    """An object graph. ``sick`` holds the workloads with unready pods and the Services without pods."""
+    """An object graph. ``unhealthy`` holds the workloads with unready pods and the Services without pods."""
 
     nodes: tuple[str, ...]
     edges: tuple[Edge, ...]
-    sick: frozenset[str]
+    unhealthy: frozenset[str]
 
 
 def build_graph(evidence: Evidence) -> Graph:
@@ -77,37 +77,39 @@ def build_graph(evidence: Evidence) -> Graph:
     edges = tuple(sorted(seen.values(), key=lambda e: (e.source, e.relation, e.target)))
     unhealthy = {
         reference(topology.top(p))
-        for p in evidence.of(kinds.POD)
+        for p in evidence.list_objects(kinds.POD)
         if not pods.is_ready(p) and pods.phase(p) != "Succeeded"
     }
     nodes = {end for edge in edges for end in (edge.source, edge.target)}
-    nodes |= {reference(topology.top(o)) for kind in (kinds.POD, *LONG_RUNNING_KINDS) for o in evidence.of(kind)}
-    nodes |= {reference(service) for service in evidence.of(kinds.SERVICE)}
+    nodes |= {
+        reference(topology.top(o)) for kind in (kinds.POD, *LONG_RUNNING_KINDS) for o in evidence.list_objects(kind)
+    }
+    nodes |= {reference(service) for service in evidence.list_objects(kinds.SERVICE)}
     return Graph(tuple(sorted(nodes)), edges, frozenset(unhealthy | _find_empty_services(evidence, topology)))
 
 
 def _find_empty_services(evidence: Evidence, topology: Topology) -> set[str]:
     """Return the Services that select no pods; empty unless the pod list is complete."""
     single_node = evidence.target is not None and evidence.target.kind == kinds.NODE.kind
-    if single_node or not evidence.asked(kinds.POD) or kinds.POD.resource in evidence.partial:
+    if single_node or not evidence.was_collected(kinds.POD) or kinds.POD.resource in evidence.partial:
         return set()
-    with_selector = (s for s in evidence.of(kinds.SERVICE) if fields.strings(s, "spec", "selector"))
+    with_selector = (s for s in evidence.list_objects(kinds.SERVICE) if fields.strings(s, "spec", "selector"))
     return {reference(s) for s in with_selector if not topology.pods_of(s)}
 
 
 def _build_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
-    for pod in evidence.of(kinds.POD):
+    for pod in evidence.list_objects(kinds.POD):
         yield from _build_pod_edges(pod, reference(topology.top(pod)))
-    for service in evidence.of(kinds.SERVICE):
+    for service in evidence.list_objects(kinds.SERVICE):
         for backend in topology.pods_of(service) or topology.idle_of(service):
             citation = citing.cite_object(service, "spec.selector")
             yield Edge(reference(service), Relation.SELECTS, reference(topology.top(backend)), citation)
     yield from _build_route_edges(evidence)
-    for claim in evidence.of(kinds.PERSISTENT_VOLUME_CLAIM):
+    for claim in evidence.list_objects(kinds.PERSISTENT_VOLUME_CLAIM):
         if volume := fields.text(claim, "spec", "volumeName"):
             citation = citing.cite_object(claim, "spec.volumeName")
             yield Edge(reference(claim), Relation.BINDS, f"PersistentVolume/{volume}", citation)
-    for hpa in evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
+    for hpa in evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER):
         if (scaled := topology.scale_target(hpa)) is not None:
             yield Edge(
                 reference(hpa), Relation.SCALES, reference(scaled), citing.cite_object(hpa, "spec.scaleTargetRef")
@@ -118,9 +120,9 @@ def _build_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
 
 def _build_policy_edges(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
     tops: dict[str, set[str]] = {}
-    for pod in evidence.of(kinds.POD):
+    for pod in evidence.list_objects(kinds.POD):
         tops.setdefault(fields.namespace(pod), set()).add(reference(topology.top(pod)))
-    for policy in evidence.of(kinds.NETWORK_POLICY):
+    for policy in evidence.list_objects(kinds.NETWORK_POLICY):
         namespace = fields.namespace(policy)
         if fields.value(policy, "spec", "podSelector") == {}:
             filtered = tops.get(namespace, set())
@@ -161,7 +163,7 @@ def _build_config_edges(pod: Object, top: str, relation: Relation, at: str, uses
 
 
 def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
-    for ingress in evidence.of(kinds.INGRESS):
+    for ingress in evidence.list_objects(kinds.INGRESS):
         namespace = fields.namespace(ingress)
         backends = [fields.mapping(ingress, "spec", "defaultBackend")]
         for rule in fields.items(ingress, "spec", "rules"):
@@ -170,7 +172,7 @@ def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
             if name := fields.text(backend, "service", "name"):
                 citation = citing.cite_object(ingress, "spec.rules")
                 yield Edge(reference(ingress), Relation.ROUTES, f"Service/{namespace}/{name}", citation)
-    for route in evidence.of(kinds.HTTP_ROUTE):
+    for route in evidence.list_objects(kinds.HTTP_ROUTE):
         for rule in fields.items(route, "spec", "rules"):
             for backend in fields.items(rule, "backendRefs"):
                 if name := fields.text(backend, "name"):
@@ -181,7 +183,7 @@ def _build_route_edges(evidence: Evidence) -> Iterator[Edge]:
 
 def iter_calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
     """Yield workload-to-Service call edges from configured and logged addresses and from metric labels."""
-    services = {(fields.namespace(s), fields.name(s)): reference(s) for s in evidence.of(kinds.SERVICE)}
+    services = {(fields.namespace(s), fields.name(s)): reference(s) for s in evidence.list_objects(kinds.SERVICE)}
     distinct_pods = list(_skip_identical_replicas(evidence, topology))
     for pod in distinct_pods:
         top, namespace = reference(topology.top(pod)), fields.namespace(pod)
@@ -212,7 +214,7 @@ def iter_calls(evidence: Evidence, topology: Topology) -> Iterator[Edge]:
 def _skip_identical_replicas(evidence: Evidence, topology: Topology) -> Iterator[Object]:
     """Yield the pods, except those with the same workload, settings and ConfigMaps as the pod before them."""
     previous_top, previous = None, None
-    for pod in evidence.of(kinds.POD):
+    for pod in evidence.list_objects(kinds.POD):
         spec, top = fields.mapping(pod, "spec"), topology.top(pod)
         settings = [c.get(key) for c in pods.all_containers(spec) for key in ("env", "envFrom", "command", "args")]
         settings += [volume.get("configMap") for volume in fields.items(spec, "volumes")]
@@ -252,12 +254,12 @@ def _find_config_map_calls(
 ) -> Iterator[Edge]:
     """Yield calls to the addresses in ConfigMaps that have one reader. A shared ConfigMap is ambiguous."""
     readers: dict[str, set[str]] = {}
-    for pod in distinct_pods if evidence.of(kinds.CONFIG_MAP) else ():
+    for pod in distinct_pods if evidence.list_objects(kinds.CONFIG_MAP) else ():
         top = reference(topology.top(pod))
         for edge in _build_pod_edges(pod, top):
             if edge.target.startswith("ConfigMap/"):
                 readers.setdefault(edge.target, set()).add(top)
-    for config_map in evidence.of(kinds.CONFIG_MAP):
+    for config_map in evidence.list_objects(kinds.CONFIG_MAP):
         if len(tops := readers.get(reference(config_map), set())) != 1:
             continue
         for key, text in fields.strings(config_map, "data").items():

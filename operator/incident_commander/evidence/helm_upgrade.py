@@ -20,7 +20,7 @@ def find_upgraded_release(config_map: Object, workload: Object, known: Sequence[
     )
     edit, rollouts = last_alteration(config_map), merge_restart_revisions(known)
     since = rollouts[0].since if len(rollouts) > 1 else None
-    if not release or release != owner or edit is None or edit.by != "helm" or since is None:
+    if not release or release != owner or edit is None or edit.author != "helm" or since is None:
         return None
     return release if abs(since - edit.at) <= MAX_UPGRADE_DURATION else None
 

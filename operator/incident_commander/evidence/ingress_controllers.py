@@ -28,15 +28,15 @@ _UPSTREAM = re.compile(r'[\["]([a-z0-9-]{3,200})-[a-z0-9]{1,15}(?:\]|@kubernetes
 """``NAMESPACE-SERVICE-PORT``: https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/log-format/"""
 
 
-def list_controllers(found: Iterable[Object], namespace: str | None) -> list[Object]:
+def list_controllers(candidates: Iterable[Object], namespace: str | None) -> list[Object]:
     """Return the ingress controller pods that run outside the namespace."""
-    labelled = (pod for pod in found if fields.text(pod, "metadata", "labels", _LABEL) in _NAMES)
+    labelled = (pod for pod in candidates if fields.text(pod, "metadata", "labels", _LABEL) in _NAMES)
     return [pod for pod in labelled if namespace not in (None, fields.namespace(pod))]
 
 
-def select_controller_pods(found: Iterable[Object], namespace: str | None) -> list[Object]:
+def select_controller_pods(candidates: Iterable[Object], namespace: str | None) -> list[Object]:
     """Return a few ready ingress controller pods to read logs from."""
-    return [pod for pod in list_controllers(found, namespace) if pods.is_ready(pod)][:_MAX_PODS]
+    return [pod for pod in list_controllers(candidates, namespace) if pods.is_ready(pod)][:_MAX_PODS]
 
 
 def filter_logs_to_namespace(logs: Sequence[Log], objects: Objects, namespace: str | None) -> list[Log]:

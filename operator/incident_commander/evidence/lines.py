@@ -33,14 +33,14 @@ def clean_line(line: str) -> str:
     return text if len(text) <= MAX_LINE else text[: MAX_LINE - 1] + "…"
 
 
-def clean_lines(text: str, most: int) -> tuple[str, ...]:
-    """Return the last ``most`` non-empty lines, sanitised."""
-    return tuple(line for _, line in numbered_lines(text, most))
+def clean_lines(text: str, limit: int) -> tuple[str, ...]:
+    """Return the last ``limit`` non-empty lines, sanitised."""
+    return tuple(line for _, line in numbered_lines(text, limit))
 
 
-def numbered_lines(text: str, most: int) -> list[tuple[int, str]]:
-    """Return the last ``most`` non-empty lines, sanitised, with their 1-based line numbers."""
+def numbered_lines(text: str, limit: int) -> list[tuple[int, str]]:
+    """Return the last ``limit`` non-empty lines, sanitised, with their 1-based line numbers."""
     lines = text.split("\n")
-    first = max(0, len(lines) - 4 * most)
+    first = max(0, len(lines) - 4 * limit)
     cleaned = ((number, clean_line(line)) for number, line in enumerate(lines[first:], first + 1))
-    return [(number, line) for number, line in cleaned if line][-most:]
+    return [(number, line) for number, line in cleaned if line][-limit:]

@@ -75,11 +75,11 @@ def format_selector(workload: Object) -> str | None:
     return ",".join(f"{key}={value}" for key, value in sorted(labels.items())) or None
 
 
-def build_node_requests(found: Sequence[Object], namespace: str | None) -> list[Listing]:
+def build_node_requests(workload_pods: Sequence[Object], namespace: str | None) -> list[Listing]:
     """Return list requests for kube-proxy and CNI pods on these pods' nodes, nodes with unready pods first."""
     if namespace in (None, SYSTEM):
         return []
-    local_pods = [p for p in found if fields.namespace(p) == namespace]
+    local_pods = [p for p in workload_pods if fields.namespace(p) == namespace]
     names = dict.fromkeys(fields.text(p, "spec", "nodeName") for p in sorted(local_pods, key=pods.is_ready))
     return [
         Listing(kinds.POD, SYSTEM, _NODE_NETWORKING, f"spec.nodeName={name}")

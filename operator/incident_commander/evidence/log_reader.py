@@ -26,7 +26,7 @@ _TRUNCATED_MESSAGE = f"lines longer than {MAX_LINE:,} characters were truncated"
 
 
 async def live_logs(
-    places: Sequence[LogRef], *, cluster: Cluster, calls: RequestBudget, limits: Limits, gaps: Gaps
+    refs: Sequence[LogRef], *, cluster: Cluster, calls: RequestBudget, limits: Limits, gaps: Gaps
 ) -> list[Log]:
     """Fetch the tail of each log concurrently."""
 
@@ -42,12 +42,12 @@ async def live_logs(
 
     async def read(source: LogRef) -> Log | None:
         """Fetch and parse one log within the request budget; return None if it is unavailable."""
-        text = await calls.ask(format_log_name(source), lambda: fetch(source))
+        text = await calls.run(format_log_name(source), lambda: fetch(source))
         if text is None or _is_kubelet_error(text, format_log_name(source), gaps):
             return None
         return _parse_tail(source, text, limits, gaps)
 
-    logs = await asyncio.gather(*(read(source) for source in places))
+    logs = await asyncio.gather(*(read(source) for source in refs))
     return [log for log in logs if log is not None]
 
 
@@ -86,9 +86,9 @@ class _Budget:
 
     logs: int
     read: int
-    kept: int
+    retained: int
 
-    def share(self, amount: int) -> int:
+    def get_portion(self, amount: int) -> int:
         """Return one log's equal portion of ``amount``."""
         return amount // max(1, self.logs)
 
@@ -97,7 +97,7 @@ def recorded_logs(recording: Recording, *, calls: RequestBudget, limits: Limits,
     """Read every log in a recording from its start, within the byte and time limits."""
     sizes = {source: _read_size(recording, source, gaps) for source in recording.log_places()}
     waiting = sorted((size, n, source) for n, (source, size) in enumerate(sizes.items()) if size is not None)
-    budget = _Budget(len(waiting), limits.log_files_bytes, limits.logs_kept_bytes)
+    budget = _Budget(len(waiting), limits.log_files_bytes, limits.retained_log_bytes)
     logs: dict[LogRef, Log] = {}
     for size, _, source in waiting:
         try:
@@ -124,8 +124,8 @@ def _read_recorded_log(
     recording: Recording, source: LogRef, size: int, budget: _Budget, calls: RequestBudget, limits: Limits, gaps: Gaps
 ) -> Log:
     """Read an excerpt of a recorded log, using its portion of the remaining byte and time budgets."""
-    max_read = min(limits.log_file_bytes, budget.share(budget.read))
-    max_retained = max(_MIN_RETAINED_BYTES, budget.share(budget.kept))
+    max_read = min(limits.log_file_bytes, budget.get_portion(budget.read))
+    max_retained = max(_MIN_RETAINED_BYTES, budget.get_portion(budget.retained))
     size_limit = ExcerptLimits(
         min(limits.log_lines, max_retained // (2 * _LINE_OVERHEAD_BYTES)), min(limits.log_bytes, max_retained * 2 // 3)
     )
@@ -133,11 +133,11 @@ def _read_recorded_log(
     reserved_seconds = calls.seconds_left() - seconds
     with recording.log(source) as file:
         result = build_excerpt(
-            sample_lines(file, size, max_bytes=max_read, in_time=lambda: calls.seconds_left() > reserved_seconds),
+            sample_lines(file, size, max_bytes=max_read, has_time_left=lambda: calls.seconds_left() > reserved_seconds),
             size_limit,
         )
     budget.read -= min(size, max_read)
-    budget.kept -= sum(map(len, result.lines)) + _LINE_OVERHEAD_BYTES * len(result.lines)
+    budget.retained -= sum(map(len, result.lines)) + _LINE_OVERHEAD_BYTES * len(result.lines)
     _report_gaps(source, size, result, gaps)
     return Log(source.namespace, source.pod, source.container, source.previous, result.lines, result.numbers)
 
@@ -149,17 +149,17 @@ def _report_gaps(source: LogRef, size: int, result: Excerpt, gaps: Gaps) -> None
         read = size - result.skipped_bytes
         reason = "only the start, the end and samples in between were read"
         gaps.add(reason, f"{name} ({read:,} of {size:,} bytes)")
-    if result.left_out:
+    if result.omitted:
         reason = "counted but not analysed; only the start, the end and the first record of each pattern were analysed"
-        gaps.add(reason, f"{name} ({result.left_out:,} of {result.total:,} lines)")
+        gaps.add(reason, f"{name} ({result.omitted:,} of {result.total:,} lines)")
     if result.binary:
         gaps.add(
             "skipped because the content is not UTF-8 text", f"{name} ({result.binary:,} of {result.total:,} lines)"
         )
-    if result.cut:
-        gaps.add(_TRUNCATED_MESSAGE, f"{name} ({result.cut:,} lines)")
+    if result.truncated:
+        gaps.add(_TRUNCATED_MESSAGE, f"{name} ({result.truncated:,} lines)")
 
 
-def format_log_name(place: LogRef) -> str:
+def format_log_name(ref: LogRef) -> str:
     """Return the name of a log for use in gap messages."""
-    return f"log of {place.namespace}/{place.pod}/{place.container}{' (previous)' if place.previous else ''}"
+    return f"log of {ref.namespace}/{ref.pod}/{ref.container}{' (previous)' if ref.previous else ''}"

@@ -21,52 +21,54 @@ _MAX_MIGRATIONS = 2
 
 
 def select_logs(
-    everything: Sequence[Object],
-    own: Sequence[Object],
+    all_pods: Sequence[Object],
+    target_pods: Sequence[Object],
     targeted: bool,
     limits: Limits,
     namespace: str | None = None,
-    called: Sequence[Object] = (),
+    dependency_pods: Sequence[Object] = (),
 ) -> tuple[list[LogRef], list[str]]:
     """Return the logs to fetch in priority order, and gap messages for skipped pods.
 
-    The order is: the target's (``own``) unhealthy pods; one healthy pod for comparison, or several if all are healthy;
-    other unhealthy pods; platform controllers that pending pods wait for; dependencies (``called``), which can fail
-    while ready; recent migrations.
+    The order is: the target's (``target_pods``) unhealthy pods; one healthy pod for comparison, or several if all are
+    healthy; other unhealthy pods; platform controllers that pending pods wait for; dependencies (``dependency_pods``),
+    which can fail while ready; recent migrations.
 
     If no target pod is unhealthy or there is no target, the fault could be anywhere. One healthy pod per controller in
     the ``namespace`` or on the target node is then added, followed by ingress controllers.
     """
-    names = {(fields.namespace(p), fields.name(p)) for p in own}
-    unhealthy = sorted((p for p in own if _failure_score(p)), key=_failure_score, reverse=True)
-    healthy = [p for p in own if not _failure_score(p) and pods.phase(p) == "Running"]
-    others = [p for p in everything if (fields.namespace(p), fields.name(p)) not in names and _failure_score(p)]
+    names = {(fields.namespace(p), fields.name(p)) for p in target_pods}
+    unhealthy = sorted((p for p in target_pods if _failure_score(p)), key=_failure_score, reverse=True)
+    healthy = [p for p in target_pods if not _failure_score(p) and pods.phase(p) == "Running"]
+    others = [p for p in all_pods if (fields.namespace(p), fields.name(p)) not in names and _failure_score(p)]
     others.sort(key=_failure_score, reverse=True)
     chosen = (
-        unhealthy[: limits.sick_pods] + healthy[: 1 if unhealthy else _MAX_READY_PODS] + others[: limits.other_pods]
+        unhealthy[: limits.unhealthy_pods]
+        + healthy[: 1 if unhealthy else _MAX_READY_PODS]
+        + others[: limits.other_pods]
     )
-    if targeted and waits_for_platform(own):
-        chosen += _one_per_controller([p for p in everything if is_platform_controller(p) and p not in chosen])[
+    if targeted and waits_for_platform(target_pods):
+        chosen += _one_per_controller([p for p in all_pods if is_platform_controller(p) and p not in chosen])[
             : limits.other_pods
         ]
     serving = _one_per_controller(
-        [p for p in called if not _failure_score(p) and pods.phase(p) == "Running" and p not in chosen]
+        [p for p in dependency_pods if not _failure_score(p) and pods.phase(p) == "Running" and p not in chosen]
     )
     chosen += serving[: limits.other_pods]
     migrations = (
-        p for p in everything if fields.namespace(p) == namespace and pods.phase(p) == "Succeeded" and list_migrators(p)
+        p for p in all_pods if fields.namespace(p) == namespace and pods.phase(p) == "Succeeded" and list_migrators(p)
     )
     chosen += sorted(migrations, key=lambda p: fields.text(p, "metadata", "creationTimestamp"))[-_MAX_MIGRATIONS:]
     gaps = []
-    if len(unhealthy) > limits.sick_pods:
-        gaps.append(f"{limits.sick_pods} of {len(unhealthy)} unhealthy pods of the target were read")
+    if len(unhealthy) > limits.unhealthy_pods:
+        gaps.append(f"{limits.unhealthy_pods} of {len(unhealthy)} unhealthy pods of the target were read")
     if not unhealthy:
-        local_pods = [*own, *(p for p in everything if namespace is None or fields.namespace(p) == namespace)]
+        local_pods = [*target_pods, *(p for p in all_pods if namespace is None or fields.namespace(p) == namespace)]
         running = _one_per_controller(
             [p for p in (*chosen, *local_pods) if not _failure_score(p) and pods.phase(p) == "Running"]
         )
-        chosen += [p for p in running if p not in chosen][: limits.well_pods]
-        chosen += [p for p in ingress_controllers.select_controller_pods(everything, namespace) if p not in chosen]
+        chosen += [p for p in running if p not in chosen][: limits.healthy_pods]
+        chosen += [p for p in ingress_controllers.select_controller_pods(all_pods, namespace) if p not in chosen]
     if not targeted and len(others) > limits.other_pods:
         gaps.append(f"{limits.other_pods} of {len(others)} unhealthy pods were read")
     return [
@@ -77,20 +79,20 @@ def select_logs(
     ], gaps
 
 
-def find_called_pods(own: Sequence[Object], objects: Objects) -> list[Object]:
-    """Return the pods that ``own`` pods call, directly or transitively, nearest first.
+def find_called_pods(target_pods: Sequence[Object], objects: Objects) -> list[Object]:
+    """Return the pods that ``target_pods`` pods call, directly or transitively, nearest first.
 
     StatefulSet pods in the same namespace follow, since database addresses are often in Secrets, which are not read.
     """
-    if not own:
+    if not target_pods:
         return []
     topology = Topology(objects)
     links = list(iter_calls(objects, topology))
-    reached = list(dict.fromkeys(reference(topology.top(pod)) for pod in own))
+    reached = list(dict.fromkeys(reference(topology.top(pod)) for pod in target_pods))
     first = len(reached)
     for caller in reached:
         reached += {link.cause: None for link in links if link.effect == caller and link.cause not in reached}
-    namespaces = {fields.namespace(pod) for pod in own}
+    namespaces = {fields.namespace(pod) for pod in target_pods}
     stateful_sets = (
         reference(obj) for obj in objects.get(kinds.STATEFUL_SET.resource, ()) if fields.namespace(obj) in namespaces
     )

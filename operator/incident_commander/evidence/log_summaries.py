@@ -20,7 +20,7 @@ _MIN_RATIO = 0.03
 """Patterns below this fraction of the log may be background noise or long resolved."""
 
 
-def summarised_logs(notes: Mapping[str, str], everything: Sequence[Object], read: Iterable[Log]) -> list[Log]:
+def summarised_logs(notes: Mapping[str, str], all_pods: Sequence[Object], read: Iterable[Log]) -> list[Log]:
     """Return a separate log per error pattern, since a summary does not record their order.
 
     A summary is skipped if the pod's real log was read.
@@ -29,7 +29,7 @@ def summarised_logs(notes: Mapping[str, str], everything: Sequence[Object], read
     logs: list[Log] = []
     for name, text in notes.items():
         patterns = list(_parse_patterns(text))
-        pod = next(_pods_of(name.rsplit(".", 1)[-1], everything), None) if patterns else None
+        pod = next(_pods_of(name.rsplit(".", 1)[-1], all_pods), None) if patterns else None
         if pod is None or fields.name(pod) in pods_with_logs:
             continue
         container = next(iter(pods.containers(pod)), None)

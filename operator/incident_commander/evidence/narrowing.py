@@ -88,8 +88,13 @@ def _find_related(
 
 def _list_healthy_family(deployment: Object, topology: Topology, warned: set[str]) -> list[Object]:
     """Return a Deployment with its ReplicaSets, pods and HPAs, or nothing if any of them shows a problem."""
-    members = topology.under(deployment, kinds.POD)
-    family = [deployment, *topology.under(deployment, kinds.REPLICA_SET), *members, *topology.autoscalers(deployment)]
+    members = topology.list_owned(deployment, kinds.POD)
+    family = [
+        deployment,
+        *topology.list_owned(deployment, kinds.REPLICA_SET),
+        *members,
+        *topology.autoscalers(deployment),
+    ]
     statuses = (status for pod in members for status in fields.items(pod, "status", "containerStatuses"))
     is_healthy = (
         0 < len(members) == fields.integer(deployment, "spec", "replicas")

@@ -15,12 +15,12 @@ _NAMES = re.compile(
 )
 
 
-def waits_for_platform(found: Iterable[Object]) -> bool:
+def waits_for_platform(candidates: Iterable[Object]) -> bool:
     """Return True if any of the pods is Pending and is unscheduled or uses a PVC."""
     return any(
         pods.phase(pod) == "Pending"
         and (not fields.text(pod, "spec", "nodeName") or any("persistentVolumeClaim" in v for v in _volumes(pod)))
-        for pod in found
+        for pod in candidates
     )
 
 

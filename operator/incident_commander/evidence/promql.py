@@ -230,8 +230,8 @@ class _Parser:
         self._next = min(self._next + 1, len(self._tokens) - 1)
         return token
 
-    def _peek(self, further: int = 0) -> _Token:
-        return self._tokens[min(self._next + further, len(self._tokens) - 1)]
+    def _peek(self, offset: int = 0) -> _Token:
+        return self._tokens[min(self._next + offset, len(self._tokens) - 1)]
 
     def _skip(self, closing: str) -> None:
         """Consume tokens up to and including ``closing``."""

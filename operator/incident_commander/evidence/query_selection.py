@@ -23,21 +23,21 @@ Queries = dict[str, Query]
 def select_queries(
     target: TargetRef | None,
     namespace: str | None,
-    whole: str | None,
+    whole_namespace: str | None,
     claims: bool,
     alert_labels: Sequence[Mapping[str, str]],
     released: Sequence[TargetRef] = (),
 ) -> tuple[Queries, Queries]:
     """Return the range queries and instant queries for a target and its namespace's PVCs.
 
-    ``whole`` is the namespace to query when there is no target. ``claims`` is True if it has PVCs. ``released`` lists
-    other workloads whose readiness history is needed.
+    ``whole_namespace`` is the namespace to query when there is no target. ``claims`` is True if it has PVCs.
+    ``released`` lists other workloads whose readiness history is needed.
     """
     ranges: Queries = {}
     instants: Queries = {}
     subject = target
-    if subject is None and whole is not None:
-        subject = TargetRef(api_version="v1", kind="Namespace", namespace=whole, name=whole)
+    if subject is None and whole_namespace is not None:
+        subject = TargetRef(api_version="v1", kind="Namespace", namespace=whole_namespace, name=whole_namespace)
     if subject is not None and subject.kind in queries.KINDS_WITH_PODS | {"Pod", "Namespace"}:
         for query in (
             queries.memory_working_set(subject),

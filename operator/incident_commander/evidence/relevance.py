@@ -40,16 +40,16 @@ _DEPENDENCY_RELATIONS = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Concern:
-    """A relevance verdict, explained in ``words``. ``concerned`` is None if the object could not be read."""
+    """A relevance verdict, explained in ``description``. ``relevant`` is None if the object could not be read."""
 
-    concerned: bool | None
-    words: str
+    relevant: bool | None
+    description: str
 
 
 def assess_relevance(evidence: Evidence, ref: TargetRef) -> Concern:
     """Check whether an object is part of the target, is unhealthy, or shares a dependency link with the target."""
     kind = kinds.find_kind(ref.api_version, ref.kind)
-    if kind is None or not evidence.asked(kind):
+    if kind is None or not evidence.was_collected(kind):
         return Concern(None, f"{ref} could not be read")
     target = evidence.target
     topology = Topology(evidence.objects)
@@ -91,7 +91,9 @@ def _describe_routing_fault(evidence: Evidence, topology: Topology, ref: TargetR
     if fields.integer(obj, "spec", "replicas") == 0:
         labels = fields.strings(obj, "spec", "template", "metadata", "labels")
         for service in (
-            candidate for candidate in evidence.of(kinds.SERVICE) if fields.namespace(candidate) == ref.namespace
+            candidate
+            for candidate in evidence.list_objects(kinds.SERVICE)
+            if fields.namespace(candidate) == ref.namespace
         ):
             is_backend = selects(fields.strings(service, "spec", "selector"), labels)
             if is_backend and assess_workload_health(build_target_ref(service), evidence.objects).healthy is False:

@@ -28,7 +28,8 @@ def list_followed_namespaces(evidence: Evidence) -> set[str]:
     """Return the namespaces that the evidence's namespace follows calls to and that share their health with it."""
     caller = evidence.namespace or ""
     annotations = {
-        fields.name(obj): fields.strings(obj, "metadata", "annotations") for obj in evidence.of(kinds.NAMESPACE)
+        fields.name(obj): fields.strings(obj, "metadata", "annotations")
+        for obj in evidence.list_objects(kinds.NAMESPACE)
     }
 
     def allows(owner: str, annotation: str, other: str) -> bool:

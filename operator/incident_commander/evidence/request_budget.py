@@ -44,15 +44,15 @@ class RequestBudget:
         self.late = False
         """Whether a request was abandoned at the deadline, so a retry may collect more."""
 
-    async def ask(self, what: str, call: Callable[[], Awaitable[_T]]) -> _T | None:
-        """Run a request within the budget. On failure, record a gap for ``what`` and return None."""
+    async def run(self, source: str, call: Callable[[], Awaitable[_T]]) -> _T | None:
+        """Run a request within the budget. On failure, record a gap for ``source`` and return None."""
         async with self._slots:
             if self._request_count >= self._limits.calls:
-                self._gaps.add(f"skipped, the limit of {self._limits.calls} requests was reached", what)
+                self._gaps.add(f"skipped, the limit of {self._limits.calls} requests was reached", source)
                 return None
             if self._is_past_deadline(self._clock.now()):
                 self.late = True
-                self._gaps.add(f"skipped, evidence collection timed out after {self._limits.seconds:g} s", what)
+                self._gaps.add(f"skipped, evidence collection timed out after {self._limits.seconds:g} s", source)
                 return None
             self._request_count += 1
             try:
@@ -60,13 +60,13 @@ class RequestBudget:
                     return await call()
             except TimeoutError:
                 self.late = True
-                self._gaps.add(f"no response within {self._limits.seconds:g} s", what)
+                self._gaps.add(f"no response within {self._limits.seconds:g} s", source)
             except Forbidden as error:
-                self._gaps.add(_format_forbidden(error), what)
+                self._gaps.add(_format_forbidden(error), source)
             except ClusterError as error:
-                self._gaps.add(_format_error(error), what)
+                self._gaps.add(_format_error(error), source)
             except (LogsUnavailable, MetricsUnavailable) as error:
-                self._gaps.add(str(error), what)
+                self._gaps.add(str(error), source)
             return None
 
     def seconds_left(self) -> float:

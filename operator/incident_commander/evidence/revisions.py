@@ -45,7 +45,7 @@ class Revision:
     since: datetime | None
     template: dict[str, Any]
     source: Object
-    again: bool = False
+    reactivated: bool = False
     """Whether this is an older revision that became current again, as after a rollback."""
 
 
@@ -81,11 +81,11 @@ def normalise_template(template: dict[str, Any], *, content: bool = False) -> di
     }
 
 
-def has_same_template(one: Revision, other: Revision, *, content: bool = False) -> bool:
+def has_same_template(first: Revision, other: Revision, *, content: bool = False) -> bool:
     """Return True if two revisions have equivalent pod templates; False if only their ages are known."""
-    if one.since and other.since and not fields.mapping(one.template, "spec"):
+    if first.since and other.since and not fields.mapping(first.template, "spec"):
         return False
-    return normalise_template(one.template, content=content) == normalise_template(other.template, content=content)
+    return normalise_template(first.template, content=content) == normalise_template(other.template, content=content)
 
 
 def merge_restart_revisions(known: Sequence[Revision]) -> list[Revision]:
@@ -100,14 +100,14 @@ def merge_restart_revisions(known: Sequence[Revision]) -> list[Revision]:
 
 
 def has_served_traffic(
-    revision: Revision, workload: Object, known: Sequence[Revision], own: Sequence[Object]
+    revision: Revision, workload: Object, known: Sequence[Revision], workload_pods: Sequence[Object]
 ) -> bool | None:
     """Return whether an earlier revision was healthy, or None if the objects do not show it.
 
-    ``known`` is the workload's revision history and ``own`` its pods. Past availability is attributed to a revision
-    only if it was the sole candidate, because a failed rollout leaves the previous pods running.
+    ``known`` is the workload's revision history and ``workload_pods`` its pods. Past availability is attributed to a
+    revision only if it was the sole candidate, because a failed rollout leaves the previous pods running.
     """
-    alive = [pod for pod in pods_of_revision(revision, own) if not pods.is_terminating(pod)]
+    alive = [pod for pod in pods_of_revision(revision, workload_pods) if not pods.is_terminating(pod)]
     if any(pods.is_ready(pod) and not pods.find_container_problems(pod) for pod in alive):
         return True
     if alive:
@@ -169,12 +169,12 @@ def is_in_newest_revision(pod: Object, workload: Object, known: Sequence[Revisio
     return pod_hash == hashed if pod_hash and hashed else None
 
 
-def pods_of_revision(revision: Revision, own: Sequence[Object]) -> list[Object]:
-    """Return the pods in ``own`` that belong to the revision."""
+def pods_of_revision(revision: Revision, workload_pods: Sequence[Object]) -> list[Object]:
+    """Return the pods in ``workload_pods`` that belong to the revision."""
     if fields.text(revision.source, "kind") == "ReplicaSet":
-        return [p for p in own if (ref := find_controller(p)) is not None and ref.name == revision.name]
+        return [p for p in workload_pods if (ref := find_controller(p)) is not None and ref.name == revision.name]
     hashed = fields.text(revision.source, "metadata", "labels", _HASH)
-    return [p for p in own if hashed and fields.text(p, "metadata", "labels", _HASH) == hashed]
+    return [p for p in workload_pods if hashed and fields.text(p, "metadata", "labels", _HASH) == hashed]
 
 
 def _list_replica_set_revisions(deployment: Object, objects: Objects) -> list[Revision]:
@@ -197,17 +197,17 @@ def _date_rollout(deployment: Object, known: Sequence[Revision], objects: Object
     """Return when the newest ReplicaSet was rolled out. Applying a former template reuses its ReplicaSet."""
     newest = known[0]
     annotated = _REVISION_HISTORY in fields.strings(newest.source, "metadata", "annotations")
-    if not (newest.again or annotated or _has_renumbered_revision(deployment, known)):
+    if not (newest.reactivated or annotated or _has_renumbered_revision(deployment, known)):
         return newest.since
     progressing = fields.condition(deployment, "Progressing")
     progressed, first_pod = fields.moment(progressing, "lastUpdateTime"), _date_first_pod(newest, objects)
     seconds = fields.integer(deployment, "spec", "progressDeadlineSeconds") or _DEFAULT_PROGRESS_DEADLINE_SECONDS
     if progressed is None:
-        return None if newest.again else newest.since
+        return None if newest.reactivated else newest.since
     # The condition is updated by each step of the rollout and by its timeout; the first pod marks the start.
     lag = (progressed - first_pod + _MAX_KUBELET_LAG).total_seconds() if first_pod is not None else -1
     started = min(first_pod, progressed) if first_pod is not None and 0 <= lag <= 2 * seconds else None
-    if newest.again or annotated:
+    if newest.reactivated or annotated:
         superseded = max((old.since for old in known[1:] if old.since is not None), default=None)
         return started if started is not None and (superseded is None or started > superseded) else progressed
     reused = started is not None and newest.since is not None and started - newest.since > _MAX_KUBELET_LAG

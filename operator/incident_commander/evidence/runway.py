@@ -62,11 +62,11 @@ async def read_runway(
         names, capacity = _inspect_target(incident, resource, evidence.objects)
         healthy = assess_workload_health(target, evidence.objects).healthy
         runway = replace(runway, healthy=healthy, measures_target=bool(names), claim_bytes=capacity)
-        members = [pod for pod in evidence.of(kinds.POD) if fields.name(pod) in names]
+        members = [pod for pod in evidence.list_objects(kinds.POD) if fields.name(pod) in names]
         if names and resource.name == "served-certificate":
             runway = replace(runway, renewed=await _is_certificate_renewed(metrics, members, runway))
         if resource.kind == "Pod" and not names:
-            return replace(runway, gap=f"{target.short} has no running pods")
+            return replace(runway, gap=f"{target.short_ref} has no running pods")
     if names:
         selector[resource.labels[0]] = names
     if spec.usage is None:

@@ -64,7 +64,7 @@ _POLLED_WITH: dict[str, tuple[Kind, ...]] = {
 class Scope:
     """The kinds, logs and metrics to collect. Agents' scopes never include Secrets.
 
-    ``surroundings`` adds shared kube-system components (``listing``), and request and node metrics
+    ``cluster_context`` adds shared kube-system components (``listing``), and request and node metrics
     (``namespace_queries``). ``custom`` adds all discoverable custom resources. ``target_only`` limits a workload
     target's kind to the target, and pods and revisions to those that its selector matches. ``related_only`` omits
     healthy objects that are unrelated to the target (``narrowing``).
@@ -73,7 +73,7 @@ class Scope:
     kinds: tuple[Kind, ...]
     logs: bool = True
     metrics: bool = True
-    surroundings: bool = False
+    cluster_context: bool = False
     custom: bool = False
     target_only: bool = False
     related_only: bool = False
@@ -86,7 +86,7 @@ class Scope:
         return set(other.kinds) <= set(self.kinds) and all(getattr(self, f) or not getattr(other, f) for f in flags)
 
 
-FULL = Scope(_NAMESPACED_KINDS + _CLUSTER_KINDS, surroundings=True, custom=True)
+FULL = Scope(_NAMESPACED_KINDS + _CLUSTER_KINDS, cluster_context=True, custom=True)
 """The scope of a diagnosis."""
 
 _DIAGNOSIS_ONLY_KINDS = frozenset(
@@ -107,12 +107,12 @@ _DIAGNOSIS_ONLY_KINDS = frozenset(
     }
 )
 VOTER_SCOPE = Scope(
-    tuple(kind for kind in FULL.kinds if kind not in _DIAGNOSIS_ONLY_KINDS), logs=False, surroundings=True
+    tuple(kind for kind in FULL.kinds if kind not in _DIAGNOSIS_ONLY_KINDS), logs=False, cluster_context=True
 )
 """The scope of a voter's own diagnosis. Excludes logs and kinds that only the diagnosis agent may read."""
 
 RECORDED = Scope(
-    (*FULL.kinds, kinds.SECRET, kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING), surroundings=True, custom=True
+    (*FULL.kinds, kinds.SECRET, kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING), cluster_context=True, custom=True
 )
 """The scope of a bundle, captured with the user's permissions. Secrets retain only their names and keys."""
 
@@ -138,11 +138,11 @@ class Limits:
     custom_seconds: float = 2.0
     """Timeout for listing custom resources, which runs concurrently with log and metric reads."""
     bytes: int = 32 * 1024 * 1024
-    sick_pods: int = 6
+    unhealthy_pods: int = 6
     """Unhealthy pods of the target whose logs are read."""
     other_pods: int = 6
     """Other unhealthy pods whose logs are read. Also the limit for healthy dependencies."""
-    well_pods: int = 12
+    healthy_pods: int = 12
     """Healthy pods, one per controller, whose logs are read if the target has no unhealthy pod."""
     log_lines: int = 1000
     """Tail lines per log."""
@@ -152,7 +152,7 @@ class Limits:
     """Bytes read per recorded log. Larger logs are sampled."""
     log_files_bytes: int = 256 * 1024 * 1024
     """Bytes read across all recorded logs."""
-    logs_kept_bytes: int = 48 * 1024 * 1024
+    retained_log_bytes: int = 48 * 1024 * 1024
     """Memory for the retained lines of all recorded logs."""
     history_seconds: int = 3600
     step_seconds: int = 15
@@ -177,7 +177,7 @@ CAPTURE_LIMITS = Limits(
     objects_per_kind=5000,
     bytes=64 * 1024 * 1024,
     other_pods=60,
-    well_pods=60,
+    healthy_pods=60,
     log_lines=5000,
     log_bytes=1024 * 1024,
 )

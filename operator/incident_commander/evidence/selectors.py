@@ -47,7 +47,7 @@ class Requirement:
     values: frozenset[str] | None
     negated: bool
 
-    def holds(self, labels: Mapping[str, str]) -> bool:
+    def matches(self, labels: Mapping[str, str]) -> bool:
         """Return True if the labels satisfy the requirement. An absent key satisfies every negation."""
         present = self.key in labels
         matched = present and (self.values is None or labels[self.key] in self.values)
@@ -62,7 +62,7 @@ def parse_labels(text: str) -> list[Requirement]:
 def matches_labels(obj: Object, requirements: list[Requirement]) -> bool:
     """Return True if an object's labels satisfy all requirements."""
     labels = fields.strings(obj, "metadata", "labels")
-    return all(requirement.holds(labels) for requirement in requirements)
+    return all(requirement.matches(labels) for requirement in requirements)
 
 
 def matches_selector(labels: Mapping[str, str], selector: Mapping[str, Any] | None) -> bool:

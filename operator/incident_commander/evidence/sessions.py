@@ -36,11 +36,11 @@ class Holder:
     total: int
     limit: int
     leaks: bool
-    cited: Citation
+    citation: Citation
 
-    def fills(self, share: float) -> bool:
-        """Return True if the client leaks sessions and usage is at least the fraction ``share`` of the limit."""
-        return self.leaks and self.total >= share * self.limit > 0
+    def exhausts_limit(self, min_ratio: float) -> bool:
+        """Return True if the client leaks sessions and usage is at least the fraction ``min_ratio`` of the limit."""
+        return self.leaks and self.total >= min_ratio * self.limit > 0
 
 
 def find_session_holders(evidence: Evidence, namespace: str) -> Iterator[Holder]:
@@ -80,5 +80,5 @@ def _find_holder(exporter: str, group: list[tuple[str, Series]]) -> Holder | Non
         total,
         limit=round(max((series.points[-1][1] for _, series in group if "state" not in series.labels), default=0)),
         leaks=sustained and largest.labels["state"].startswith(_IDLE_IN_TRANSACTION),
-        cited=citing.cite_series(name, largest, f"{count} sessions"),
+        citation=citing.cite_series(name, largest, f"{count} sessions"),
     )

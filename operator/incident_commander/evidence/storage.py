@@ -29,21 +29,21 @@ def has_claims(obj: Object) -> bool:
 
 def local_data(obj: Object) -> str:
     """Return an emptyDir mount path whose name suggests that it holds data, or an empty string."""
-    return find_irreplaceable_mount(obj, alone=True) or next(
+    return find_irreplaceable_mount(obj, single_replica=True) or next(
         (path for path in _empty_dir_paths(obj) if not _DERIVED.search(path)), ""
     )
 
 
-def find_irreplaceable_mount(obj: Object, *, alone: bool) -> str:
+def find_irreplaceable_mount(obj: Object, *, single_replica: bool) -> str:
     """Return an emptyDir mount path that appears to hold irreplaceable data, or an empty string.
 
-    Queues and journals always qualify. Data directories qualify if the pod is the only replica (``alone``).
+    Queues and journals always qualify. Data directories qualify if the pod is the only replica (``single_replica``).
     """
     return next(
         (
             path
             for path in _empty_dir_paths(obj)
-            if _IN_FLIGHT_DIRECTORY.search(path) or (alone and _DATA_DIRECTORY.search(path))
+            if _IN_FLIGHT_DIRECTORY.search(path) or (single_replica and _DATA_DIRECTORY.search(path))
         ),
         "",
     )

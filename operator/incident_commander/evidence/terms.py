@@ -66,9 +66,9 @@ def build_search_query(text: str) -> str:
     return " ".join(dict.fromkeys([*known, *known.values()]))
 
 
-def compute_idf(term: str, texts: int, having: int) -> float:
-    """Return the smoothed BM25 inverse document frequency of a term found in ``having`` of ``texts`` documents."""
-    frequency = having + _PRIOR_DOCUMENTS * SHARES.get(term, 0) / 100
+def compute_idf(term: str, texts: int, document_count: int) -> float:
+    """Return the smoothed BM25 inverse document frequency of a term in ``document_count`` of ``texts`` documents."""
+    frequency = document_count + _PRIOR_DOCUMENTS * SHARES.get(term, 0) / 100
     return log(1 + (texts + _PRIOR_DOCUMENTS - frequency + 0.5) / (frequency + 0.5))
 
 

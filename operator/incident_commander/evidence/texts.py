@@ -26,47 +26,47 @@ _MIN_SHARED_TERMS = 4
 
 @dataclass(frozen=True)
 class Search:
-    """A BM25 query: each term's display form (``words``) and weight (``counts``).
+    """A BM25 query: each term's display form (``display_forms``) and weight (``weights``).
 
-    ``usual`` is the mean document length.
+    ``mean_length`` is the mean document length.
     """
 
-    words: Mapping[str, str]
-    counts: Mapping[str, float]
-    usual: float
+    display_forms: Mapping[str, str]
+    weights: Mapping[str, float]
+    mean_length: float
 
     @cached_property
-    def whole(self) -> float:
+    def max_score(self) -> float:
         """The highest BM25 score that a document can reach for this query."""
-        return fsum(self.counts.values()) * (1 + _K1)
+        return fsum(self.weights.values()) * (1 + _K1)
 
-    def share(self, there: Counter[str]) -> float:
+    def score(self, term_counts: Counter[str]) -> float:
         """Return the normalised score (0 to 1) of a document with the given term counts."""
-        if not (common := self.counts.keys() & there.keys()):
+        if not (common := self.weights.keys() & term_counts.keys()):
             return 0.0
-        length_norm = _K1 * (1 - _B + _B * there.total() / self.usual)
-        score = fsum(self.counts[term] * there[term] / (there[term] + length_norm) for term in common)
-        return score * (1 + _K1) / self.whole
+        length_norm = _K1 * (1 - _B + _B * term_counts.total() / self.mean_length)
+        score = fsum(self.weights[term] * term_counts[term] / (term_counts[term] + length_norm) for term in common)
+        return score * (1 + _K1) / self.max_score
 
-    def among(
-        self, past: Iterable[tuple[Pattern, Counter[str]]], least: float = MIN_TEXT_SIMILARITY
+    def iter_matches(
+        self, past: Iterable[tuple[Pattern, Counter[str]]], min_score: float = MIN_TEXT_SIMILARITY
     ) -> Iterator[Similar]:
-        """Yield the past incidents that score at least ``least``, with their top shared terms."""
+        """Yield the past incidents that score at least ``min_score``, with their top shared terms."""
         for pattern, term_counts in past:
-            if (score := self.share(term_counts)) and score >= least:
-                common = sorted(self.counts.keys() & term_counts.keys(), key=lambda term: (-self.counts[term], term))
-                yield Similar(pattern, score, [self.words[term] for term in common[:_MAX_SHOWN_TERMS]])
+            if (score := self.score(term_counts)) and score >= min_score:
+                common = sorted(self.weights.keys() & term_counts.keys(), key=lambda term: (-self.weights[term], term))
+                yield Similar(pattern, score, [self.display_forms[term] for term in common[:_MAX_SHOWN_TERMS]])
 
 
-def find_similar_texts(text: str, past: Sequence[Pattern], least: float = MIN_TEXT_SIMILARITY) -> Iterator[Similar]:
-    """Return the past incidents whose similarity to ``text`` is at least ``least``, unordered."""
+def find_similar_texts(text: str, past: Sequence[Pattern], min_score: float = MIN_TEXT_SIMILARITY) -> Iterator[Similar]:
+    """Return the past incidents whose similarity to ``text`` is at least ``min_score``, unordered."""
     query = as_written(text)
     documents = [Counter(extract_terms(pattern.text)) for pattern in past]
     incidents = _merge_recurrences(document.keys() & query.keys() for document in documents)
     frequency = Counter(chain.from_iterable(incidents))
     weights = {term: compute_idf(term, len(incidents), frequency[term]) for term in query}
     mean_length = sum(document.total() for document in documents) / max(len(documents), 1)
-    return Search(query, weights, mean_length).among(zip(past, documents, strict=True), least)
+    return Search(query, weights, mean_length).iter_matches(zip(past, documents, strict=True), min_score)
 
 
 def _merge_recurrences(texts: Iterable[set[str]]) -> list[set[str]]:

@@ -65,7 +65,7 @@ class Topology:
             return None
         return self.find(kinds.DEPLOYMENT, fields.namespace(obj), ref.name.removesuffix(f"-{hashed}"))
 
-    def made_by(self, obj: Object) -> Object | None:
+    def find_custom_owner(self, obj: Object) -> Object | None:
         """Return the topmost custom resource that owns the object, whose controller would revert direct edits."""
         topmost: Object | None = None
         for _ in range(MAX_OWNER_DEPTH):
@@ -98,7 +98,7 @@ class Topology:
         """Return the object's top-level controller, or the object itself if it has none."""
         return self.chain(obj)[-1]
 
-    def under(self, top: Object, kind: Kind) -> list[Object]:
+    def list_owned(self, top: Object, kind: Kind) -> list[Object]:
         """Return the objects of a kind whose top-level controller is ``top``."""
         return self._by_top_owner.get((kind.resource, reference(top)), [])
 
@@ -117,7 +117,7 @@ class Topology:
             target = self.scale_target(obj)
             return self.pods_of(target) if target is not None else []
         owner_ref = reference(obj)
-        pods = self.under(self.top(obj), kinds.POD)
+        pods = self.list_owned(self.top(obj), kinds.POD)
         return [p for p in pods if any(reference(o) == owner_ref for o in self.chain(p)[1:])]
 
     def selected(self, namespace: str, selector: Mapping[str, str]) -> list[Object]:
@@ -164,7 +164,7 @@ class Topology:
         index: dict[str, list[Object]] = {}
         for kind in LONG_RUNNING_KINDS:
             for obj in self._objects.get(kind.resource, ()):
-                if not self.under(self.top(obj), kinds.POD):
+                if not self.list_owned(self.top(obj), kinds.POD):
                     index.setdefault(fields.namespace(obj), []).append(obj)
         return index
 

@@ -23,10 +23,10 @@ _SUCCESS_OUTCOMES = frozenset({StepOutcome.APPLIED})
 
 @dataclass(frozen=True, slots=True)
 class BreakerRule:
-    """The trip threshold: ``failures`` of the last ``of`` attempts within ``window`` failed or were undone."""
+    """The trip threshold: ``failures`` of the last ``attempts`` attempts within ``window`` failed or were undone."""
 
     failures: int = 3
-    of: int = 5
+    attempts: int = 5
     window: timedelta = timedelta(hours=1)
 
 
@@ -35,7 +35,7 @@ class RecentAttempts:
     """The recent attempts, and the failures among them. An undo requested by a user is treated as a failure."""
 
     last: Sequence[PastAttempt]
-    bad: Sequence[PastAttempt]
+    failures: Sequence[PastAttempt]
 
 
 def select_recent_attempts(
@@ -49,7 +49,7 @@ def select_recent_attempts(
         (p for p in history if p.attempt.finished_at is not None and p.attempt.finished_at > since),
         key=lambda p: p.attempt.finished_at or now,
     )
-    last = [p for p in finished if p.attempt.outcome in _FAILURE_OUTCOMES | _SUCCESS_OUTCOMES][-rule.of :]
+    last = [p for p in finished if p.attempt.outcome in _FAILURE_OUTCOMES | _SUCCESS_OUTCOMES][-rule.attempts :]
     return RecentAttempts(last, [p for p in last if p.attempt.outcome in _FAILURE_OUTCOMES])
 
 
@@ -103,10 +103,10 @@ def _get_namespace(past: PastAttempt) -> str:
 
 def _explain_trip(recent: RecentAttempts, rule: BreakerRule) -> str | None:
     """Describe the failed attempts if there are enough to trip the circuit breaker, otherwise return None."""
-    if len(recent.bad) < rule.failures:
+    if len(recent.failures) < rule.failures:
         return None
-    names = ", ".join(f"{p.incident} ({_describe_outcome(p)})" for p in recent.bad)
-    return f"{len(recent.bad)} of the last {len(recent.last)} {ATTEMPTS_FAILED}: {names}"[:1000]
+    names = ", ".join(f"{p.incident} ({_describe_outcome(p)})" for p in recent.failures)
+    return f"{len(recent.failures)} of the last {len(recent.last)} {ATTEMPTS_FAILED}: {names}"[:1000]
 
 
 def simulate_undo(history: Sequence[PastAttempt], undone: PastAttempt, now: datetime) -> list[PastAttempt]:

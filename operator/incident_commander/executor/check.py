@@ -50,7 +50,7 @@ class Reading:
     """A step recomputed from live objects, with all guard inputs except the attempt history."""
 
     step: Step
-    surroundings: TargetContext
+    context: TargetContext
     breaker: Breaker
 
 
@@ -110,7 +110,7 @@ async def read_step(
 
 
 def evaluate_guards(
-    found: Reading,
+    reading: Reading,
     incident: Incident,
     plan: Plan,
     history: Sequence[PastAttempt],
@@ -124,14 +124,14 @@ def evaluate_guards(
     This is synchronous, so nothing can change between the verdict and the reservation. The current attempt is excluded
     from locks and limits.
     """
-    attempt, surroundings = record.find_attempt(incident), found.surroundings
+    attempt, surroundings = record.find_attempt(incident), reading.context
     uid, attempt_id = incident.metadata.uid, attempt.id if attempt is not None else None
     verdicts = evaluate(
         GuardInput(
             now=now,
             incident=record.without(incident, attempt),
             plan=plan,
-            step=found.step,
+            step=reading.step,
             target=surroundings.situation.target,
             policy=surroundings.policy,
             namespace=surroundings.namespace,
@@ -139,9 +139,9 @@ def evaluate_guards(
             versions=surroundings.situation.versions,
             history=[past for past in history if (past.incident_uid, past.attempt.id) != (uid, attempt_id)],
             taken_over=taken_over,
-            impact=compute_impact(plan, found.step, surroundings.situation),
+            impact=compute_impact(plan, reading.step, surroundings.situation),
             policies=surroundings.policies,
-            breaker=found.breaker,
+            breaker=reading.breaker,
             operator_namespace=operator_namespace,
             disabled_actions=disabled_actions,
         )
@@ -152,7 +152,7 @@ def evaluate_guards(
         if until is not None:
             raise GuardDeferred(guards, until)
         raise Denied(guards)
-    return Cleared(found.step, surroundings.situation.target, surroundings.policy, tuple(guards), now)
+    return Cleared(reading.step, surroundings.situation.target, surroundings.policy, tuple(guards), now)
 
 
 async def dry_run_step(cluster: Cluster, cleared: Cleared) -> None:

@@ -28,7 +28,7 @@ class Claims:
         """Each claim, and whether its Incident is open or has a firing alert."""
         self._seen: set[str] = set()
 
-    def standing(self, now: datetime) -> list[ClaimedIncident]:
+    def list_active(self, now: datetime) -> list[ClaimedIncident]:
         """Return the Incidents that users have taken over, if the claim is active or within its grace period."""
         return [
             entry

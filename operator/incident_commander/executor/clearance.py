@@ -57,7 +57,7 @@ class Clearance:
         self._disabled = disabled_actions
         self._history = history
 
-    async def of_plan(self, incident: Incident) -> tuple[Plan, Attempt, list[Cleared]]:
+    async def clear_plan(self, incident: Incident) -> tuple[Plan, Attempt, list[Cleared]]:
         """Run all pre-write checks on the Incident's plan and reserve its targets.
 
         Returns the plan, a new execution attempt and the checked steps.
@@ -99,7 +99,7 @@ class Clearance:
             raise
         return plan, attempt, cleared
 
-    async def of_step(self, incident: Incident, plan: Plan, step: Step) -> Cleared:
+    async def clear_step(self, incident: Incident, plan: Plan, step: Step) -> Cleared:
         """Re-check the guards and dry-run one step of a running attempt. Raises the same errors as ``of_plan``."""
 
         async def read() -> Reading:
@@ -131,7 +131,7 @@ class Clearance:
 
     def _evaluate_guards(self, reading: Reading, incident: Incident, plan: Plan) -> Cleared:
         history, now = self._ledger.history(), self._clock.now()
-        taken_over = self._claims.standing(now)
+        taken_over = self._claims.list_active(now)
         return evaluate_guards(
             reading, incident, plan, history, now, self._operator_namespace, self._disabled, taken_over
         )

@@ -15,12 +15,14 @@ _WRITES = frozenset({"create", "patch", "delete", "evict"})
 _READS = frozenset({"get", "list", "offers"})
 
 
-def restrict_writes_to_leader(cluster: Cluster, held: Callable[[], bool], note: Callable[[Object], None]) -> Cluster:
-    """Wrap a cluster to reject writes unless the Lease is ``held``.
+def restrict_writes_to_leader(
+    cluster: Cluster, is_leader: Callable[[], bool], note: Callable[[Object], None]
+) -> Cluster:
+    """Wrap a cluster to reject writes unless the Lease is ``is_leader``.
 
     ``note`` receives each Incident read or written.
     """
-    return cast(Cluster, _LeaderOnlyCluster(cluster, held, note))
+    return cast(Cluster, _LeaderOnlyCluster(cluster, is_leader, note))
 
 
 def cache_reads(cluster: Cluster) -> Cluster:
@@ -29,9 +31,9 @@ def cache_reads(cluster: Cluster) -> Cluster:
 
 
 class _LeaderOnlyCluster:
-    def __init__(self, cluster: Cluster, held: Callable[[], bool], note: Callable[[Object], None]) -> None:
+    def __init__(self, cluster: Cluster, is_leader: Callable[[], bool], note: Callable[[Object], None]) -> None:
         self._cluster = cluster
-        self._held = held
+        self._held = is_leader
         self._note = note
 
     def __getattr__(self, name: str) -> Any:

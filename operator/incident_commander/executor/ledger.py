@@ -112,7 +112,7 @@ class Ledger:
         uid = incident.metadata.uid
         self._set_attempts(uid, [past for past in self._attempts.get(uid, ()) if past.attempt.id != attempt.id])
 
-    def gone(self, incident: str) -> None:
+    def record_deletion(self, incident: str) -> None:
         """Mark the attempts of a deleted Incident (``namespace/name``) as terminal."""
         for uid, known in list(self._attempts.items()):
             if any(past.incident == incident for past in known):

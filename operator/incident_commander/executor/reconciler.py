@@ -95,7 +95,7 @@ class Executor:
                 _log.error("Skipping an Incident that cannot be parsed", problem=str(refusal))
                 return None
             if incident is None:
-                self.ledger.gone(f"{namespace}/{name}")
+                self.ledger.record_deletion(f"{namespace}/{name}")
                 return None
             phase = incident.status.phase
             if phase is Phase.EXECUTING:
@@ -106,7 +106,7 @@ class Executor:
                 await note_undone(self._cluster, self._clock, incident)
             return None
 
-    async def keep_ledger(self) -> float:
+    async def sync_ledger(self) -> float:
         """Load the attempt history once per leadership term, save changes, and return the next delay in seconds."""
         await self._ensure_ledger_loaded()
         await self.ledger.save()
@@ -142,7 +142,7 @@ class Executor:
     async def _begin(self, incident: Incident) -> float | None:
         """Check the plan, reserve its targets, store the intent and execute the steps."""
         try:
-            plan, attempt, cleared = await self._clearance.of_plan(incident)
+            plan, attempt, cleared = await self._clearance.clear_plan(incident)
         except Denied as denied:
             return await self._refuse(incident, denied, denied.guards)
         except Refusal as refusal:
@@ -156,7 +156,7 @@ class Executor:
             self.ledger.release(incident, attempt)
             return 0.0
         async with self._targets.hold(_list_lock_names(attempt)):
-            return await self._step_writer.carry_out(stored, plan, attempt, cleared[0])
+            return await self._step_writer.execute(stored, plan, attempt, cleared[0])
 
     async def _resume(self, incident: Incident, attempt: Attempt) -> float | None:
         """Resume an attempt whose intent was stored by this process or a previous leader."""
@@ -166,7 +166,7 @@ class Executor:
             except Refusal as refusal:
                 await self._step_writer.settle(incident, attempt, refusal)
                 return None
-            return await self._step_writer.carry_out(incident, plan, attempt, None)
+            return await self._step_writer.execute(incident, plan, attempt, None)
 
     async def _undo(self, incident: Incident) -> float | None:
         """Undo the last attempt, waiting only for a concurrent write to the same target."""

@@ -35,9 +35,7 @@ class StepWriter:
         self._clearance = clearance
         self._telemetry = telemetry
 
-    async def carry_out(
-        self, incident: Incident, plan: Plan, attempt: Attempt, cleared: Cleared | None
-    ) -> float | None:
+    async def execute(self, incident: Incident, plan: Plan, attempt: Attempt, cleared: Cleared | None) -> float | None:
         """Write the remaining steps, then store the outcome.
 
         ``cleared`` is the fresh clearance of the first step, or None when resuming. Returns a requeue delay in seconds
@@ -109,7 +107,7 @@ class StepWriter:
                     done = await self._find_applied(step, resumed=resumed)
                     if done is not None:
                         return done
-                    cleared = await self._clearance.of_step(incident, plan, step)
+                    cleared = await self._clearance.clear_step(incident, plan, step)
                     require_unclaimed((await self._require_active_attempt(incident)).spec.claim)
                 result = await write(self._cluster, cleared.step, cleared.target, dry_run=False)
             except Conflict:

@@ -109,14 +109,14 @@ class Gateway:
 
     async def readyz(self) -> Response:
         """Report whether the API server is reachable and serves Incidents."""
-        problem = "the process is shutting down" if self.draining else await self._readiness.trouble()
+        problem = "the process is shutting down" if self.draining else await self._readiness.find_problem()
         return PlainTextResponse(f"{problem or 'ok'}\n", 503 if problem else 200)
 
     async def metrics(self) -> Response:
         """Serve metrics in the Prometheus text format."""
         return Response(generate_latest(self._metrics.registry), media_type=CONTENT_TYPE_LATEST)
 
-    async def elsewhere(self, request: Request, error: Exception) -> Response:
+    async def reject_unknown_route(self, request: Request, error: Exception) -> Response:
         """Reject and log an unknown path or method, because it may mean that alerts are being lost."""
         status = error.status_code if isinstance(error, HTTPException) else 500
         route = f"{request.method} {request.url.path[:_MAX_PATH_LENGTH]}"
@@ -246,19 +246,19 @@ def create_app(
     app.add_route(PREDICTIONS_PATH, gateway.predictions, methods=["POST"])
     for path, endpoint in (("/healthz", gateway.healthz), ("/readyz", gateway.readyz), ("/metrics", gateway.metrics)):
         app.add_api_route(path, endpoint, description=endpoint.__doc__, response_class=PlainTextResponse)
-    app.add_exception_handler(HTTPException, gateway.elsewhere)
+    app.add_exception_handler(HTTPException, gateway.reject_unknown_route)
     app.openapi = lambda: describe(app, gateway.alerts.__doc__ or "")  # type: ignore[method-assign]
     return app
 
 
 def _build_success_response(receipt: Receipt) -> Response:
     alerts = [
-        {"fingerprint": alert.fingerprint, "fate": settled.fate.value, "incident": settled.incident}
+        {"fingerprint": alert.fingerprint, "fate": settled.outcome.value, "incident": settled.incident}
         for alert, settled in receipt.alerts
     ]
     content: dict[str, Any] = {"alerts": alerts, "truncatedAlerts": receipt.truncated}
-    if receipt.left:
-        content["left"] = [{"fingerprint": alert.fingerprint, "reason": why.value} for alert, why in receipt.left]
+    if receipt.ignored:
+        content["left"] = [{"fingerprint": alert.fingerprint, "reason": why.value} for alert, why in receipt.ignored]
     if receipt.unreadable:
         content["unreadable"] = receipt.unreadable
     return _build_json_response(content, 200, {})

@@ -51,7 +51,7 @@ class Certificate:
         _log.info("The TLS certificate was renewed", file=str(self._files.certificate))
         return True
 
-    async def keep(self) -> None:
+    async def watch(self) -> None:
         """Poll for a renewed certificate until cancelled."""
         while True:
             await asyncio.sleep(_POLL_SECONDS)

@@ -9,19 +9,21 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 from incident_commander.planning.intent import find_step_conflict
 
 
-def check_approval(given: GuardInput) -> GuardVerdict:
+def check_approval(inputs: GuardInput) -> GuardVerdict:
     """Require a valid approval if the policy or the plan calls for one.
 
     Admission control guarantees that ``spec.approval.approver`` is the user who made the request.
     """
-    if given.policy is None:
+    if inputs.policy is None:
         return deny("NoPolicy", "no RemediationPolicy matches the target, so the plan cannot be approved")
-    situation = Situation(given.target, given.related, versions=given.versions)
-    reason = given.plan.approval_reason or find_step_conflict(given.step, situation, given.policy, given.plan.issued_at)
-    if given.policy.spec.mode is Mode.AUTO and reason is None:
+    situation = Situation(inputs.target, inputs.related, versions=inputs.versions)
+    reason = inputs.plan.approval_reason or find_step_conflict(
+        inputs.step, situation, inputs.policy, inputs.plan.issued_at
+    )
+    if inputs.policy.spec.mode is Mode.AUTO and reason is None:
         return allow("NotNeeded", "mode Auto")
-    approval, state = given.incident.spec.approval, given.incident.status.approval
-    digest = given.plan.digest
+    approval, state = inputs.incident.spec.approval, inputs.incident.status.approval
+    digest = inputs.plan.digest
     if approval is None:
         return deny(Reason.NOT_APPROVED, f"approval is missing: {reason or 'the policy requires it'}")
     if not digest or approval.plan_digest != digest:
@@ -30,7 +32,7 @@ def check_approval(given: GuardInput) -> GuardVerdict:
         return deny("RejectedByPerson", f"{approval.approver} rejected the plan")
     if state is None or state.plan_digest != digest or state.expires_at is None:
         return deny("ApprovalNotAsked", "status.approval has no approval request for this plan")
-    if given.now > state.expires_at:
+    if inputs.now > state.expires_at:
         return deny(
             "ApprovalExpired", f"the approval expired at {state.expires_at:%H:%M:%S} UTC; the plan will not run"
         )

@@ -7,10 +7,10 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 from incident_commander.guards.past_attempts import list_incident_attempts
 
 
-def check_max_attempts(given: GuardInput) -> GuardVerdict:
+def check_max_attempts(inputs: GuardInput) -> GuardVerdict:
     """Enforce ``spec.limits.maxAttempts``, counting no-op, refused and inconclusive attempts too."""
-    limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_attempts
-    made = len(list_incident_attempts(given))
+    limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_attempts
+    made = len(list_incident_attempts(inputs))
     if made < limit:
         return allow("AttemptsLeft", f"attempt {made + 1} of {limit}")
     return deny(

@@ -13,21 +13,21 @@ from incident_commander.planning.data import require_no_data_loss
 from incident_commander.planning.policy import get_mode
 
 
-def check_blast_radius(given: GuardInput) -> GuardVerdict:
+def check_blast_radius(inputs: GuardInput) -> GuardVerdict:
     """Deny a step whose blast radius has grown, loses data or includes a workload with a stricter policy.
 
     A reader or a pending edit that appears after the vote or the approval requires a new plan.
     """
-    recorded = given.plan.blast_radius
-    if recorded is not None and (added := find_unrecorded(recorded, summarize_impacts(given.plan, [given.impact]))):
+    recorded = inputs.plan.blast_radius
+    if recorded is not None and (added := find_unrecorded(recorded, summarize_impacts(inputs.plan, [inputs.impact]))):
         return deny(Reason.PLAN_STALE, f"the plan's blast radius has grown: it now includes {added[0]}")
     try:
-        require_no_data_loss(given.impact, given.policy)
+        require_no_data_loss(inputs.impact, inputs.policy)
     except Refusal as refusal:
         return deny(refusal.reason, str(refusal))
-    needs_approval = get_mode(given.policy) is Mode.APPROVE or bool(given.plan.approval_reason)
-    for dependant in given.impact.direct_dependants:
-        policy = given.policy_for(dependant.workload)
+    needs_approval = get_mode(inputs.policy) is Mode.APPROVE or bool(inputs.plan.approval_reason)
+    for dependant in inputs.impact.direct_dependants:
+        policy = inputs.policy_for(dependant.workload)
         # A policy may select only pods, claims or autoscalers. A shared ConfigMap needs one for each reader.
         if policy is None and dependant.dependency is not Dependency.READER:
             continue

@@ -10,18 +10,18 @@ from incident_commander.evidence import fields
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, allow, deny
 
 
-def check_breaker(given: GuardInput) -> GuardVerdict:
+def check_breaker(inputs: GuardInput) -> GuardVerdict:
     """Deny the step if a circuit breaker is tripped. There is no retry time, because resets are manual."""
-    if given.breaker.tripped:
+    if inputs.breaker.tripped:
         # The Incidents that tripped it belong to other namespaces, so their names are dropped.
-        reason = strip_incident_names(given.breaker.reason) or "no reason was recorded"
+        reason = strip_incident_names(inputs.breaker.reason) or "no reason was recorded"
         return deny(
             "BreakerTripped", f"the circuit breaker is open ({reason}); to resume, run `kubectl incident breaker reset`"
         )
-    for namespace in list_tripped_namespaces(given.breaker):
-        if namespace in (given.incident.metadata.namespace, given.step.target.namespace):
+    for namespace in list_tripped_namespaces(inputs.breaker):
+        if namespace in (inputs.incident.metadata.namespace, inputs.step.target.namespace):
             reset = f"kubectl incident breaker reset -n {namespace}"
-            detail = strip_incident_names(given.breaker.namespaces[namespace].reason) or "no reason was recorded"
+            detail = strip_incident_names(inputs.breaker.namespaces[namespace].reason) or "no reason was recorded"
             message = f"the circuit breaker of namespace {namespace} is tripped ({detail}); to resume, run `{reset}`"
             return deny("NamespaceBreakerTripped", message)
     return allow("BreakerClosed")

@@ -73,12 +73,12 @@ _UNDO_GUARDS = frozenset(
 """The guards that apply to an undo. The others could be triggered by the change that is being undone."""
 
 
-def evaluate(given: GuardInput, guards: Sequence[tuple[str, Guard]] = CHAIN) -> list[GuardVerdict]:
+def evaluate(inputs: GuardInput, guards: Sequence[tuple[str, Guard]] = CHAIN) -> list[GuardVerdict]:
     """Evaluate every guard. A step that writes nothing (Escalate) is always allowed."""
-    if given.step.verb is Verb.NONE:
+    if inputs.step.verb is Verb.NONE:
         return [GuardVerdict(allowed=True, reason="NothingWritten", guard="nothing-written")]
-    skipped = () if not given.undoing else {guard for _, guard in guards} - _UNDO_GUARDS
-    return [replace(allow("Undoing") if guard in skipped else guard(given), guard=name) for name, guard in guards]
+    skipped = () if not inputs.undoing else {guard for _, guard in guards} - _UNDO_GUARDS
+    return [replace(allow("Undoing") if guard in skipped else guard(inputs), guard=name) for name, guard in guards]
 
 
 def first_denial(verdicts: Sequence[GuardVerdict]) -> GuardVerdict | None:

@@ -16,25 +16,25 @@ _RETRY_INTERVAL = timedelta(minutes=1)
 """Retry interval. A claim has no expiry, and the coordinator suspends the plan within seconds."""
 
 
-def check_claims(given: GuardInput) -> GuardVerdict:
+def check_claims(inputs: GuardInput) -> GuardVerdict:
     """Deny the step while a user has claimed this Incident or one about an affected object.
 
     Admission control guarantees that ``spec.claim.by`` is the user who made the request.
     """
-    claim, retry_at = given.incident.spec.claim, given.now + _RETRY_INTERVAL
+    claim, retry_at = inputs.incident.spec.claim, inputs.now + _RETRY_INTERVAL
     if claim is not None:
         return deny(Reason.CLAIMED, describe_claim(claim), retry_at=retry_at)
-    affected = [given.target, *given.impact.replaced_pods]
-    affected += [obj for dependant in given.impact.dependants for obj in (dependant.workload, *dependant.pods)]
-    uids = target_uids(given) | {
+    affected = [inputs.target, *inputs.impact.replaced_pods]
+    affected += [obj for dependant in inputs.impact.dependants for obj in (dependant.workload, *dependant.pods)]
+    uids = target_uids(inputs) | {
         key for obj in affected for key in (fields.text(obj, "metadata", "uid"), reference(obj))
     }
-    incident_uid = given.incident.metadata.uid
-    other = next((t for t in given.taken_over if t.incident_uid != incident_uid and t.about & uids), None)
+    incident_uid = inputs.incident.metadata.uid
+    other = next((t for t in inputs.taken_over if t.incident_uid != incident_uid and t.objects & uids), None)
     if other is None:
         return allow("NotClaimed")
     conflict = (
-        f"{other.claim.by} has claimed Incident {other.incident}, which changing {given.step.target} would affect"
+        f"{other.claim.by} has claimed Incident {other.incident}, which changing {inputs.step.target} would affect"
     )
     return deny(Reason.CLAIMED, f"{conflict}; remediation is paused until the claim is released", retry_at=retry_at)
 

@@ -13,19 +13,19 @@ from incident_commander.guards.past_attempts import is_being_written, list_other
 RETRY_INTERVAL = timedelta(seconds=30)
 
 
-def check_concurrency(given: GuardInput) -> GuardVerdict:
+def check_concurrency(inputs: GuardInput) -> GuardVerdict:
     """Enforce ``spec.limits.maxConcurrent`` across all Incidents, regardless of their policy.
 
     An attempt under verification uses no slot. It only locks its own target (guard ``target-lock``).
     """
-    limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_concurrent
-    uid = given.incident.metadata.uid
-    busy = sorted({p.incident for p in list_other_attempts(given) if is_being_written(p) and p.incident_uid != uid})
+    limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_concurrent
+    uid = inputs.incident.metadata.uid
+    busy = sorted({p.incident for p in list_other_attempts(inputs) if is_being_written(p) and p.incident_uid != uid})
     if len(busy) < limit:
         return allow("SlotFree", f"{len(busy)} of {limit} slots in use")
     return deny(
         Reason.TOO_MANY_AT_ONCE,
         f"{len(busy)} other fixes are running and the limit is {limit} (spec.limits.maxConcurrent):"
         f" {', '.join(busy[:3])}",
-        retry_at=given.now + RETRY_INTERVAL,
+        retry_at=inputs.now + RETRY_INTERVAL,
     )

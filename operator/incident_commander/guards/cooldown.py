@@ -16,23 +16,23 @@ from incident_commander.guards.past_attempts import (
 )
 
 
-def check_cooldown(given: GuardInput) -> GuardVerdict:
+def check_cooldown(inputs: GuardInput) -> GuardVerdict:
     """Require ``spec.limits.cooldownSeconds`` to have passed since any Incident last wrote to the object."""
-    limits = given.policy.spec.limits if given.policy is not None else Limits()
-    uids = target_uids(given)
+    limits = inputs.policy.spec.limits if inputs.policy is not None else Limits()
+    uids = target_uids(inputs)
     times = [
         last_activity_time(p.attempt)
-        for p in list_other_attempts(given)
+        for p in list_other_attempts(inputs)
         if touches(p.attempt, uids) and may_have_written(p.attempt)
     ]
     if not times:
         return allow("NoEarlierAction")
     ready = max(times) + timedelta(seconds=limits.cooldown_seconds)
-    if given.now >= ready:
+    if inputs.now >= ready:
         return allow("CooledDown")
     return deny(
         Reason.COOLDOWN,
-        f"{given.step.target} was acted on at {max(times):%H:%M:%S}; the next action waits until {ready:%H:%M:%S} UTC"
+        f"{inputs.step.target} was acted on at {max(times):%H:%M:%S}; the next action waits until {ready:%H:%M:%S} UTC"
         f" ({limits.cooldown_seconds} s, spec.limits.cooldownSeconds)",
         retry_at=ready,
     )

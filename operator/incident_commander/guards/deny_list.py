@@ -44,35 +44,35 @@ _OPERATOR_NAME = "incident-commander"
 _NODE_ACTIONS = frozenset({ActionName.CORDON_NODE, ActionName.UNCORDON_NODE, ActionName.DRAIN_NODE})
 
 
-def check_deny_list(given: GuardInput) -> GuardVerdict:
+def check_deny_list(inputs: GuardInput) -> GuardVerdict:
     """Check both the live object and the step's declared target against the deny list."""
-    claimed, target = given.step.target, given.target
-    for api_version, kind in ((claimed.api_version, claimed.kind), _get_target_type(given)):
+    claimed, target = inputs.step.target, inputs.target
+    for api_version, kind in ((claimed.api_version, claimed.kind), _get_target_type(inputs)):
         group = api_version.split("/", 1)[0] if "/" in api_version else ""
         if kind in KINDS or group in GROUPS:
             return deny("DeniedKind", f"{kind} is never modified automatically; change {reference(target)} manually")
-        if kind == "Node" and given.step.action not in _NODE_ACTIONS:
-            return deny("DeniedKind", f"a Node may be cordoned, uncordoned or drained, not {given.step.action}")
+        if kind == "Node" and inputs.step.action not in _NODE_ACTIONS:
+            return deny("DeniedKind", f"a Node may be cordoned, uncordoned or drained, not {inputs.step.action}")
     for namespace in {claimed.namespace or "", fields.namespace(target)} - {""}:
-        if namespace == given.operator_namespace:
+        if namespace == inputs.operator_namespace:
             return deny("OwnNamespace", f"{namespace} is the operator's own namespace, which is never remediated")
-        if namespace in SYSTEM_NAMESPACES and namespace not in _get_policy_namespaces(given):
+        if namespace in SYSTEM_NAMESPACES and namespace not in _get_policy_namespaces(inputs):
             return deny(
                 "SystemNamespace",
                 f"{namespace} is a system namespace; to allow remediation, list it by name in the policy's "
                 "spec.match.namespaces and in the chart value executor.systemNamespaces",
             )
-    for obj in (target, *(dependant.workload for dependant in given.impact.direct_dependants)):
+    for obj in (target, *(dependant.workload for dependant in inputs.impact.direct_dependants)):
         if fields.strings(obj, "metadata", "labels").get(_PART_OF) == _OPERATOR_NAME:
             return deny("OwnObject", f"{reference(obj)} is part of the operator, which never remediates itself")
     return allow("NotDenied")
 
 
-def _get_target_type(given: GuardInput) -> tuple[str, str]:
-    kind = fields.text(given.target, "kind")
+def _get_target_type(inputs: GuardInput) -> tuple[str, str]:
+    kind = fields.text(inputs.target, "kind")
     known = find_kind_by_name(kind)
-    return fields.text(given.target, "apiVersion") or (known.api_version if known else ""), kind
+    return fields.text(inputs.target, "apiVersion") or (known.api_version if known else ""), kind
 
 
-def _get_policy_namespaces(given: GuardInput) -> list[str]:
-    return given.policy.spec.match.namespaces if given.policy is not None else []
+def _get_policy_namespaces(inputs: GuardInput) -> list[str]:
+    return inputs.policy.spec.match.namespaces if inputs.policy is not None else []

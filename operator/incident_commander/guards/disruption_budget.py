@@ -16,34 +16,34 @@ _OPERATORS = frozenset({"In", "NotIn", "Exists", "DoesNotExist"})
 """The operators of a ``metav1.LabelSelector``."""
 
 
-def check_disruption_budgets(given: GuardInput) -> GuardVerdict:
+def check_disruption_budgets(inputs: GuardInput) -> GuardVerdict:
     """Deny a step that would violate a PodDisruptionBudget.
 
     A pod deletion follows the rules of the eviction API (Kubernetes docs, "API-initiated Eviction"). A rollout may not
     reduce the ready pods below ``status.desiredHealthy``, and is allowed if it takes none down. Retries work as in
     guard ``min-healthy``.
     """
-    disruption = estimate_disruption(given)
+    disruption = estimate_disruption(inputs)
     if disruption is None:
         return allow("NotDisruptive")
-    budgets = given.related.get(kinds.POD_DISRUPTION_BUDGET.resource)
+    budgets = inputs.related.get(kinds.POD_DISRUPTION_BUDGET.resource)
     if budgets is None:
         return deny("DisruptionBudgetsUnknown", "the PodDisruptionBudgets of the namespace could not be read")
     if isinstance(disruption, Unknown):
         return deny("HealthUnknown", disruption.message)
-    labels = _get_pod_labels(given)
-    matching = [b for b in budgets if _selects_pod(b, labels, fields.namespace(given.target))]
-    if len(matching) > 1 and given.step.action is ActionName.EVICT_POD:
+    labels = _get_pod_labels(inputs)
+    matching = [b for b in budgets if _selects_pod(b, labels, fields.namespace(inputs.target))]
+    if len(matching) > 1 and inputs.step.action is ActionName.EVICT_POD:
         names = ", ".join(sorted(fields.name(b) for b in matching))
         return deny("SeveralDisruptionBudgets", f"cannot evict a pod that several PodDisruptionBudgets select: {names}")
     for budget in matching:
-        verdict = _check_budget(given, budget, disruption)
+        verdict = _check_budget(inputs, budget, disruption)
         if verdict is not None:
             return verdict
     return allow("WithinBudgets", f"{len(matching)} PodDisruptionBudgets apply")
 
 
-def _check_budget(given: GuardInput, budget: Object, disruption: Disruption) -> GuardVerdict | None:
+def _check_budget(inputs: GuardInput, budget: Object, disruption: Disruption) -> GuardVerdict | None:
     """Return a denial if the step violates this budget, otherwise None."""
     name = f"PodDisruptionBudget {fields.name(budget)}"
     if fields.integer(budget, "status", "observedGeneration") != fields.integer(budget, "metadata", "generation"):
@@ -51,15 +51,15 @@ def _check_budget(given: GuardInput, budget: Object, disruption: Disruption) -> 
     allowed = fields.integer(budget, "status", "disruptionsAllowed") or 0
     healthy = fields.integer(budget, "status", "currentHealthy") or 0
     required = fields.integer(budget, "status", "desiredHealthy") or 0
-    if given.step.action not in TAKES_ONE_POD:
-        if disruption.takes_ready_pods and disruption.left < required:
+    if inputs.step.action not in TAKES_ONE_POD:
+        if disruption.takes_ready_pods and disruption.remaining < required:
             return deny(
                 "DisruptionBudgetSpent",
-                f"{given.step.action} may leave {disruption.left} pods ready; {name} requires {required}",
+                f"{inputs.step.action} may leave {disruption.remaining} pods ready; {name} requires {required}",
                 retry_at=disruption.retry_at,
             )
         return None
-    if not pods.is_ready(given.target) and _can_evict_unready(given.target, budget, healthy, required):
+    if not pods.is_ready(inputs.target) and _can_evict_unready(inputs.target, budget, healthy, required):
         return None
     if allowed > 0:
         return None
@@ -74,9 +74,9 @@ def _can_evict_unready(pod: Object, budget: Object, healthy: int, required: int)
     return healthy >= required > 0
 
 
-def _get_pod_labels(given: GuardInput) -> Mapping[str, str]:
-    path = () if fields.text(given.target, "kind") == "Pod" else ("spec", "template")
-    return fields.strings(given.target, *path, "metadata", "labels")
+def _get_pod_labels(inputs: GuardInput) -> Mapping[str, str]:
+    path = () if fields.text(inputs.target, "kind") == "Pod" else ("spec", "template")
+    return fields.strings(inputs.target, *path, "metadata", "labels")
 
 
 def _selects_pod(budget: Object, labels: Mapping[str, str], namespace: str) -> bool:

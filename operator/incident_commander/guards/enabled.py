@@ -9,9 +9,9 @@ from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def check_action_enabled(given: GuardInput) -> GuardVerdict:
+def check_action_enabled(inputs: GuardInput) -> GuardVerdict:
     """Deny a disabled action. Undoing a change made while the action was enabled is still allowed."""
-    problem = "" if given.undoing else explain_disabled_action(given.step, given.disabled_actions)
+    problem = "" if inputs.undoing else explain_disabled_action(inputs.step, inputs.disabled_actions)
     return deny(Reason.ACTION_DISABLED, problem) if problem else allow("ActionEnabled")
 
 

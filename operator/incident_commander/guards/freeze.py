@@ -22,12 +22,12 @@ class Frozen:
     until: datetime
 
 
-def check_freeze_windows(given: GuardInput) -> GuardVerdict:
+def check_freeze_windows(inputs: GuardInput) -> GuardVerdict:
     """Deny the step during a freeze window. An invalid window also denies it, to fail safe."""
-    policies = [given.policy, *(given.policy_for(entry.workload) for entry in given.impact.direct_dependants)]
+    policies = [inputs.policy, *(inputs.policy_for(entry.workload) for entry in inputs.impact.direct_dependants)]
     windows = [window for policy in policies if policy is not None for window in policy.spec.freeze_windows]
     try:
-        frozen = active_freeze(windows, given.now)
+        frozen = active_freeze(windows, inputs.now)
     except ValueError as error:
         return deny("FreezeWindowInvalid", f"{error}; remediation is blocked until the policy is fixed")
     if frozen is None:

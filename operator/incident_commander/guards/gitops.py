@@ -8,17 +8,17 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def check_gitops(given: GuardInput) -> GuardVerdict:
+def check_gitops(inputs: GuardInput) -> GuardVerdict:
     """Deny a patch that Argo CD, Flux or an owning controller would revert, unless ``spec.gitOps`` is Patch."""
-    managed, owner = find_declared_owner(given.target, given.related)
-    patch = given.policy is not None and given.policy.spec.git_ops is GitOps.PATCH
+    managed, owner = find_declared_owner(inputs.target, inputs.related)
+    patch = inputs.policy is not None and inputs.policy.spec.git_ops is GitOps.PATCH
     if owner.reverts and not patch:
         return deny(
             "OwnedByGitOps",
             f"{reference(managed)} is managed by {owner}, which would revert a patch; change it there, or set"
             " spec.gitOps: Patch in the policy",
         )
-    if given.plan.proposal_only:
-        reason = given.plan.proposal_reason or "no reason was recorded"
+    if inputs.plan.proposal_only:
+        reason = inputs.plan.proposal_reason or "no reason was recorded"
         return deny("ProposalOnly", f"the plan is only a recommendation and must be applied manually: {reason}")
     return allow("PolicyPatchesGitOps" if owner.reverts else "NotReverted", str(owner) if owner.reverts else "")

@@ -36,7 +36,7 @@ class ClaimedIncident:
     incident_uid: str
     incident: str
     claim: Claim
-    about: frozenset[str]
+    objects: frozenset[str]
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,13 +12,13 @@ from incident_commander.guards.past_attempts import list_other_attempts, may_hav
 HOUR = timedelta(hours=1)
 
 
-def check_hourly_budget(given: GuardInput) -> GuardVerdict:
+def check_hourly_budget(inputs: GuardInput) -> GuardVerdict:
     """Allow at most ``spec.limits.maxPerHour`` attempts with writes in any sliding hour."""
-    limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_per_hour
-    since = given.now - HOUR
+    limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_per_hour
+    since = inputs.now - HOUR
     times = sorted(
         p.attempt.started_at
-        for p in list_other_attempts(given)
+        for p in list_other_attempts(inputs)
         if may_have_written(p.attempt) and p.attempt.started_at > since
     )
     if len(times) < limit:

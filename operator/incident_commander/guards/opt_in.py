@@ -13,20 +13,20 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 from incident_commander.ports import Object
 
 
-def check_opt_in(given: GuardInput) -> GuardVerdict:
+def check_opt_in(inputs: GuardInput) -> GuardVerdict:
     """Require ``incidentcommander.io/managed=true`` on the workload or its namespace, and no opt-out on an owner.
 
     An opt-out on any direct dependant refuses the write. Unless the namespace is opted in, each workload that shares a
     written ConfigMap, Service or claim needs the label itself.
     """
-    target = given.target
-    owner_chain = _resolve_owner_chain(given)
+    target = inputs.target
+    owner_chain = _resolve_owner_chain(inputs)
     if isinstance(owner_chain, GuardVerdict):
         return owner_chain
-    dependants = given.impact.direct_dependants or find_dependants(target, given.related)
+    dependants = inputs.impact.direct_dependants or find_dependants(target, inputs.related)
     sharing = [entry for entry in dependants if entry.dependency not in (Dependency.OWNER, Dependency.SCALE_TARGET)]
     users = [entry.workload for entry in sharing]
-    affected_pods = [*given.impact.replaced_pods, *(pod for entry in sharing for pod in entry.pods)]
+    affected_pods = [*inputs.impact.replaced_pods, *(pod for entry in sharing for pod in entry.pods)]
     for obj in (*owner_chain, *users, *affected_pods):
         if _get_managed_label(obj) == "false":
             return deny("OptedOut", f"{reference(obj)} is labelled {LABEL_MANAGED}=false, which disables remediation")
@@ -38,10 +38,10 @@ def check_opt_in(given: GuardInput) -> GuardVerdict:
         return allow("OptedIn", f"{reference(labelled)} is labelled {LABEL_MANAGED}=true")
     if not fields.namespace(target):
         return deny("NotOptedIn", f"{reference(target)} is not opted in; label it {LABEL_MANAGED}=true")
-    if given.namespace is None or fields.name(given.namespace) != fields.namespace(target):
+    if inputs.namespace is None or fields.name(inputs.namespace) != fields.namespace(target):
         return deny("NamespaceUnknown", f"Namespace {fields.namespace(target)} could not be read")
-    if _get_managed_label(given.namespace) == "true":
-        return allow("OptedIn", f"{reference(given.namespace)} is labelled {LABEL_MANAGED}=true")
+    if _get_managed_label(inputs.namespace) == "true":
+        return allow("OptedIn", f"{reference(inputs.namespace)} is labelled {LABEL_MANAGED}=true")
     return deny(
         "NotOptedIn",
         f"neither {reference(unlabelled or target)} nor its namespace is opted in;"
@@ -49,20 +49,20 @@ def check_opt_in(given: GuardInput) -> GuardVerdict:
     )
 
 
-def _resolve_owner_chain(given: GuardInput) -> list[Object] | GuardVerdict:
+def _resolve_owner_chain(inputs: GuardInput) -> list[Object] | GuardVerdict:
     """Return the target, its owners of known kinds and an HPA's scale target, or a denial if one is unreadable."""
-    objects = list_owner_chain(given.target, given.related)
+    objects = list_owner_chain(inputs.target, inputs.related)
     top = find_controller(objects[-1])
     if top is not None and find_kind(top.api_version, top.kind) is not None and top.kind != "Node":
         return deny("OwnerUnknown", f"{top.kind} {top.name}, which owns {reference(objects[-1])}, could not be read")
-    if fields.text(given.target, "kind") == "HorizontalPodAutoscaler":
-        scaled = scale_target(given.target, given.related)
-        ref = fields.mapping(given.target, "spec", "scaleTargetRef")
+    if fields.text(inputs.target, "kind") == "HorizontalPodAutoscaler":
+        scaled = scale_target(inputs.target, inputs.related)
+        ref = fields.mapping(inputs.target, "spec", "scaleTargetRef")
         if scaled is not None:
             objects.append(scaled)
         elif find_kind(fields.text(ref, "apiVersion"), fields.text(ref, "kind")) is not None:
             scaled_name = f"{fields.text(ref, 'kind')} {fields.text(ref, 'name')}"
-            return deny("OwnerUnknown", f"{scaled_name}, which {reference(given.target)} scales, could not be read")
+            return deny("OwnerUnknown", f"{scaled_name}, which {reference(inputs.target)} scales, could not be read")
     return objects
 
 

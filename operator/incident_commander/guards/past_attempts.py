@@ -14,20 +14,20 @@ _BEING_WRITTEN = frozenset({StepOutcome.INTENDED, StepOutcome.UNDOING})
 NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
 
 
-def list_other_attempts(given: GuardInput) -> list[PastAttempt]:
+def list_other_attempts(inputs: GuardInput) -> list[PastAttempt]:
     """Return all attempts except the one that is executing the current plan."""
-    uid, digest = given.incident.metadata.uid, given.plan.digest
-    attempts = {(past.incident_uid, past.attempt.id): past for past in given.history}
-    for attempt in given.incident.status.execution.attempts:
-        new = PastAttempt(uid, given.incident.key, given.incident.status.phase.terminal, attempt)
+    uid, digest = inputs.incident.metadata.uid, inputs.plan.digest
+    attempts = {(past.incident_uid, past.attempt.id): past for past in inputs.history}
+    for attempt in inputs.incident.status.execution.attempts:
+        new = PastAttempt(uid, inputs.incident.key, inputs.incident.status.phase.terminal, attempt)
         known = attempts.get((uid, attempt.id), new)
         attempts[uid, attempt.id] = replace(known, terminal=new.terminal, attempt=attempt)
     return [p for p in attempts.values() if (p.incident_uid, p.attempt.plan_digest) != (uid, digest)]
 
 
-def list_incident_attempts(given: GuardInput) -> list[Attempt]:
+def list_incident_attempts(inputs: GuardInput) -> list[Attempt]:
     """Return the earlier attempts of this Incident."""
-    return [p.attempt for p in list_other_attempts(given) if p.incident_uid == given.incident.metadata.uid]
+    return [p.attempt for p in list_other_attempts(inputs) if p.incident_uid == inputs.incident.metadata.uid]
 
 
 def is_being_written(past: PastAttempt) -> bool:
@@ -63,7 +63,7 @@ def last_activity_time(attempt: Attempt) -> datetime:
     return max([attempt.started_at, *times, *([attempt.finished_at] if attempt.finished_at else [])])
 
 
-def target_uids(given: GuardInput) -> set[str]:
+def target_uids(inputs: GuardInput) -> set[str]:
     """Return the UIDs of the step's target and of the plan's object."""
-    uids = {given.step.target.uid, given.plan.object.uid, given.target.get("metadata", {}).get("uid")}
+    uids = {inputs.step.target.uid, inputs.plan.object.uid, inputs.target.get("metadata", {}).get("uid")}
     return {uid for uid in uids if uid}

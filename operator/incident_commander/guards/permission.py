@@ -15,13 +15,13 @@ from incident_commander.guards.past_attempts import last_activity_time
 from incident_commander.ports import Object
 
 
-def allowed_since(given: GuardInput, target: TargetRef) -> str:
+def allowed_since(inputs: GuardInput, target: TargetRef) -> str:
     """Return the target's ``allowed-since`` annotation, or an empty string if it is unset or was not read."""
-    related: list[Object] = [obj for objects in given.related.values() for obj in objects]
+    related: list[Object] = [obj for objects in inputs.related.values() for obj in objects]
     match = next(
         (
             obj
-            for obj in (given.target, *related)
+            for obj in (inputs.target, *related)
             if fields.text(obj, "kind") and same_object(build_target_ref(obj), target)
         ),
         {},
@@ -29,21 +29,21 @@ def allowed_since(given: GuardInput, target: TargetRef) -> str:
     return fields.strings(match, "metadata", "annotations").get(ANNOTATION_ALLOWED_SINCE, "")
 
 
-def covers(said: str, at: datetime) -> bool:
+def covers(timestamp: str, at: datetime) -> bool:
     """Return True if an ``allowed-since`` timestamp is at or after ``at``, in whole seconds as `date` prints."""
-    since = fields.parse_moment(said)
+    since = fields.parse_moment(timestamp)
     return since is not None and since >= at.replace(microsecond=0)
 
 
-def is_allowed_again(given: GuardInput, past: PastAttempt) -> bool:
+def is_allowed_again(inputs: GuardInput, past: PastAttempt) -> bool:
     """Return True if a user re-enabled remediation of the attempt's target after the attempt finished."""
     targets = (step.target for step in past.attempt.steps if step.verb is not Verb.NONE)
-    return any(covers(allowed_since(given, target), last_activity_time(past.attempt)) for target in targets)
+    return any(covers(allowed_since(inputs, target), last_activity_time(past.attempt)) for target in targets)
 
 
-def same_object(one: TargetRef, other: TargetRef) -> bool:
+def same_object(first: TargetRef, other: TargetRef) -> bool:
     """Return True if two references match by UID or by name, which includes a recreated object."""
-    return bool(one.uid and one.uid == other.uid) or (one.kind, str(one)) == (other.kind, str(other))
+    return bool(first.uid and first.uid == other.uid) or (first.kind, str(first)) == (other.kind, str(other))
 
 
 def format_allow_command(target: TargetRef) -> str:

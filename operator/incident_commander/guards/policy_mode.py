@@ -6,13 +6,13 @@ from incident_commander.api.policy import Mode
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def check_policy(given: GuardInput) -> GuardVerdict:
+def check_policy(inputs: GuardInput) -> GuardVerdict:
     """Require a policy that allows the action. No policy means Observe, and an empty action list allows nothing."""
-    policy, action = given.policy, given.step.action
-    if given.undoing:
+    policy, action = inputs.policy, inputs.step.action
+    if inputs.undoing:
         return allow("Undoing", "an undo is allowed under any policy")
     if policy is None:
-        return deny("NoPolicy", f"no RemediationPolicy matches {given.step.target}, so it is only observed")
+        return deny("NoPolicy", f"no RemediationPolicy matches {inputs.step.target}, so it is only observed")
     name = f"RemediationPolicy {policy.metadata.name}"
     if policy.spec.mode is Mode.OBSERVE:
         return deny("ObserveMode", f"{name} is in mode Observe: plans are recommended, not executed")

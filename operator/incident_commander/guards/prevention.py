@@ -8,15 +8,15 @@ from incident_commander.planning.policy import get_mode, needs_approval
 from incident_commander.planning.prevention import allows_prevention, is_preventive
 
 
-def check_prevention_enabled(given: GuardInput) -> GuardVerdict:
+def check_prevention_enabled(inputs: GuardInput) -> GuardVerdict:
     """Deny a preventive step without ``spec.prevention``, or one that would skip the approval that it requires."""
-    if not is_preventive(given.incident, given.plan):
+    if not is_preventive(inputs.incident, inputs.plan):
         return allow("NotPreventive")
-    dependants = (given.policy_for(dependant.workload) for dependant in given.impact.direct_dependants)
-    for policy in (given.policy, *filter(None, dependants)):
+    dependants = (inputs.policy_for(dependant.workload) for dependant in inputs.impact.direct_dependants)
+    for policy in (inputs.policy, *filter(None, dependants)):
         name = f"RemediationPolicy {policy.metadata.name}" if policy else "the default policy"
         if policy is None or not allows_prevention(policy):
             return deny("PreventionDisabled", f"{name} does not allow acting on a forecast; set spec.prevention")
-        if policy.spec.prevention is Mode.APPROVE and not needs_approval(get_mode(given.policy), given.plan):
+        if policy.spec.prevention is Mode.APPROVE and not needs_approval(get_mode(inputs.policy), inputs.plan):
             return deny("PreventionNeedsApproval", f"{name} requires an approval that the plan does not request")
     return allow("PreventionEnabled")

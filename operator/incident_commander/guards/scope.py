@@ -9,9 +9,9 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
-def check_scope(given: GuardInput) -> GuardVerdict:
+def check_scope(inputs: GuardInput) -> GuardVerdict:
     """Check the target's identity and namespace. Only Incidents in the operator's namespace may act outside it."""
-    step, target, incident_namespace = given.step, given.target, given.incident.metadata.namespace
+    step, target, incident_namespace = inputs.step, inputs.target, inputs.incident.metadata.namespace
     action = CATALOGUE.get(step.action)
     if action is None or fields.text(target, "kind") not in action.kinds:
         return deny("KindNotAllowed", f"{step.action} does not support {reference(target)}")
@@ -24,11 +24,11 @@ def check_scope(given: GuardInput) -> GuardVerdict:
     if fields.text(target, "metadata", "uid") != ref.uid:
         return deny(Reason.TARGET_REPLACED, f"{ref} was deleted and recreated after the plan was made")
     namespace = fields.namespace(target)
-    if incident_namespace != given.operator_namespace and namespace != incident_namespace:
+    if incident_namespace != inputs.operator_namespace and namespace != incident_namespace:
         location = f"in namespace {namespace}" if namespace else "cluster-scoped"
         return deny(
             "OtherNamespace",
-            f"{reference(target)} is {location}, but Incident {given.incident.key} may only act in "
-            f"{incident_namespace}; create the Incident in {given.operator_namespace} instead",
+            f"{reference(target)} is {location}, but Incident {inputs.incident.key} may only act in "
+            f"{incident_namespace}; create the Incident in {inputs.operator_namespace} instead",
         )
     return allow("InScope")

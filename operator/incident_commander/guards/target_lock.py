@@ -11,13 +11,13 @@ from incident_commander.guards.past_attempts import is_in_progress, list_other_a
 RETRY_INTERVAL = timedelta(seconds=30)
 
 
-def check_target_lock(given: GuardInput) -> GuardVerdict:
+def check_target_lock(inputs: GuardInput) -> GuardVerdict:
     """Deny a write or an undo while another open Incident is changing or verifying the same object."""
-    incident_uid, uids = given.incident.metadata.uid, target_uids(given)
+    incident_uid, uids = inputs.incident.metadata.uid, target_uids(inputs)
     holder = next(
         (
             p
-            for p in list_other_attempts(given)
+            for p in list_other_attempts(inputs)
             if p.incident_uid != incident_uid and is_in_progress(p) and touches(p.attempt, uids)
         ),
         None,
@@ -26,6 +26,6 @@ def check_target_lock(given: GuardInput) -> GuardVerdict:
         return allow("Unlocked")
     return deny(
         Reason.TARGET_LOCKED,
-        f"Incident {holder.incident} has attempt {holder.attempt.id} in progress on {given.step.target}",
-        retry_at=given.now + RETRY_INTERVAL,
+        f"Incident {holder.incident} has attempt {holder.attempt.id} in progress on {inputs.step.target}",
+        retry_at=inputs.now + RETRY_INTERVAL,
     )

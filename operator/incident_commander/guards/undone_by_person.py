@@ -28,27 +28,27 @@ PRE_IMAGE_RETENTION = timedelta(days=30)
 """How long pre-image digests are retained, to detect a manual revert."""
 
 
-def check_user_undo(given: GuardInput) -> GuardVerdict:
+def check_user_undo(inputs: GuardInput) -> GuardVerdict:
     """Deny changes to an object whose earlier fix a user undid or reverted manually.
 
     This still applies after the Incident is deleted or the object is recreated. The annotation
     ``incidentcommander.io/allowed-since``, which no catalogue action can write, lifts the block.
     """
-    refs = [r for r in (given.step.target, given.plan.object, given.incident.spec.target_ref) if r is not None]
+    refs = [r for r in (inputs.step.target, inputs.plan.object, inputs.incident.spec.target_ref) if r is not None]
     names, uids = {ref.name for ref in refs}, {ref.uid for ref in refs}
     candidates = (
         p
-        for p in list_other_attempts(given)
+        for p in list_other_attempts(inputs)
         if any(s.target.name in names or s.target.uid in uids for s in p.attempt.steps)
     )
     for past in sorted(candidates, key=lambda p: last_activity_time(p.attempt), reverse=True):
         steps = (step.target for step in past.attempt.steps if step.verb is not Verb.NONE)
         target = next((ref for ref in steps if any(same_object(ref, other) for other in refs)), None)
-        revert = _find_user_revert(given, past) if target is not None else None
+        revert = _find_user_revert(inputs, past) if target is not None else None
         if target is None or revert is None:
             continue
         description, reverted_at = revert
-        annotation = allowed_since(given, target)
+        annotation = allowed_since(inputs, target)
         if covers(annotation, reverted_at):
             continue
         is_invalid = annotation and fields.parse_moment(annotation) is None
@@ -95,16 +95,20 @@ def _with_literal_pre_image(step: Step, target: Object) -> Object:
     return step.to_json()
 
 
-def _find_user_revert(given: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
+def _find_user_revert(inputs: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
     """Return a description and the time of a user's undo or revert of the attempt, or None."""
     at = last_activity_time(past.attempt)
     if past.undone_by:
         return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at
-    current = set(compute_pre_image_digests([given.step.to_json(), _with_literal_pre_image(given.step, given.target)]))
+    current = set(
+        compute_pre_image_digests([inputs.step.to_json(), _with_literal_pre_image(inputs.step, inputs.target)])
+    )
     restored = set(past.before) & current
     if past.attempt.outcome is not StepOutcome.APPLIED or not restored:
         return None
-    known, writer = last_writer(given.target, [operation.path for operation in given.step.operations if operation.path])
+    known, writer = last_writer(
+        inputs.target, [operation.path for operation in inputs.step.operations if operation.path]
+    )
     if known and writer is None:
         return None
     changed = fields.parse_moment(writer.time) if writer is not None else None

@@ -32,7 +32,7 @@ def build_event(
 
 
 def build_object_event(
-    about: Object, reason: str, message: str, *, key: str, now: datetime, warning: bool = False
+    involved: Object, reason: str, message: str, *, key: str, now: datetime, warning: bool = False
 ) -> Object:
     """Build an Event about any object. ``key`` must be unique to the object and the occurrence."""
     at = format_time(now)[:19] + "Z"
@@ -40,8 +40,8 @@ def build_object_event(
     return {
         "apiVersion": "v1",
         "kind": "Event",
-        "metadata": {"name": f"{about['name'][:200]}.{suffix}", "namespace": about["namespace"]},
-        "involvedObject": about,
+        "metadata": {"name": f"{involved['name'][:200]}.{suffix}", "namespace": involved["namespace"]},
+        "involvedObject": involved,
         "reason": reason,
         "message": redact(message)[:1000],
         "type": "Warning" if warning else "Normal",

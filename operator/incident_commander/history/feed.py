@@ -67,9 +67,9 @@ class Measured:
 
 @dataclass(frozen=True, slots=True)
 class UndoEnded:
-    """The end of an undo. ``proven`` is True if the target was verified as restored."""
+    """The end of an undo. ``verified`` is True if the target was verified as restored."""
 
-    proven: bool
+    verified: bool
 
 
 @dataclass(frozen=True, slots=True)

@@ -37,11 +37,11 @@ class Signals:
 
 @dataclass(frozen=True, slots=True)
 class _Sample:
-    """One sample. ``lost`` is the error ratio, None if unmeasured; ``felt`` is True if users were affected."""
+    """One sample. ``lost`` is the error ratio, None if unmeasured; ``affected`` is True if users were affected."""
 
     at: float
     lost: float | None
-    felt: bool
+    affected: bool
     has_requests: bool
     """True if ``lost`` comes from request metrics and is not inferred from pod readiness."""
 
@@ -55,7 +55,7 @@ def select_profile(
     candidates = []
     for profile in known:
         spec, selector = profile.spec, profile.spec.selector.match_labels
-        named = any(fnmatchcase(target.short, glob) for glob in spec.targets)
+        named = any(fnmatchcase(target.short_ref, glob) for glob in spec.targets)
         if (
             profile.metadata.namespace == target.namespace
             and (named or not spec.targets)
@@ -66,21 +66,21 @@ def select_profile(
 
 
 def estimate_impact(
-    began: datetime, until: datetime, signals: Signals, profile: ServiceProfile | None, *, alerted: bool = True
+    started_at: datetime, until: datetime, signals: Signals, profile: ServiceProfile | None, *, alerted: bool = True
 ) -> Impact:
     """Estimate the impact from the first alert, or from the earlier start of user impact, to ``until``."""
     name, by_hand = (profile.metadata.name, profile.spec.by_hand) if profile is not None else ("", None)
-    samples = _select_incident_samples(_build_samples(signals, profile), began.timestamp(), until.timestamp())
+    samples = _select_incident_samples(_build_samples(signals, profile), started_at.timestamp(), until.timestamp())
     if not samples:
-        minutes = _estimate_unmeasured_minutes(began, until, alerted=alerted)
+        minutes = _estimate_unmeasured_minutes(started_at, until, alerted=alerted)
         caveat = "No request or pod metrics are available, so the failure rate is unknown."
-        return Impact(since=began, until=until, minutes=minutes, profile=name, by_hand=by_hand, unknown=[caveat])
-    affected = [sample for sample in samples if sample.felt]
+        return Impact(since=started_at, until=until, minutes=minutes, profile=name, by_hand=by_hand, unknown=[caveat])
+    affected = [sample for sample in samples if sample.affected]
     expected = max(len(samples), int((until.timestamp() - samples[0].at) / signals.step))
     missing = (expected - len(samples)) * signals.step / _MINUTE
     affected_minutes = len(affected) * signals.step / _MINUTE
     margin = signals.step / _MINUTE if affected else 0.0
-    since = datetime.fromtimestamp(samples[0].at, UTC) if affected else began
+    since = datetime.fromtimestamp(samples[0].at, UTC) if affected else started_at
     has_requests = any(sample.has_requests for sample in samples)
     criterion = _describe_impact_criterion(profile) if has_requests else "no pod was ready"
     result = Impact(
@@ -210,13 +210,13 @@ def _get_label_set(series: Series) -> frozenset[tuple[str, str]]:
     return frozenset(series.labels.items())
 
 
-def _select_incident_samples(samples: Sequence[_Sample], began: float, until: float) -> list[_Sample]:
+def _select_incident_samples(samples: Sequence[_Sample], started_at: float, until: float) -> list[_Sample]:
     """Return the samples from the alert onwards, plus the unbroken run of affected samples before it."""
-    before = [sample for sample in samples if sample.at < began]
-    first = next((index for index in range(len(before), 0, -1) if not before[index - 1].felt), None)
+    before = [sample for sample in samples if sample.at < started_at]
+    first = next((index for index in range(len(before), 0, -1) if not before[index - 1].affected), None)
     # Impact that fills the whole lookback predates this Incident and is not attributed to it.
     lead_in = before[first:] if first is not None else []
-    return [*lead_in, *(sample for sample in samples if began <= sample.at <= until)]
+    return [*lead_in, *(sample for sample in samples if started_at <= sample.at <= until)]
 
 
 def _describe_impact_criterion(profile: ServiceProfile | None) -> str:
@@ -227,8 +227,8 @@ def _describe_impact_criterion(profile: ServiceProfile | None) -> str:
     return f"more than {threshold} of requests failed{latency_clause}, or no pod was ready"
 
 
-def _estimate_unmeasured_minutes(began: datetime, until: datetime, *, alerted: bool) -> Estimate:
-    minutes = max(0.0, (until - began).total_seconds() / _MINUTE)
+def _estimate_unmeasured_minutes(started_at: datetime, until: datetime, *, alerted: bool) -> Estimate:
+    minutes = max(0.0, (until - started_at).total_seconds() / _MINUTE)
     period, source = ("the alert fired", SOURCE_ALERT) if alerted else ("the Incident was open", SOURCE_INCIDENT)
     return _estimate(minutes, (0.0, minutes), "min", f"time in which {period}; user impact is unknown", source)
 

@@ -22,11 +22,11 @@ def select_embedding_candidates(to: Pattern, past: Sequence[Pattern]) -> list[Pa
     return [to, *islice((candidate.pattern for candidate in ranked), MAX_COMPARED)]
 
 
-def rerank_by_embedding(found: Iterable[Similar], likenesses: Mapping[str, int]) -> list[Similar]:
-    """Rerank the results that have a score in ``likenesses`` (percent, by UID). The rest keep their positions."""
-    found = [*found]
-    scored = [result for result in found if result.pattern.uid in likenesses]
+def rerank_by_embedding(matches: Iterable[Similar], similarities: Mapping[str, int]) -> list[Similar]:
+    """Rerank the results that have a score in ``similarities`` (percent, by UID). The rest keep their positions."""
+    matches = [*matches]
+    scored = [result for result in matches if result.pattern.uid in similarities]
     reranked = iter(
-        sorted(scored, key=lambda result: result.share + _WEIGHT * likenesses[result.pattern.uid] / 100, reverse=True)
+        sorted(scored, key=lambda result: result.share + _WEIGHT * similarities[result.pattern.uid] / 100, reverse=True)
     )
-    return [next(reranked) if result.pattern.uid in likenesses else result for result in found]
+    return [next(reranked) if result.pattern.uid in similarities else result for result in matches]

@@ -40,14 +40,14 @@ class RecordedMemory:
         namespace: str,
         store: PatternStore | None = None,
         recent: Sequence[Pattern] = (),
-        likenesses: Mapping[str, int] = MappingProxyType({}),
+        similarities: Mapping[str, int] = MappingProxyType({}),
     ) -> None:
         """Configure the sources. ``recent`` holds finished Incidents that may not have a record yet.
 
-        ``likenesses`` holds embedding similarities (percent, by UID) that rerank imported patterns.
+        ``similarities`` holds embedding similarities (percent, by UID) that rerank imported patterns.
         """
         self._recent = recent
-        self._likenesses = likenesses
+        self._likenesses = similarities
         self._cluster = cluster
         self._now = now
         self._namespace = namespace

@@ -65,7 +65,7 @@ class Records:
         except Invalid:  # The ConfigMap would exceed the API server's 1 MiB limit.
             await self._patch(month, {"metadata": {"annotations": {INCOMPLETE: "true"}}})
 
-    async def forget(self, records: Iterable[Record]) -> None:
+    async def delete(self, records: Iterable[Record]) -> None:
         """Delete records, ignoring missing ones. Raises ``ClusterError``."""
         months: defaultdict[str, dict[str, None]] = defaultdict(dict)
         for record in records:

@@ -20,10 +20,14 @@ _WORKLOAD_LABELS = ("destination_workload", "deployment", "exported_service")
 
 
 async def service_signals(
-    metrics: Metrics | None, target: TargetRef | None, began: datetime, until: datetime, profile: ServiceProfile | None
+    metrics: Metrics | None,
+    target: TargetRef | None,
+    started_at: datetime,
+    until: datetime,
+    profile: ServiceProfile | None,
 ) -> Signals:
     """Query the target's errors, request rate, latency and readiness. Raises ``MetricsUnavailable``."""
-    start = began - LOOKBACK
+    start = started_at - LOOKBACK
     step = max(_MIN_STEP_SECONDS, int((until - start).total_seconds() / _POINTS))
     if metrics is None or target is None or target.namespace is None or target.kind not in queries.KINDS_WITH_PODS:
         return Signals(step)

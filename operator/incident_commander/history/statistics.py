@@ -39,11 +39,11 @@ class Standing:
         return compute_wilson_interval(self.right, self.judged)
 
 
-def compute_wilson_interval(good: int, all_: int) -> tuple[float, float]:
+def compute_wilson_interval(successes: int, all_: int) -> tuple[float, float]:
     """Return the Wilson score interval, which suits small samples: 3 of 3 gives 0.44 to 1."""
     if not all_:
         return 0.0, 1.0
-    ratio, square = good / all_, _Z * _Z
+    ratio, square = successes / all_, _Z * _Z
     middle = (ratio + square / (2 * all_)) / (1 + square / all_)
     margin = _Z / (1 + square / all_) * sqrt(ratio * (1 - ratio) / all_ + square / (4 * all_ * all_))
     return max(0.0, middle - margin), min(1.0, middle + margin)

@@ -35,11 +35,11 @@ def sanitize_text(text: str, limit: int = TEXT_LIMIT) -> str:
 
 
 def bounded_maps(
-    labels: Mapping[str, str], annotations: Mapping[str, str], *, first: Sequence[str], kept_free: int = 0
+    labels: Mapping[str, str], annotations: Mapping[str, str], *, first: Sequence[str], reserved: int = 0
 ) -> tuple[dict[str, str], dict[str, str]]:
     """Return labels and annotations trimmed to an Incident's limits.
 
-    Keys in ``first`` have priority, then the rest by name. ``kept_free`` annotation slots are reserved. Dropped keys
+    Keys in ``first`` have priority, then the rest by name. ``reserved`` annotation slots are reserved. Dropped keys
     are listed in the annotation ``OMITTED_KEY``.
     """
     order = {name: index for index, name in enumerate(first)}
@@ -50,7 +50,7 @@ def bounded_maps(
     ranked = sorted(labels, key=rank)
     kept_labels, omitted_labels = ranked[:LABELS_LIMIT], ranked[LABELS_LIMIT:]
     names = sorted(annotations, key=rank)
-    max_annotations = ANNOTATIONS_LIMIT - kept_free
+    max_annotations = ANNOTATIONS_LIMIT - reserved
     slots = max_annotations if not omitted_labels and len(names) <= max_annotations else max_annotations - 1
     kept_annotations, omitted = names[:slots], names[slots:]
     note = "; ".join(_describe_omitted(omitted_labels, "labels") + _describe_omitted(omitted, "annotations"))

@@ -41,7 +41,7 @@ class Member:
 
     key: str
     target: str
-    began: datetime
+    started_at: datetime
     alerts: frozenset[str]
 
 
@@ -53,10 +53,12 @@ class Effect:
     root: Member
     chain: tuple[Link, ...]
 
-    def words(self) -> str:
+    def describe(self) -> str:
         """Explain the dependency and timing for the Incident's status."""
-        steps = "; ".join(f"{link.effect} {link.relation.value} {link.cause} ({link.words})" for link in self.chain)
-        seconds = (self.member.began - self.root.began).total_seconds()
+        steps = "; ".join(
+            f"{link.effect} {link.relation.value} {link.cause} ({link.description})" for link in self.chain
+        )
+        seconds = (self.member.started_at - self.root.started_at).total_seconds()
         when = f"{abs(seconds):.0f} s {'before' if seconds >= 0 else 'after'} this one"
         return f"effect of Incident {self.root.key} about {self.root.target}, which began {when}: {steps}"
 
@@ -74,7 +76,7 @@ def find_root_cause(member: Member, others: Iterable[Member], links: Sequence[Li
     members: dict[str, Member] = {}
     for other in others:
         earliest = members.get(other.target)
-        if earliest is None or (other.began, other.key) < (earliest.began, earliest.key):
+        if earliest is None or (other.started_at, other.key) < (earliest.started_at, earliest.key):
             members[other.target] = other
     members[member.target] = member
     needs = links if isinstance(links, Mapping) else needs_of(links)
@@ -85,7 +87,13 @@ def find_root_cause(member: Member, others: Iterable[Member], links: Sequence[Li
         return None
     explained = _count_effects([root for root, _ in roots], members, needs)
     root, chain = min(
-        roots, key=lambda pair: (-explained[pair[0].key], len(pair[1]), abs(pair[0].began - member.began), pair[0].key)
+        roots,
+        key=lambda pair: (
+            -explained[pair[0].key],
+            len(pair[1]),
+            abs(pair[0].started_at - member.started_at),
+            pair[0].key,
+        ),
     )
     return Effect(member, root, chain)
 
@@ -130,7 +138,7 @@ def _may_cause(cause: Member, effect: Member) -> bool:
     """Return True if one Incident's alerts and start time make it a plausible cause of the other."""
     if cause.alerts and all(map(_NO_IMPACT.search, cause.alerts)):
         return False
-    ahead = effect.began - cause.began
+    ahead = effect.started_at - cause.started_at
     return -MAX_CAUSE_LAG <= ahead <= MAX_CAUSE_LEAD
 
 
@@ -152,8 +160,8 @@ def _has_cause(candidate: Member, member: Member, members: Mapping[str, Member],
         other = members[target]
         if not _may_cause(other, candidate):
             continue
-        if candidate.target in _find_reachable(other, members, needs) and (candidate.began, candidate.key) <= (
-            other.began,
+        if candidate.target in _find_reachable(other, members, needs) and (candidate.started_at, candidate.key) <= (
+            other.started_at,
             other.key,
         ):
             continue

@@ -63,16 +63,16 @@ class Create:
 
     name: str
     body: Object
-    fates: dict[int, Fate]
+    outcomes: dict[int, Fate]
 
 
 @dataclass(slots=True)
 class Patch:
     """A change of a stored Incident."""
 
-    known: StoredIncident
+    incident: StoredIncident
     operations: list[dict[str, Any]]
-    fates: dict[int, Fate]
+    outcomes: dict[int, Fate]
 
 
 @dataclass(slots=True)
@@ -91,16 +91,17 @@ class Decision:
 
 def decide(
     lane: Lane,
-    knowns: Sequence[StoredIncident],
+    incidents: Sequence[StoredIncident],
     arrivals: Mapping[int, Arrival],
     truncated: Mapping[str, int],
     *,
-    take_new: bool = True,
+    accept_new: bool = True,
 ) -> Decision:
     """Return the Incident writes that record or count each alert once, for one correlation key (``lane``).
 
-    ``knowns`` are the lane's Incidents and the namespace's storm Incidents, open or terminal. ``truncated`` counts the
-    alerts that Alertmanager omitted, by group key. If ``take_new`` is False, previously unseen alerts are left out.
+    ``incidents`` are the lane's Incidents and the namespace's storm Incidents, open or terminal. ``truncated`` counts
+    the alerts that Alertmanager omitted, by group key. If ``accept_new`` is False, previously unseen alerts are left
+    out.
 
     New alerts join the open Incident. A terminal Incident accepts repeats and resolutions of its own alerts (same
     fingerprint and ``startsAt``), but no firing alert once it has recovered. While escalated (``handed_over``)
@@ -110,16 +111,16 @@ def decide(
 
     Any other firing alert opens a new Incident. An ongoing storm therefore opens one every five minutes.
     """
-    knowns = [_exclude_from_outage(known, arrivals) for known in knowns]
-    stored = [Draft.of(known, lane) for known in knowns]
-    home = find_primary_incident(knowns, lane.hash)
+    incidents = [_exclude_from_outage(known, arrivals) for known in incidents]
+    stored = [Draft.of(known, lane) for known in incidents]
+    home = find_primary_incident(incidents, lane.hash)
     fresh = Draft.of(None, lane)
     counting = next((draft for draft in stored if draft.base is home and home is not None), fresh)
     receiving = counting if home is not None and home.open else fresh
     drafts = [receiving, *(draft for draft in stored if draft is not receiving)]
-    escalated = [known for known in knowns if (known.handed_over or known.goes_on) and known.lane == lane.hash]
+    escalated = [known for known in incidents if (known.escalated or known.reopenable) and known.lane == lane.hash]
     ended = [draft for draft in stored if draft is not receiving and draft.base in escalated]
-    if not take_new:
+    if not accept_new:
         arrivals = {index: arrival for index, arrival in arrivals.items() if _is_known(arrival.alert, drafts)}
         truncated = {}
     for group_key, count in truncated.items():
@@ -140,7 +141,7 @@ def decide(
         draft_fates = {index: fate for index, (fate, owner) in fates.items() if owner is draft}
         if draft.base is None:
             if draft.changed:
-                decision.create = _build_create(lane, knowns, arrivals, truncated, draft, draft_fates)
+                decision.create = _build_create(lane, incidents, arrivals, truncated, draft, draft_fates)
         elif draft.changed:
             decision.patches.append(Patch(draft.base, patch_of(draft, draft.base), draft_fates))
             decision.joins |= bool(draft.added) or draft.omitted != draft.base.omitted
@@ -156,7 +157,7 @@ def _exclude_from_outage(known: StoredIncident, arrivals: Mapping[int, Arrival])
     """Stop an early warning's Incident from taking new alerts if one of them reports an actual failure."""
     firing = (arrival.alert for arrival in arrivals.values() if arrival.alert.status is AlertStatus.FIRING)
     if known.is_forecast and any(parse_early_warning(alert, known.namespace) is None for alert in firing):
-        return replace(known, open=False, handed_over=False, goes_on=False)
+        return replace(known, open=False, escalated=False, reopenable=False)
     return known
 
 
@@ -167,7 +168,7 @@ def _is_known(alert: Alert, drafts: Sequence[Draft]) -> bool:
         if _fires_after_recovery(draft, alert):
             continue
         state = draft.state_of(alert.fingerprint)
-        if draft.omitted.holds(key) or (state is not None and (index == 0 or state.starts_at == sent_start(alert))):
+        if draft.omitted.contains(key) or (state is not None and (index == 0 or state.starts_at == sent_start(alert))):
             return True
     return False
 
@@ -177,7 +178,7 @@ def _fires_after_recovery(draft: Draft, alert: Alert) -> bool:
 
     ``startsAt`` is ignored: Alertmanager keeps the old value if an alert returns before it is marked resolved.
     """
-    return alert.status is AlertStatus.FIRING and draft.base is not None and draft.base.healed
+    return alert.status is AlertStatus.FIRING and draft.base is not None and draft.base.recovered
 
 
 def _is_same_fault(alert: Alert, known: StoredIncident) -> bool:
@@ -193,7 +194,7 @@ def _is_refiring(alert: Alert, known: StoredIncident) -> bool:
     If other alerts are still firing, this applies only after ``AFTERMATH`` has passed.
     """
     entry = known.alerts.get(alert.fingerprint)
-    if not known.goes_on or entry is None or sent_start(alert) <= entry.starts_at:
+    if not known.reopenable or entry is None or sent_start(alert) <= entry.starts_at:
         return False
     others = any(other.firing for other in known.alerts.values() if other is not entry)
     if others and (known.explained_until is None or alert.starts_at - known.explained_until <= AFTERMATH):
@@ -207,7 +208,7 @@ def _is_recurrence(alert: Alert, known: StoredIncident) -> bool:
 
     Replacement pods have new fingerprints. The coordinator diagnoses again to check that the cause is the same.
     """
-    if not known.goes_on or not known.alerts or known.finished_at is None or alert.starts_at <= known.finished_at:
+    if not known.reopenable or not known.alerts or known.finished_at is None or alert.starts_at <= known.finished_at:
         return False
     if get_highest_severity((known.severity, get_severity(alert.labels))) is not known.severity:
         return False
@@ -231,7 +232,7 @@ def _assign_to_terminal(alert: Alert, draft: Draft, known: StoredIncident, revis
     if firing and _is_refiring(alert, known):
         draft.update(alert)
         return Fate.UPDATED
-    if not known.handed_over:
+    if not known.escalated:
         return None
     if state is not None and sent_start(alert) < state.starts_at:
         return Fate.UNCHANGED
@@ -290,14 +291,10 @@ def _assign_repeat(alert: Alert, drafts: Sequence[Draft], revision: str) -> tupl
             if not firing:
                 draft.resolve(alert)
                 return Fate.RESOLVED, draft
-            if (
-                draft.base is None
-                or draft.base.open
-                or (draft.base.handed_over and draft.base.covers_revision(revision))
-            ):
+            if draft.base is None or draft.base.open or (draft.base.escalated and draft.base.covers_revision(revision)):
                 draft.update(alert)
                 return Fate.UPDATED, draft
-        elif draft.omitted.holds(key):
+        elif draft.omitted.contains(key):
             return Fate.UNCHANGED, draft
     return None
 
@@ -315,19 +312,19 @@ def _has_counted_truncated(draft: Draft, group_key: str, count: int) -> bool:
 
 def _build_create(
     lane: Lane,
-    knowns: Sequence[StoredIncident],
+    incidents: Sequence[StoredIncident],
     arrivals: Mapping[int, Arrival],
     truncated: Mapping[str, int],
     draft: Draft,
-    fates: dict[int, Fate],
+    outcomes: dict[int, Fate],
 ) -> Create:
     """Build a new Incident, named after its earliest firing alert, or its earliest alert if none is firing."""
-    firing = [a for p, a in arrivals.items() if p in fates and a.alert.status is AlertStatus.FIRING]
+    firing = [a for p, a in arrivals.items() if p in outcomes and a.alert.status is AlertStatus.FIRING]
     candidates = firing or list(arrivals.values())
     lead = min(candidates, key=lambda arrival: (sent_start(arrival.alert), arrival.alert.fingerprint))
-    taken = {known.name for known in knowns}
+    taken = {known.name for known in incidents}
     prefix = STORM_PREFIX if lane.storm else lead.alert.name
     names = incident_names(prefix, lane.hash, lead.group_key, sent_start(lead.alert), lead.alert.fingerprint)
     name = next(name for name in names if name not in taken)
     group_key = lead.group_key or next(iter(truncated), "")
-    return Create(name, build_incident(draft, lane, name, group_key), fates)
+    return Create(name, build_incident(draft, lane, name, group_key), outcomes)

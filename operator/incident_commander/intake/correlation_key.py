@@ -22,12 +22,12 @@ class Lane:
     """The target's current revision digest; empty if it has none or was not read."""
 
     @classmethod
-    def of_target(cls, namespace: str, target: TargetRef) -> Lane:
+    def for_target(cls, namespace: str, target: TargetRef) -> Lane:
         """Return the correlation key that groups the alerts about one object."""
         return cls(namespace, target_hash(target), target)
 
     @classmethod
-    def of_labels(cls, namespace: str, labels: Mapping[str, str]) -> Lane:
+    def for_labels(cls, namespace: str, labels: Mapping[str, str]) -> Lane:
         """Return the correlation key for an alert without a target, based on its labels.
 
         Its Alertmanager group does not imply a shared fault.
@@ -35,7 +35,7 @@ class Lane:
         return cls(namespace, labels_hash(namespace, labels))
 
     @classmethod
-    def of_storm(cls, namespace: str) -> Lane:
+    def for_storm(cls, namespace: str) -> Lane:
         """Return the correlation key of the Incident that collects a namespace's alert storm."""
         return cls(namespace, storm_hash(namespace), storm=True)
 

@@ -78,7 +78,7 @@ class Draft:
 
     def has_capacity(self, alert: Alert) -> bool:
         """Return True if the alert fits within the list's count and size limits."""
-        count, size = (self.base.places or 0, self.base.weight) if self.base is not None else (0, 0)
+        count, size = (self.base.alert_count or 0, self.base.weight) if self.base is not None else (0, 0)
         return count + len(self.added) < self.limit and size + self.weight + _estimate_bytes(alert) <= ALERTS_BYTES
 
     def record(self, alert: Alert) -> bool:
@@ -132,7 +132,7 @@ def patch_of(draft: Draft, base: StoredIncident) -> list[dict[str, Any]]:
         operations.append({"op": "test", "path": "/status/phase", "value": base.phase})
     else:
         operations.append({"op": "test", "path": "/metadata/resourceVersion", "value": base.resource_version})
-    if draft.added and base.places is None:
+    if draft.added and base.alert_count is None:
         operations.append({"op": "add", "path": "/spec/alerts", "value": []})
     for fingerprint, alert in draft.replaced.items():
         path = f"/spec/alerts/{base.alerts[fingerprint].index}"

@@ -60,21 +60,21 @@ class StoredIncident:
     phase: str
     open: bool
     """Alerts may join: not ended, and not being deleted."""
-    handed_over: bool
+    escalated: bool
     """Escalated or closed unresolved, with an alert still firing.
 
     The same fault should cause neither a second Incident nor a retry of a failed fix.
     """
-    goes_on: bool
+    reopenable: bool
     """Ended unresolved with no fix in effect, so a recurrence reopens it."""
-    healed: bool
+    recovered: bool
     """Ended as recovered, so a firing alert needs a new Incident."""
     explained_until: datetime | None
     """The end time, if the cause is known or the Incident is a storm. Otherwise None."""
     created: str
     alerts: Mapping[str, StoredAlert]
     """By fingerprint."""
-    places: int | None
+    alert_count: int | None
     """Length of ``spec.alerts``; None when there is no such list."""
     weight: int
     """Roughly the bytes of ``spec.alerts``."""
@@ -93,9 +93,9 @@ class StoredIncident:
         return self.open or not (revision and self.revision) or revision == self.revision
 
     @property
-    def listens(self) -> bool:
+    def accepts_repeats(self) -> bool:
         """Whether the Incident can still absorb repeats of its alerts, preventing a duplicate Incident."""
-        return not self.healed and (self.omitted.total > 0 or any(alert.firing for alert in self.alerts.values()))
+        return not self.recovered and (self.omitted.total > 0 or any(alert.firing for alert in self.alerts.values()))
 
     @property
     def key(self) -> str:
@@ -120,13 +120,15 @@ def summarise_incident(obj: Object) -> StoredIncident:
         lane=str(labels.get(LABEL_TARGET_HASH) or ""),
         phase=phase,
         open=not gone and phase not in _TERMINAL,
-        handed_over=not gone and _is_escalated_and_firing(obj, alerts or ()),
-        goes_on=not gone and _is_reopenable(obj),
-        healed=LABEL_RESTORED in fields.mapping(meta, "labels") or phase == Phase.RESOLVED.value or _has_recovered(obj),
+        escalated=not gone and _is_escalated_and_firing(obj, alerts or ()),
+        reopenable=not gone and _is_reopenable(obj),
+        recovered=LABEL_RESTORED in fields.mapping(meta, "labels")
+        or phase == Phase.RESOLVED.value
+        or _has_recovered(obj),
         explained_until=_get_explained_end(obj) if phase in _TERMINAL else None,
         created=str(meta.get("creationTimestamp") or ""),
         alerts=_parse_alerts(alerts or ()),
-        places=None if alerts is None else len(alerts),
+        alert_count=None if alerts is None else len(alerts),
         weight=sum(_estimate_bytes(item) for item in alerts or ()),
         severity=_parse_severity(spec.get("severity")),
         omitted=Omitted.from_text(
@@ -204,12 +206,12 @@ def _get_explained_end(obj: Object) -> datetime | None:
     return None if vague else fields.moment(status, "finishedAt")
 
 
-def find_primary_incident(knowns: Sequence[StoredIncident], lane: str) -> StoredIncident | None:
+def find_primary_incident(incidents: Sequence[StoredIncident], lane: str) -> StoredIncident | None:
     """Return the oldest open Incident with this correlation key, else the oldest escalated one, or None.
 
     That Incident counts the alerts that Alertmanager truncated from a notification.
     """
-    candidates = [known for known in knowns if (known.open or known.handed_over) and known.lane == lane]
+    candidates = [known for known in incidents if (known.open or known.escalated) and known.lane == lane]
     return min(candidates, key=lambda known: (not known.open, known.created, known.name), default=None)
 
 

@@ -28,7 +28,7 @@ class Omitted:
     firings: frozenset[bytes] = frozenset()
     truncated: Mapping[str, int] = field(default_factory=dict)
 
-    def holds(self, key: bytes) -> bool:
+    def contains(self, key: bytes) -> bool:
         """Return True if the alert with this deduplication key is already counted as omitted."""
         return key in self.firings
 

@@ -4,7 +4,7 @@ Senders do not retry after a 4xx, so parsing is lenient: a malformed field loses
 Incident.
 
 Source: prometheus/alertmanager, notify/webhook/webhook.go and template/template.go. Versions 3 and 4 differ only in
-``groupKey`` and ``compute_fingerprint``, and Grafana's version 1 has more fields.
+``groupKey`` and ``fingerprint``, and Grafana's version 1 has more fields.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def parse_notification(body: bytes, now: datetime, *, alerts: int | None = None)
     strings are shortened without changing the fingerprint. Impossible timestamps are corrected and annotated. Raises
     ``InvalidPayload`` with the field's path if the body has no usable alert.
     """
-    webhook = to_webhook(_parse_json(body, cut=alerts is not None))
+    webhook = to_webhook(_parse_json(body, truncated=alerts is not None))
     entries = webhook["alerts"]
     if not isinstance(entries, list):
         type_name = "null" if entries is None else type(entries).__name__
@@ -84,9 +84,9 @@ def parse_notification(body: bytes, now: datetime, *, alerts: int | None = None)
     return Notification(group_key, tuple(parsed), truncated, total - len(parsed))
 
 
-def _parse_json(body: bytes, *, cut: bool) -> object:
+def _parse_json(body: bytes, *, truncated: bool) -> object:
     try:
-        return from_json(body, allow_partial="trailing-strings" if cut else False)
+        return from_json(body, allow_partial="trailing-strings" if truncated else False)
     except ValueError as error:
         reason = str(error)
     try:
@@ -114,7 +114,7 @@ def _parse_alert(raw: object, status: object, common: Mapping[str, str], now: da
         if len(raw_labels) <= LABELS_LIMIT
         else (*_PRIORITY_KEYS, *filter(parse_label_name, sorted(raw_labels)))
     )
-    labels, annotations = bounded_maps(raw_labels, raw_annotations, first=first, kept_free=len(_RESERVED_ANNOTATIONS))
+    labels, annotations = bounded_maps(raw_labels, raw_annotations, first=first, reserved=len(_RESERVED_ANNOTATIONS))
     starts_at, ends_at = read_time(raw.get("startsAt")), read_time(raw.get("endsAt"))
     if starts_at is None or not has_zone(raw["startsAt"]):
         annotations[SENT_START] = sanitize_text(str(raw.get("startsAt") or "missing"), 64)
@@ -160,8 +160,8 @@ def _parse_count(value: object) -> int:
     return min(max(count, 0), _MAX_TRUNCATED)
 
 
-def _is_valid_fingerprint(given: str) -> bool:
-    return 0 < len(given) <= _FINGERPRINT_LIMIT and given.isascii() and given.isalnum()
+def _is_valid_fingerprint(value: str) -> bool:
+    return 0 < len(value) <= _FINGERPRINT_LIMIT and value.isascii() and value.isalnum()
 
 
 def _build_group_key(labels: Mapping[str, str]) -> str:

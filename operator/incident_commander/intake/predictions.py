@@ -87,7 +87,7 @@ def build_predicted_incident(series: PredictedSeries, lane: Lane, others: Sequen
     labels = {names.LABEL_TARGET_HASH: key, names.LABEL_PREDICTED_TARGET: lane.hash}
     if notified >= MAX_NOTIFIED_PER_DAY:
         labels[names.LABEL_MUTED] = "true"
-    subject = lane.target.short if lane.target else "/".join(series.labels.values())
+    subject = lane.target.short_ref if lane.target else "/".join(series.labels.values())
     description = f"{series.resource} of {subject} is forecast to run out."
     spec = IncidentSpec(target_ref=lane.target, predicted=True, prediction=series, description=description)
     name = next(name for name in candidates if name not in taken)

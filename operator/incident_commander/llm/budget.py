@@ -18,7 +18,7 @@ class Period(enum.StrEnum):
     DAY = "day"
     MONTH = "month"
 
-    def of(self, at: datetime) -> str:
+    def get_key(self, at: datetime) -> str:
         """Return the sortable key of the period that contains the time."""
         return at.astimezone(UTC).strftime(_FORMATS[self])
 
@@ -79,10 +79,10 @@ class Reached:
     """A cap that blocks a request, with the reason."""
 
     period: Period
-    why: str
-    wanted: str
+    reason: str
+    max_cost: str
     """The request's maximum cost."""
-    told: bool
+    reported: bool
     """Whether this has already been reported."""
 
 
@@ -104,7 +104,7 @@ def find_exceeded_cap(
     reserve_note = "" if critical or not limits.reserve else f", of which {limits.reserve} % are for Critical Incidents"
     for period, cap in limits.caps.items():
         usage = cost = ""
-        current = _get_current_usage(spent.get(period), period.of(at))
+        current = _get_current_usage(spent.get(period), period.get_key(at))
         if (current.dollars + wanted.dollars) * 100 > cap.dollars * percent:
             usage, cost = f"{current.dollars:f} of {cap.dollars} US dollars", f"{wanted.dollars:f} dollars"
         elif (current.tokens + wanted.tokens) * 100 > cap.tokens * percent:
@@ -118,7 +118,7 @@ def add_usage(spent: Account, change: Amount, at: datetime) -> dict[Period, Spen
     """Return the account with ``change`` applied at the given time. Superseded periods are not updated."""
     account = dict(spent)
     for period in Period:
-        stored, current = spent.get(period), period.of(at)
+        stored, current = spent.get(period), period.get_key(at)
         if stored is None or stored.period <= current:
             now = _get_current_usage(stored, current)
             dollars, tokens = max(Decimal(0), now.dollars + change.dollars), max(0, now.tokens + change.tokens)
@@ -128,12 +128,15 @@ def add_usage(spent: Account, change: Amount, at: datetime) -> dict[Period, Spen
 
 def mark_cap_reported(spent: Account, period: Period, at: datetime) -> dict[Period, Spent]:
     """Return the account with the period's cap marked as reported."""
-    return {**spent, period: _get_current_usage(spent.get(period), period.of(at)).model_copy(update={"told": True})}
+    return {
+        **spent,
+        period: _get_current_usage(spent.get(period), period.get_key(at)).model_copy(update={"told": True}),
+    }
 
 
 def drop_expired_periods(spent: Account, at: datetime) -> dict[Period, Spent]:
     """Return the account without expired periods."""
-    return {period: usage for period, usage in spent.items() if usage.period >= period.of(at)}
+    return {period: usage for period, usage in spent.items() if usage.period >= period.get_key(at)}
 
 
 def _get_current_usage(known: Spent | None, period: str) -> Spent:

@@ -36,7 +36,7 @@ The message holds JSON between <evidence> and </evidence>: the alerts, and the n
 Answer with the number of the one workload that the alerts are about, or with 0 where they do not tell, or tell of
 several.
 """,
-    answer=Pick,
+    response_type=Pick,
     max_tokens=50,
     seconds=15,
 )
@@ -81,22 +81,22 @@ def _is_applicable(incident: Incident, _: InquiryContext) -> bool:
     return incident.status.phase is Phase.ESCALATED and incident.spec.target_ref is None and seen is None
 
 
-def _build_evidence(incident: Incident, around: InquiryContext) -> str:
+def _build_evidence(incident: Incident, context: InquiryContext) -> str:
     """Return the alerts and numbered candidate workloads as JSON for the prompt; empty without candidates."""
-    choices: Sequence[TargetRef] = around.workloads
+    choices: Sequence[TargetRef] = context.workloads
     if not choices:
         return ""
     workloads = [{"number": number, "workload": str(ref)} for number, ref in enumerate(choices, 1)]
     return as_json({"alerts": _format_alerts(incident), "workloads": workloads})
 
 
-def _validate_response(answer: Pick, _: str, __: Incident, around: InquiryContext) -> ValidatedResponse:
+def _validate_response(response: Pick, _: str, __: Incident, context: InquiryContext) -> ValidatedResponse:
     """Accept the model's choice of workload only if it is a listed candidate. Number 0 means no choice."""
-    if answer.workload == 0:
+    if response.workload == 0:
         return ValidatedResponse()
-    if not 1 <= answer.workload <= len(around.workloads):
-        return ValidatedResponse(dropped=[f"is not on the list: {answer.workload}"])
-    return ValidatedResponse({"guess": Guess(target=around.workloads[answer.workload - 1], finding="")}, used=1)
+    if not 1 <= response.workload <= len(context.workloads):
+        return ValidatedResponse(dropped=[f"is not on the list: {response.workload}"])
+    return ValidatedResponse({"guess": Guess(target=context.workloads[response.workload - 1], finding="")}, used=1)
 
 
 CLASSIFICATION = Inquiry(CLASSIFY, _is_applicable, _build_evidence, _validate_response)

@@ -20,18 +20,18 @@ class Likenesses(Shape):
     likenesses: list[float | None]
 
 
-COMPARE = Task(name="compare", version=2, system="", answer=Likenesses, max_tokens=0, seconds=15, embeds=True)
+COMPARE = Task(name="compare", version=2, system="", response_type=Likenesses, max_tokens=0, seconds=15, embeds=True)
 
 
-def _build_evidence(_: Incident, around: InquiryContext) -> str:
+def _build_evidence(_: Incident, context: InquiryContext) -> str:
     """Return the redacted texts as JSON, or an empty string with fewer than two candidates."""
-    texts = [_REDACTOR.text(pattern.text)[:_MAX_TEXT_LENGTH] for pattern in around.patterns]
+    texts = [_REDACTOR.text(pattern.text)[:_MAX_TEXT_LENGTH] for pattern in context.patterns]
     return as_json(texts) if len(texts) > 2 else ""
 
 
-def _validate_response(answer: Likenesses, _: str, __: Incident, around: InquiryContext) -> ValidatedResponse:
+def _validate_response(response: Likenesses, _: str, __: Incident, context: InquiryContext) -> ValidatedResponse:
     """Convert the model's similarity scores to percentages, requiring one score per past Incident."""
-    scores, past = answer.likenesses, around.patterns[1:]
+    scores, past = response.likenesses, context.patterns[1:]
     if len(scores) != len(past):
         return ValidatedResponse(dropped=[f"{len(scores)} likenesses for {len(past)} texts"])
     pairs = [*zip(past, scores, strict=True)]

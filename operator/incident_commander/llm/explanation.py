@@ -42,7 +42,7 @@ facts from objects, events, metrics, logs and alerts. {UNTRUSTED}
 Answer with at most two claims. Each is one plain sentence of at most 40 words, with the numbers of the facts that show
 it, four at most. Claim nothing that no fact shows. If the facts explain nothing, answer with no claims.
 {PLAINLY}""",
-    answer=Sentences,
+    response_type=Sentences,
     max_tokens=600,
     seconds=30,
 )
@@ -57,10 +57,10 @@ def _build_evidence(incident: Incident, _: InquiryContext) -> str:
     return format_evidence(incident, cite_evidence(incident))
 
 
-def _validate_response(answer: Sentences, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
+def _validate_response(response: Sentences, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
     """Accept only the sentences of the model's explanation that pass the checks against their cited evidence."""
-    sieve = ClaimFilter(cite_evidence(incident), MAX_CLAIMS, about=find_target(incident))
-    claims = [claim for sentence in answer.claims for claim in sieve.keep(sentence)]
+    sieve = ClaimFilter(cite_evidence(incident), MAX_CLAIMS, target=find_target(incident))
+    claims = [claim for sentence in response.claims for claim in sieve.accept(sentence)]
     return ValidatedResponse({"claims": claims, "dropped": len(sieve.dropped)}, len(claims), sieve.dropped)
 
 

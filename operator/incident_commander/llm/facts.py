@@ -77,7 +77,7 @@ def format_evidence(incident: Incident, facts: Sequence[Citation]) -> str:
         return ""
     return as_json(
         {
-            "about": sanitise_text(incident.spec.about),
+            "about": sanitise_text(incident.spec.target_identity),
             "rules": [
                 sanitise_text(f"{hypothesis.confidence}% {hypothesis.cause}: {hypothesis.summary}")
                 for hypothesis in incident.status.hypotheses
@@ -106,30 +106,32 @@ def sanitise_text(text: str) -> str:
 
 
 class ClaimFilter:
-    """A filter that accepts the first ``most`` valid, cited sentences and records why others were dropped.
+    """A filter that accepts the first ``limit`` valid, cited sentences and records why others were dropped.
 
-    ``about`` is the target, which sentences may name without a citation.
+    ``target`` is the target, which sentences may name without a citation.
     """
 
-    def __init__(self, facts: Sequence[Citation], most: int, cited: int = MAX_CITED_FACTS, about: str = "") -> None:
+    def __init__(
+        self, facts: Sequence[Citation], limit: int, citation_count: int = MAX_CITED_FACTS, target: str = ""
+    ) -> None:
         self._facts = facts
-        self._about = about
-        self._remaining = most
-        self._cited = cited
+        self._about = target
+        self._remaining = limit
+        self._cited = citation_count
         self.dropped: list[str] = []
 
-    def keep(self, answer: Sentence, *, advises: bool = False) -> Iterator[Claim]:
+    def accept(self, response: Sentence, *, advises: bool = False) -> Iterator[Claim]:
         """Yield a model-written sentence as a Claim if it passes validation. ``advises`` permits recommendations."""
-        text, numbers = sanitise_text(answer.sentence), list(dict.fromkeys(answer.facts))
+        text, numbers = sanitise_text(response.sentence), list(dict.fromkeys(response.facts))
         if why := self._find_rejection_reason(text, numbers) or ("" if advises else orders.find_objection(text)):
             self.drop(why, text)
             return
         self._remaining -= 1
         yield Claim(text=text, evidence=self._evidence(numbers))
 
-    def drop(self, why: str, text: str) -> None:
+    def drop(self, reason: str, text: str) -> None:
         """Record a dropped sentence and the reason."""
-        self.dropped.append(f"{why}: {sanitise_text(text)}")
+        self.dropped.append(f"{reason}: {sanitise_text(text)}")
 
     def _find_rejection_reason(self, text: str, numbers: Sequence[int]) -> str:
         """Return why a model-written sentence that cites these fact numbers is rejected, or an empty string."""

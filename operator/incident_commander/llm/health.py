@@ -22,7 +22,7 @@ class Health:
         """Record a failed request."""
         self._failed[name] = at
 
-    def answered(self, name: str, seconds: float) -> None:
+    def record_success(self, name: str, seconds: float) -> None:
         """Record a successful request and its latency."""
         self._failed.pop(name, None)
         self._seconds[name] = _LATENCY_SMOOTHING * seconds + (1 - _LATENCY_SMOOTHING) * self._seconds.get(name, seconds)

@@ -54,16 +54,18 @@ Answer with at most three hypotheses, each with another cause from the list. Its
 points to it; its facts are the numbers of those that point to it, four at most; its confidence is a percentage. Do not
 answer with Unknown. If no cause of the list fits the facts, answer with none.
 {PLAINLY}""",
-    answer=Supposition,
+    response_type=Supposition,
     max_tokens=700,
     seconds=30,
 )
 
 
-def get_suggestion_confidence(supposed: Suggestion, rules: Sequence[Hypothesis]) -> int:
+def get_suggestion_confidence(suggestion: Suggestion, rules: Sequence[Hypothesis]) -> int:
     """Return a suggestion's confidence, raised only by rule-based hypotheses with the same cause."""
     return max(
-        supposed.confidence, *(hypothesis.confidence for hypothesis in rules if hypothesis.cause is supposed.cause), 0
+        suggestion.confidence,
+        *(hypothesis.confidence for hypothesis in rules if hypothesis.cause is suggestion.cause),
+        0,
     )
 
 
@@ -72,11 +74,11 @@ def _build_evidence(incident: Incident, _: InquiryContext) -> str:
     return format_evidence(incident, cite_evidence(incident))
 
 
-def _validate_response(answer: Supposition, model: str, incident: Incident, _: InquiryContext) -> ValidatedResponse:
+def _validate_response(response: Supposition, model: str, incident: Incident, _: InquiryContext) -> ValidatedResponse:
     """Accept the model's hypotheses that have an allowed cause and valid citations, one per cause."""
-    sieve = ClaimFilter(cite_evidence(incident), MAX_SUGGESTIONS, about=find_target(incident))
+    sieve = ClaimFilter(cite_evidence(incident), MAX_SUGGESTIONS, target=find_target(incident))
     accepted: dict[Cause, Suggestion] = {}
-    for hypothesis in answer.hypotheses:
+    for hypothesis in response.hypotheses:
         if why := _find_rejection_reason(hypothesis.cause, accepted):
             sieve.drop(why, hypothesis.sentence)
             continue
@@ -94,10 +96,10 @@ def _find_rejection_reason(cause: str, accepted: Mapping[Cause, Suggestion]) -> 
     return "names a cause twice" if cause in accepted else ""
 
 
-def _build_suggestions(hypothesis: Supposed, sieve: ClaimFilter, model: str) -> Iterator[Suggestion]:
+def _build_suggestions(hypothesis: Supposed, claim_filter: ClaimFilter, model: str) -> Iterator[Suggestion]:
     """Yield a model's hypothesis as a Suggestion with capped confidence, if its sentence passes validation."""
     confidence = min(max(hypothesis.confidence, 0), MAX_SUGGESTION_CONFIDENCE)
-    for claim in sieve.keep(hypothesis):
+    for claim in claim_filter.accept(hypothesis):
         yield Suggestion(
             text=claim.text, evidence=claim.evidence, cause=Cause(hypothesis.cause), confidence=confidence, model=model
         )

@@ -27,7 +27,7 @@ class InquiryContext:
     sources: Sequence[str] = ()
     """The sources that the provider cited with its response."""
 
-    def told(self) -> list[str]:
+    def to_strings(self) -> list[str]:
         """Return the language and candidate workloads as strings, stored with a model's response for replay."""
         context = [self.language, *map(str, self.workloads)]
         return context if any(context) else []
@@ -49,7 +49,7 @@ class Inquiry(Generic[Answer]):
     """A task and the functions that apply it to an Incident."""
 
     task: Task[Answer]
-    fits: Callable[[Incident, InquiryContext], bool]
+    applies: Callable[[Incident, InquiryContext], bool]
     """Returns True if the task applies."""
     evidence: Callable[[Incident, InquiryContext], str]
     """Returns the evidence as JSON, or an empty string to skip the request."""

@@ -39,7 +39,7 @@ class CapReached(NotAnswered):
 
     def __init__(self, namespace: str, reached: Reached) -> None:
         where = f"in namespace {namespace} " if namespace else ""
-        super().__init__(f"{where}{reached.why}, and the request may cost {reached.wanted}")
+        super().__init__(f"{where}{reached.reason}, and the request may cost {reached.max_cost}")
         self.namespace = namespace
         self.reached = reached
 
@@ -56,7 +56,8 @@ class Reservation:
 class Ledger:
     """A ledger that reserves budget before a request and settles it afterwards.
 
-    After a crash, open reservations remain spent. ``tell`` is called once per cap and period that blocks a request.
+    After a crash, open reservations remain spent. ``on_cap_reached`` is called once per cap and period that blocks a
+    request.
     """
 
     def __init__(
@@ -65,19 +66,19 @@ class Ledger:
         clock: Clock,
         namespace: str,
         limits: Limits,
-        tell: Callable[[CapReached], Awaitable[None]] | None = None,
+        on_cap_reached: Callable[[CapReached], Awaitable[None]] | None = None,
     ) -> None:
         self._cluster = cluster
         self._clock = clock
         self._namespace = namespace
         self._limits = limits
-        self._notify = tell
+        self._notify = on_cap_reached
 
     def now(self) -> datetime:
         """Return the current time from the clock that determines budget periods."""
         return self._clock.now()
 
-    async def set_aside(self, amount: Amount, *, critical: bool, namespace: str = "") -> Reservation:
+    async def reserve(self, amount: Amount, *, critical: bool, namespace: str = "") -> Reservation:
         """Reserve budget for a request. Raises ``CapReached``, another ``NotAnswered``, or ``ClusterError``."""
         now = self._clock.now()
 
@@ -91,7 +92,7 @@ class Ledger:
         try:
             await self._update(reserve)
         except CapReached as cap:
-            if not cap.reached.told and self._notify is not None:
+            if not cap.reached.reported and self._notify is not None:
                 await self._notify(cap)
                 owner, period = cap.namespace, cap.reached.period
                 await self._update(
@@ -100,11 +101,13 @@ class Ledger:
             raise
         return Reservation(amount, namespace, now)
 
-    async def settle(self, aside: Reservation, used: Amount) -> None:
+    async def settle(self, reservation: Reservation, used: Amount) -> None:
         """Replace a reservation with the actual usage. Raises ``ClusterError``."""
-        if used != aside.amount:
-            change = used - aside.amount
-            await self._update(lambda accounts: self._add_usage(accounts, aside.namespace, change, aside.at))
+        if used != reservation.amount:
+            change = used - reservation.amount
+            await self._update(
+                lambda accounts: self._add_usage(accounts, reservation.namespace, change, reservation.at)
+            )
 
     def _get_limits(self, namespace: str) -> Mapping[str, Limits]:
         """Return the LLM spending limits that apply, by account: the cluster's, and the namespace's if set."""

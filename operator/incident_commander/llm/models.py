@@ -47,11 +47,11 @@ class Result(enum.StrEnum):
 class Answered(Generic[Answer]):
     """A response that matches the schema but whose content is not yet validated."""
 
-    answer: Answer
+    response: Answer
     reply: Reply
     name: str
     """The model's name in the settings."""
-    vain: Sequence[Unanswered]
+    failed_attempts: Sequence[Unanswered]
     """Earlier failed attempts."""
 
 
@@ -82,7 +82,7 @@ class Models:
         self._telemetry = telemetry or NullTelemetry()
         self._health = Health()
 
-    async def ask(
+    async def query(
         self, task: Task[Answer], evidence: str, *, critical: bool, namespace: str | None = None
     ) -> Answered[Answer]:
         """Try the task's models in turn until one succeeds. Raises ``AllModelsFailed`` or ``ClusterError``."""
@@ -104,11 +104,11 @@ class Models:
             if answer is not None and attempt.reply is not None:
                 return Answered(answer, attempt.reply, name, failures)
             failures.append(self._build_failure(task.prompt, name, attempt))
-            if attempt.held_back:
+            if attempt.blocked:
                 break
         raise AllModelsFailed(failures, final=screening.final or 0 < incomplete == len(failures))
 
-    def knows(self, task: Task[Any]) -> bool:
+    def has_model_for(self, task: Task[Any]) -> bool:
         """Return True if a model is configured for the task."""
         return bool(self._route(task))
 
@@ -136,12 +136,12 @@ class Models:
         max_tokens = screening.question.input_tokens, screening.question.max_tokens + reasoning
         estimate = Amount(model.price.of(*max_tokens), sum(max_tokens))
         try:
-            reservation = await self._ledger.set_aside(estimate, critical=critical, namespace=namespace)
+            reservation = await self._ledger.reserve(estimate, critical=critical, namespace=namespace)
         except NotAnswered as error:
             return _Attempt(Amount(), Result.NOT_PAID, problem=str(error))
         if reason := await screening.objection():
             await self._ledger.settle(reservation, Amount())
-            return _Attempt(Amount(), Result.BLOCKED, problem=f"the evidence is not sent: {reason}", held_back=True)
+            return _Attempt(Amount(), Result.BLOCKED, problem=f"the evidence is not sent: {reason}", blocked=True)
         try:
             reply = await model.ask(replace(screening.question, namespace=namespace))
         except NotAnswered as error:
@@ -166,7 +166,7 @@ class Models:
         """Build the status record of a failed attempt."""
         return Unanswered(
             prompt=prompt,
-            model=_NO_MODEL if attempt.held_back else name,
+            model=_NO_MODEL if attempt.blocked else name,
             result=attempt.result.value,
             why=sanitise_text(attempt.problem),
             cost=format_dollars(attempt.used.dollars),
@@ -176,13 +176,13 @@ class Models:
     def _record_attempt(self, task: str, name: str, attempt: _Attempt) -> None:
         """Update model health and metrics after an attempt."""
         reply, result = attempt.reply, attempt.result
-        if attempt.held_back:
+        if attempt.blocked:
             self._telemetry.model_asked(task, _NO_MODEL, result.value, None)
             return
         if result in (Result.FAILED, Result.MISSHAPEN):
             self._health.failed(name, self._ledger.now())
         elif reply is not None:
-            self._health.answered(name, reply.seconds)
+            self._health.record_success(name, reply.seconds)
         self._telemetry.model_asked(task, name, result.value, reply.seconds if reply is not None else None)
         self._telemetry.model_paid(task, name, float(attempt.used.dollars))
         if reply is not None:
@@ -200,5 +200,5 @@ class _Attempt:
     result: Result
     reply: Reply | None = None
     problem: str = ""
-    held_back: bool = False
+    blocked: bool = False
     """Whether the guardrail blocked the request before it was sent."""

@@ -134,9 +134,9 @@ def _is_imperative(words: Sequence[str]) -> bool:
     return rest[0] in OBJECTS and verb.isalpha() and not _is_non_imperative(verb)
 
 
-def _is_verb(word: str, among: Set[str] = ALWAYS | ALSO_NOUNS) -> bool:
+def _is_verb(word: str, verbs: Set[str] = ALWAYS | ALSO_NOUNS) -> bool:
     """Return True for a listed verb, optionally prefixed with ``re`` or ``un``."""
-    return word in among or (word.startswith(("re", "un")) and word[2:] in among)
+    return word in verbs or (word.startswith(("re", "un")) and word[2:] in verbs)
 
 
 def _shares_subject(before: Sequence[Sequence[str]], joint: str, part: Sequence[str]) -> bool:

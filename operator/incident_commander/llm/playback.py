@@ -34,35 +34,35 @@ def replay_explanation(incident: Incident) -> Explanation | None:
     return explanation.model_copy(update={"unanswered": stored.unanswered, "cost": stored.cost})
 
 
-def _replay_answer(incident: Incident, answer: Answer, stored: Explanation | None) -> Explanation | None:
+def _replay_answer(incident: Incident, response: Answer, stored: Explanation | None) -> Explanation | None:
     """Validate one recorded model response again and return the resulting Explanation."""
-    inquiry = _INQUIRIES.get(answer.prompt.partition("/")[0])
+    inquiry = _INQUIRIES.get(response.prompt.partition("/")[0])
     if inquiry is None:
         return incident.status.explanation
-    language, *workloads = answer.context or [""]
-    context = InquiryContext(language, [parse_workload(choice) for choice in workloads], sources=answer.sources)
+    language, *workloads = response.context or [""]
+    context = InquiryContext(language, [parse_workload(choice) for choice in workloads], sources=response.sources)
     try:
-        validated = inquiry.take(inquiry.task.read(answer.said), answer.model, incident, context)
+        validated = inquiry.take(inquiry.task.read(response.said), response.model, incident, context)
     except ValidationError:
         validated = ValidatedResponse(dropped=["does not match the current schema"])
     evidence = compute_digest(inquiry.evidence(incident, context))
     if inquiry is COMPARISON and stored is not None:  # the stored patterns may have changed
         validated, evidence = (
-            ValidatedResponse({"likenesses": stored.likenesses}, answer.used, answer.dropped),
-            answer.evidence,
+            ValidatedResponse({"likenesses": stored.likenesses}, response.used, response.dropped),
+            response.evidence,
         )
     if "guess" in validated.fields:  # only the record has the workload's health at that time
         validated = ValidatedResponse(
-            {"guess": stored.guess if stored is not None else None}, answer.used, answer.dropped
+            {"guess": stored.guess if stored is not None else None}, response.used, response.dropped
         )
     reply = Reply(
-        answer.said,
-        answer.model,
-        answer.input_tokens,
-        answer.output_tokens,
-        Decimal(answer.cost),
-        answer.milliseconds / 1000,
-        tuple(answer.sources),
+        response.said,
+        response.model,
+        response.input_tokens,
+        response.output_tokens,
+        Decimal(response.cost),
+        response.milliseconds / 1000,
+        tuple(response.sources),
     )
-    exchange = Exchange(inquiry, evidence, reply, Decimal(answer.cost), answer.at, name=answer.name)
+    exchange = Exchange(inquiry, evidence, reply, Decimal(response.cost), response.at, name=response.name)
     return record_exchange(incident, exchange, validated, context)

@@ -31,7 +31,7 @@ class Exchange:
     dollars: Decimal
     """The cost of the response."""
     at: datetime
-    vain: Sequence[Unanswered] = ()
+    failed_attempts: Sequence[Unanswered] = ()
     """Earlier failed attempts."""
     name: str = ""
     """The model's name in the settings."""
@@ -49,7 +49,7 @@ def is_inquiry_pending(incident: Incident, inquiry: Inquiry[Any]) -> bool:
 
 
 def record_exchange(
-    incident: Incident, exchange: Exchange, taken: ValidatedResponse, around: InquiryContext
+    incident: Incident, exchange: Exchange, response: ValidatedResponse, context: InquiryContext
 ) -> Explanation:
     """Return the Incident's Explanation with a model's response, its validated content and its cost added."""
     reply, earlier = exchange.reply, _get_current_explanation(incident)
@@ -63,20 +63,20 @@ def record_exchange(
         milliseconds=round(reply.seconds * 1000),
         at=exchange.at,
         evidence=exchange.evidence,
-        context=around.told(),
+        context=context.to_strings(),
         said="\n".join(_REDACTOR.lines(reply.text[:_MAX_RESPONSE_LENGTH].split("\n")))[:_MAX_RESPONSE_LENGTH],
         sources=[source[:256] for source in _REDACTOR.lines(map(clean_line, reply.sources[:5]))],
-        used=taken.used,
-        dropped=[text[:1024] for text in taken.dropped[:8]],
+        used=response.used,
+        dropped=[text[:1024] for text in response.dropped[:8]],
     )
     totals = {
-        "cost": _sum_cost(incident, exchange.vain, exchange.dollars),
-        "unanswered": _merge_failures(earlier, exchange.vain),
+        "cost": _sum_cost(incident, exchange.failed_attempts, exchange.dollars),
+        "unanswered": _merge_failures(earlier, exchange.failed_attempts),
     }
     if earlier is not None and _has_response(earlier):
-        return earlier.model_copy(update={**taken.fields, **totals, "answers": [*earlier.answers, answer]})
+        return earlier.model_copy(update={**response.fields, **totals, "answers": [*earlier.answers, answer]})
     first = answer.model_dump(include={"prompt", "model", "input_tokens", "output_tokens", "milliseconds", "at"})
-    return Explanation(**first, **totals, answers=[answer], **taken.fields)
+    return Explanation(**first, **totals, answers=[answer], **response.fields)
 
 
 def record_failures(incident: Incident, calls: Sequence[Unanswered]) -> Explanation:

@@ -37,11 +37,11 @@ class Screening:
         self._passed, self.final = not why, bool(why)
         return why
 
-    async def _drop_blocked_texts(self, guardrail: Guardrail, why: str) -> str:
-        """Blank out blocked texts. Return ``why`` unless the query text and at least two candidates remain."""
+    async def _drop_blocked_texts(self, guardrail: Guardrail, reason: str) -> str:
+        """Blank out blocked texts. Return ``reason`` unless the query text and at least two candidates remain."""
         texts = json.loads(self._evidence)
         allowed = ["" if await guardrail.objection(text, answer=False) else text for text in texts]
         if not allowed[0] or sum(map(bool, allowed)) < 3:
-            return why
+            return reason
         self.question = self._task.question(as_json(allowed))
         return ""

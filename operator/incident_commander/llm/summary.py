@@ -47,7 +47,7 @@ back, where a fact points to it). Each has the numbers of the facts that show it
 fact shows.
 {PLAINLY}Only Prevention may say what somebody could do.
 """,
-    answer=Draft,
+    response_type=Draft,
     max_tokens=1200,
     seconds=40,
 )
@@ -58,17 +58,17 @@ def _build_evidence(incident: Incident, _: InquiryContext) -> str:
     return format_evidence(incident, cite_timeline(incident))
 
 
-def _validate_response(answer: Draft, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
+def _validate_response(response: Draft, _: str, incident: Incident, __: InquiryContext) -> ValidatedResponse:
     """Accept the sentences of the model's post-mortem draft that pass validation, ordered by section."""
-    sieve = ClaimFilter(cite_timeline(incident), MAX_SENTENCES, cited=2, about=find_target(incident))
-    passages = [passage for sentence in answer.sentences for passage in _build_passages(sentence, sieve)]
+    sieve = ClaimFilter(cite_timeline(incident), MAX_SENTENCES, citation_count=2, target=find_target(incident))
+    passages = [passage for sentence in response.sentences for passage in _build_passages(sentence, sieve)]
     passages.sort(key=lambda passage: list(Part).index(passage.part))
     return ValidatedResponse({"summary": passages}, len(passages), sieve.dropped)
 
 
-def _build_passages(sentence: Drafted, sieve: ClaimFilter) -> Iterator[Passage]:
+def _build_passages(sentence: Drafted, claim_filter: ClaimFilter) -> Iterator[Passage]:
     """Yield a drafted sentence if it passes validation. Only the prevention section may give advice."""
-    for claim in sieve.keep(sentence, advises=sentence.part is Part.PREVENTION):
+    for claim in claim_filter.accept(sentence, advises=sentence.part is Part.PREVENTION):
         yield Passage(text=claim.text, evidence=claim.evidence, part=sentence.part)
 
 

@@ -34,7 +34,7 @@ class Task(Generic[Answer]):
     name: str
     version: int
     system: str
-    answer: type[Answer]
+    response_type: type[Answer]
     max_tokens: int
     seconds: float
     embeds: bool = False
@@ -59,7 +59,7 @@ class Task(Generic[Answer]):
             task=self.name,
             system=self.system,
             evidence=f"<evidence>\n{evidence.replace('<', _ESCAPED)}\n</evidence>",
-            schema=build_schema(self.answer),
+            schema=build_schema(self.response_type),
             max_tokens=self.max_tokens,
             seconds=self.seconds,
         )
@@ -69,7 +69,7 @@ class Task(Generic[Answer]):
 
         Surrounding text is ignored, because providers without schema enforcement add code fences.
         """
-        return self.answer.model_validate_json(text[max(0, text.find("{")) : text.rfind("}") + 1])
+        return self.response_type.model_validate_json(text[max(0, text.find("{")) : text.rfind("}") + 1])
 
 
 def _redact_json_string(match: re.Match[str]) -> str:

@@ -41,7 +41,7 @@ stands in their gaps, which are written {{1}}, {{2}} and so on. {UNTRUSTED}
 Answer with the same number of sentences in the same order. Each has the same gaps as before, once each, where the
 grammar wants them. Write no names, numbers or commands outside of gaps, add nothing and leave nothing out.
 """,
-    answer=Translated,
+    response_type=Translated,
     max_tokens=1500,
     seconds=40,
 )
@@ -54,7 +54,7 @@ class Gapped:
     sentences: Sequence[str]
     gaps: Sequence[str]
 
-    def filled(self, sentence: str) -> str:
+    def fill(self, sentence: str) -> str:
         """Substitute the original values for the placeholders."""
         return _GAP.sub(lambda gap: self.gaps[int(gap[1]) - 1], sentence)
 
@@ -87,29 +87,29 @@ def _names(incident: Incident) -> set[str]:
     return {name for ref in objects if ref is not None for name in (ref.kind, ref.name, ref.namespace) if name}
 
 
-def _is_applicable(incident: Incident, around: InquiryContext) -> bool:
+def _is_applicable(incident: Incident, context: InquiryContext) -> bool:
     """Return True if a language other than English is configured and users will review the Incident."""
-    foreign = around.language.partition("-")[0] not in ("", "en")
-    return foreign and is_reviewable(incident, around)
+    foreign = context.language.partition("-")[0] not in ("", "en")
+    return foreign and is_reviewable(incident, context)
 
 
-def _build_evidence(incident: Incident, around: InquiryContext) -> str:
+def _build_evidence(incident: Incident, context: InquiryContext) -> str:
     """Return the target language, sentences and placeholder values as JSON; empty with nothing to translate."""
     masked = insert_placeholders(incident)
     if not masked.sentences:
         return ""
     gaps = {str(number): text for number, text in enumerate(masked.gaps, 1)}
-    return as_json({"language": around.language, "sentences": masked.sentences, "gaps": gaps})
+    return as_json({"language": context.language, "sentences": masked.sentences, "gaps": gaps})
 
 
-def _validate_response(answer: Translated, _: str, incident: Incident, around: InquiryContext) -> ValidatedResponse:
+def _validate_response(response: Translated, _: str, incident: Incident, context: InquiryContext) -> ValidatedResponse:
     """Accept a translation only if every sentence is valid, because a partial one can mislead."""
     original = insert_placeholders(incident)
-    flaws = [*_find_errors(original, answer.sentences)]
+    flaws = [*_find_errors(original, response.sentences)]
     if flaws:
         return ValidatedResponse(dropped=flaws[:8])
-    sentences = [original.filled(citing.redact_and_truncate(text, _MAX_TEXT_LENGTH)) for text in answer.sentences]
-    translation = Translation(language=around.language, sentences=[text[:1024] for text in sentences])
+    sentences = [original.fill(citing.redact_and_truncate(text, _MAX_TEXT_LENGTH)) for text in response.sentences]
+    translation = Translation(language=context.language, sentences=[text[:1024] for text in sentences])
     return ValidatedResponse({"translation": translation}, len(sentences))
 
 

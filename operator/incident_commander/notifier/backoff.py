@@ -24,7 +24,7 @@ class DeliveryBackoff:
         """Return the remaining backoff."""
         return max(self._until - now, timedelta()) if self._until is not None else timedelta()
 
-    def again(self, since: datetime, now: datetime) -> timedelta:
+    def get_retry_delay(self, since: datetime, now: datetime) -> timedelta:
         """Return the retry delay for a message that has been due since ``since``.
 
         Older messages wait longer, so that one that always fails does not keep blocking the others.
@@ -41,6 +41,6 @@ class DeliveryBackoff:
         self.problem = problem if is_persistent else ""
         return is_persistent
 
-    def worked(self) -> None:
+    def reset(self) -> None:
         """Reset the failure count after a successful delivery."""
         self._failures, self.problem = 0, ""

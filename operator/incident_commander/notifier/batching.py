@@ -50,6 +50,6 @@ class DigestBatcher:
         self._waiting.clear()
         return batch
 
-    def done(self, incidents: Collection[Key]) -> None:
+    def release(self, incidents: Collection[Key]) -> None:
         """Release Incidents after the result of their digest has been stored."""
         self._in_flight.difference_update(incidents)

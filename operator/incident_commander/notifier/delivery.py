@@ -47,17 +47,17 @@ class _Message:
 
     notice: Notice
     key: str
-    about: tuple[tuple[Incident, ScheduledNotification], ...]
+    notifications: tuple[tuple[Incident, ScheduledNotification], ...]
 
     @property
     def since(self) -> datetime:
         """The time when the message was first due."""
-        return min(call.since for _, call in self.about)
+        return min(call.since for _, call in self.notifications)
 
     @property
     def resolves_page(self) -> bool:
         """Return True if dropping the message would leave a page open."""
-        return len(self.about) == 1 and self.about[0][1].effect is PageState.RESOLVED
+        return len(self.notifications) == 1 and self.notifications[0][1].effect is PageState.RESOLVED
 
 
 class Delivery:
@@ -132,7 +132,7 @@ class Delivery:
 
     def _can_digest(self, incident: Incident) -> bool:
         """Return False if the Incident has its own page or thread, which only its own messages can update."""
-        state = self._ledger.mark(incident).told
+        state = self._ledger.mark(incident).status
         has_page = state.page.is_open and state.page is not PageState.DIGESTED if state.page else state.at is not None
         return not state.thread and not has_page
 
@@ -148,7 +148,7 @@ class Delivery:
             if follow_up and await self._digest_pages.is_last_member(digest, incident):
                 await self._resolve_digest(digest)
             mark = self._ledger.mark(incident)
-            self._ledger.remember(incident, Mark(mark.serial, mark.told.model_copy(update={"digest": None})))
+            self._ledger.buffer(incident, Mark(mark.serial, mark.status.model_copy(update={"digest": None})))
             return await self._ledger.store(incident)
 
     async def _resolve_digest(self, digest: str) -> None:
@@ -161,7 +161,7 @@ class Delivery:
             if not error.final:
                 raise
         else:
-            self._backoff.worked()
+            self._backoff.reset()
             self._telemetry.notified("Sent")
 
     async def _build_message(self, incident: Incident, call: ScheduledNotification) -> _Message:
@@ -183,7 +183,7 @@ class Delivery:
             await self._store(message)
             return 0.0 if finished else self._get_retry_delay(message)
         finally:
-            self._batcher.done(batch)
+            self._batcher.release(batch)
 
     async def _build_digest(self, rules: Rules, now: datetime, batch: Sequence[tuple[str, str]]) -> _Message | None:
         """Build the message for a batch, or return None if no notification is still due."""
@@ -199,7 +199,9 @@ class Delivery:
         if len(members) < 2:
             return await self._build_message(*members[0]) if members else None
         notice = build_digest([(incident, call.serial, call.event) for incident, call in members], now)
-        paged = [self._ledger.mark(incident).told.digest for incident, c in members if c.effect is PageState.TRIGGERED]
+        paged = [
+            self._ledger.mark(incident).status.digest for incident, c in members if c.effect is PageState.TRIGGERED
+        ]
         # A digest that adds no Incident repeats an open page: a new page would have no member to resolve it.
         page = paged[0] if paged and all(paged) else None
         key = notice.uid + max(call.key_suffix for _, call in members)
@@ -208,33 +210,33 @@ class Delivery:
     def _get_retry_delay(self, message: _Message) -> float:
         """Return the seconds to wait before retrying a message."""
         now = self._clock.now()
-        return self._backoff.again(now if message.resolves_page else message.since, now).total_seconds()
+        return self._backoff.get_retry_delay(now if message.resolves_page else message.since, now).total_seconds()
 
     async def _try_send(self, message: _Message) -> bool:
         """Try to send a message. Return True if it was delivered or permanently dropped."""
-        notice, is_single = message.notice, len(message.about) == 1
+        notice, is_single = message.notice, len(message.notifications) == 1
         log_fields = {
             "incident": f"{notice.namespace}/{notice.name}",
             "notice": notice.event,
             "destination": self._name,
         }
-        known_thread = self._ledger.mark(message.about[0][0]).told.thread if is_single else ""
+        known_thread = self._ledger.mark(message.notifications[0][0]).status.thread if is_single else ""
         try:
             thread = await self._destination.send(notice, message.key, known_thread)
         except NotDelivered as error:
             return await self._handle_failure(message, error, log_fields)
-        self._backoff.worked()
+        self._backoff.reset()
         now = self._clock.now()
         self._telemetry.notified("Sent")
         self._telemetry.delivered(self._name, (now - message.since).total_seconds())
         _log.info("A message was sent", **log_fields)
-        for incident, call in message.about:
-            state = record_delivery(incident, self._ledger.mark(incident).told, call, now)
+        for incident, call in message.notifications:
+            state = record_delivery(incident, self._ledger.mark(incident).status, call, now)
             if is_single and len(thread) <= _MAX_THREAD_LENGTH:
                 state = state.model_copy(update={"thread": thread})
             elif not is_single and call.effect is PageState.TRIGGERED:
                 state = state.model_copy(update={"page": PageState.DIGESTED, "digest": state.digest or notice.uid})
-            self._ledger.remember(incident, Mark(call.serial, state))
+            self._ledger.buffer(incident, Mark(call.serial, state))
         return True
 
     async def _handle_failure(self, message: _Message, error: NotDelivered, log_fields: dict[str, str]) -> bool:
@@ -248,20 +250,20 @@ class Delivery:
         self._telemetry.notified("Failed" if error.final or not given_up else "Dropped")
         self._telemetry.undelivered(self._name)
         _log.error("A message could not be sent", problem=str(error), given_up=given_up, **log_fields)
-        for incident, call in message.about:
+        for incident, call in message.notifications:
             mark = self._ledger.mark(incident)
-            if mark.told.missed != call.serial:
-                await self._ledger.complain(incident, call.serial, str(error))
-            if given_up or mark.told.missed != call.serial:
-                state = record_delivery(incident, mark.told, call, now) if given_up else mark.told
+            if mark.status.missed != call.serial:
+                await self._ledger.report_failure(incident, call.serial, str(error))
+            if given_up or mark.status.missed != call.serial:
+                state = record_delivery(incident, mark.status, call, now) if given_up else mark.status
                 missed = state.model_copy(update={"missed": call.serial})
-                self._ledger.remember(incident, Mark(call.serial if given_up else mark.serial, missed))
+                self._ledger.buffer(incident, Mark(call.serial if given_up else mark.serial, missed))
         return given_up
 
     async def _store(self, message: _Message) -> list[Incident]:
         """Persist the delivery state of the message's Incidents, and return them updated."""
         stored: list[Incident] = []
-        for batch in _split_batches(message.about):
+        for batch in _split_batches(message.notifications):
             stored += await asyncio.gather(*(self._ledger.store(incident) for incident, _ in batch))
         return stored
 

@@ -101,7 +101,7 @@ class InsightDelivery:
         rules = self._rules()
         return rules is not None and any(
             isinstance(self._destination, TakesFiles) if route.insights is None else route.insights
-            for policy in rules.of(incident)
+            for policy in rules.select_policies(incident)
             if next_delivery_time(policy.spec.quiet_hours, incident.spec.severity, now) == now
             for route in policy.spec.notify
             if route.destination == self._name

@@ -39,22 +39,23 @@ async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str,
     return tuple(describe_last_edits(select_related_edits(edits, incident), str(incident.spec.target_ref), began))
 
 
-def describe_last_edits(found: Sequence[ObjectChange], ref: str, began: datetime) -> Iterator[str]:
+def describe_last_edits(changes: Sequence[ObjectChange], ref: str, started_at: datetime) -> Iterator[str]:
     """Describe at most one edit of the target and one of another object.
 
     For example: ``image 1.4 → 1.5, by kubectl edit 2 min before the first alert``.
     """
-    edits = [edit for edit in found if edit.what in _REPORTED_EDITS]
+    edits = [edit for edit in changes if edit.change_type in _REPORTED_EDITS]
     for is_target in (True, False):
         if (edit := next((edit for edit in edits if (edit.ref == ref) is is_target), None)) is not None:
             yield (
-                f"{'' if is_target else f'{edit.version.kind.kind} {edit.version.name}: '}{_describe_edit(edit, began)}"
+                f"{'' if is_target else f'{edit.version.kind.kind} {edit.version.name}: '}"
+                f"{_describe_edit(edit, started_at)}"
             )
 
 
-def _describe_edit(edit: ObjectChange, began: datetime) -> str:
-    by = f"{edit.by} " if edit.version.by not in _ANONYMOUS_MANAGERS else ""
-    before = began - edit.version.at
+def _describe_edit(edit: ObjectChange, started_at: datetime) -> str:
+    by = f"{edit.attribution} " if edit.version.by not in _ANONYMOUS_MANAGERS else ""
+    before = started_at - edit.version.at
     when = (
         f"{format_duration(before)} before the first alert" if before.total_seconds() >= 0 else "after the first alert"
     )
@@ -62,7 +63,7 @@ def _describe_edit(edit: ObjectChange, began: datetime) -> str:
     changes = [Change(field.path, _to_json(field.before), _to_json(field.after)) for field in fields]
     summary = (
         "restarted"
-        if edit.what == "Restarted"
+        if edit.change_type == "Restarted"
         else describe_changes(changes)
         if changes
         else "its labels or annotations"

@@ -22,7 +22,7 @@ class Mark:
     """A delivery cursor: the last timeline entry handled, and the destination's thread and page state."""
 
     serial: int
-    told: DestinationStatus
+    status: DestinationStatus
 
 
 class Ledger:
@@ -48,17 +48,17 @@ class Ledger:
         status = incident.status
         return Mark(status.delivered.get(self._destination, 0), status.told.get(self._destination, DestinationStatus()))
 
-    def remember(self, incident: Incident, mark: Mark) -> None:
+    def buffer(self, incident: Incident, mark: Mark) -> None:
         """Buffer an Incident's delivery cursor until the next ``store``. The serial never moves backwards."""
         serial = max(mark.serial, self.mark(incident).serial)
-        self._unstored[incident.metadata.uid] = Mark(serial, mark.told)
+        self._unstored[incident.metadata.uid] = Mark(serial, mark.status)
 
     async def store(self, incident: Incident) -> Incident:
         """Persist the buffered cursor, and return the updated Incident. Raises ``ClusterError``."""
         mark = self._unstored.get(incident.metadata.uid)
         if mark is None:
             return incident
-        state = {"missed": None, "digest": None, **mark.told.to_json()}
+        state = {"missed": None, "digest": None, **mark.status.to_json()}
         with contextlib.suppress(NotFound):
             await self._patch(
                 incident, {"delivered": {self._destination: mark.serial}, "told": {self._destination: state}}
@@ -67,7 +67,7 @@ class Ledger:
         status = incident.status
         update = {
             "delivered": status.delivered | {self._destination: mark.serial},
-            "told": status.told | {self._destination: mark.told},
+            "told": status.told | {self._destination: mark.status},
         }
         return incident.model_copy(update={"status": status.model_copy(update=update)})
 
@@ -78,7 +78,7 @@ class Ledger:
             with contextlib.suppress(Conflict, NotFound):  # A concurrent change triggers another reconcile.
                 await self._patch(incident, {"delivered": {self._destination: last}}, unchanged=True)
 
-    async def complain(self, incident: Incident, serial: int, problem: str) -> None:
+    async def report_failure(self, incident: Incident, serial: int, problem: str) -> None:
         """Post a best-effort Event about a failed delivery. The status also records the failure."""
         message = f"delivery to destination {self._destination} failed: {problem}"
         key, now = f"{serial}/{self._destination}", self._clock.now()

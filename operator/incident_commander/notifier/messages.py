@@ -115,12 +115,12 @@ def build_notice(
     return redact_for_audience(notice, incident)
 
 
-def build_digest(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Notice:
+def build_digest(entries: Sequence[tuple[Incident, int, str]], now: datetime) -> Notice:
     """Build one notice for several Incidents, each given with its timeline serial and event."""
-    notices = [build_notice(incident, serial, event, now) for incident, serial, event in about]
+    notices = [build_notice(incident, serial, event, now) for incident, serial, event in entries]
     notices.sort(key=lambda notice: (list(Severity).index(Severity(notice.severity)), notice.at))
     events = Counter(notice.event for notice in notices)
-    names = "".join(sorted(f"{incident.metadata.uid}/{serial}" for incident, serial, _ in about))
+    names = "".join(sorted(f"{incident.metadata.uid}/{serial}" for incident, serial, _ in entries))
     lines = [
         f"{n.severity} {n.namespace}/{n.name}: {', '.join(filter(None, (n.event, n.cause or n.alert, n.target)))}"
         for n in notices
@@ -128,7 +128,7 @@ def build_digest(about: Sequence[tuple[Incident, int, str]], now: datetime) -> N
     more = [f"and {len(lines) - _MAX_DIGEST_LINES} more"] if len(lines) > _MAX_DIGEST_LINES else []
     effects = {
         page_effect(event, entry)
-        for incident, serial, event in about
+        for incident, serial, event in entries
         for entry in incident.status.timeline
         if entry.serial == serial
     }

@@ -51,13 +51,13 @@ def desired_page(incident: Incident) -> DesiredPage | None:
     return DesiredPage(PageState.TRIGGERED, entry.at, event, entry) if event is not None else None
 
 
-def delivered_page(told: DestinationStatus, desired: DesiredPage) -> PageState:
+def delivered_page(status: DestinationStatus, desired: DesiredPage) -> PageState:
     """Return a destination's page state, inferring it for records that only have the time of the last message."""
-    if told.page is not None:
-        return told.page
-    if told.at is None:
+    if status.page is not None:
+        return status.page
+    if status.at is None:
         return PageState.NOT_PAGED
-    return desired.state if told.at >= desired.since else PageState.TRIGGERED
+    return desired.state if status.at >= desired.since else PageState.TRIGGERED
 
 
 def page_effect(event: str, entry: TimelineEntry) -> PageState | None:

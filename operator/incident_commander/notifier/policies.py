@@ -91,12 +91,12 @@ class Policies:
         return True
 
 
-def build_default_policy(destinations: Collection[str], ends_untold: Collection[str] = ()) -> NotificationPolicy:
+def build_default_policy(destinations: Collection[str], without_follow_up: Collection[str] = ()) -> NotificationPolicy:
     """Build the default policy, which sends events that need action to every destination.
 
-    Destinations in ``ends_untold`` get no follow-up when the Incident ends.
+    Destinations in ``without_follow_up`` get no follow-up when the Incident ends.
     """
-    notify = [Notify(destination=name, follow_up=name not in ends_untold) for name in destinations]
+    notify = [Notify(destination=name, follow_up=name not in without_follow_up) for name in destinations]
     return NotificationPolicy(metadata=ObjectMeta(), spec=NotificationPolicySpec(notify=notify))
 
 

@@ -57,7 +57,7 @@ def build_example(event: NotificationEvent, severity: Severity, namespace: str, 
     ref = TargetRef(api_version="apps/v1", kind="Deployment", namespace=namespace, name="example")
     alert = Alert(fingerprint="example", status=AlertStatus.FIRING, labels={"alertname": "Example"}, starts_at=now)
     entry = TimelineEntry(at=now, actor="coordinator", reason=reason, phase=phase, outcome=outcome, serial=1)
-    status_fields = {"target": ref.short, "alert": alert.name, "message": "this is an example"}
+    status_fields = {"target": ref.short_ref, "alert": alert.name, "message": "this is an example"}
     return Incident(
         metadata=ObjectMeta(name="example", namespace=namespace, uid="example"),
         spec=IncidentSpec(alerts=[alert], severity=severity, target_ref=ref),

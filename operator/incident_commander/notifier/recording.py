@@ -46,10 +46,10 @@ class Recorder:
         clock: Clock,
         telemetry: Telemetry,
         source: str,
-        beside: Collection[str] = (),
+        other_sinks: Collection[str] = (),
     ) -> None:
-        """Configure the recorder. ``beside`` holds the names of the other sinks."""
-        self._sinks = {name, *beside}
+        """Configure the recorder. ``other_sinks`` holds the names of the other sinks."""
+        self._sinks = {name, *other_sinks}
         self._name = name
         self._sink = sink
         self._cluster = cluster
@@ -109,7 +109,7 @@ class Recorder:
                 stored_digest = await self._sink.append(step.event)
             except NotDelivered as error:
                 return await self._handle_failure(incident, error)
-            self._backoff.worked()
+            self._backoff.reset()
             self._failure_reported = False
             if stored_digest == step.event.digest:
                 mark = step.mark

@@ -91,7 +91,7 @@ class Reporting:
                 self._refusal = str(error)
                 _log.warning("A report could not be attached", destination=self._name, problem=self._refusal)
         else:
-            self._backoff.worked()
+            self._backoff.reset()
             _log.info("A report was attached", destination=self._name, incident=incident.key)
         self._pending_report = None
         await self._store(incident)
@@ -121,7 +121,10 @@ def is_report_due(rules: Rules, incident: Incident, destination: str, now: datet
     if ended is None or now - ended > _MAX_REPORT_AGE:
         return False
     routes = [
-        route for policy in rules.of(incident) for route in policy.spec.notify if route.destination == destination
+        route
+        for policy in rules.select_policies(incident)
+        for route in policy.spec.notify
+        if route.destination == destination
     ]
     return all(route.report for route in routes)
 

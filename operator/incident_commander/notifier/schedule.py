@@ -63,7 +63,7 @@ class ScheduledNotification:
     policy: str
     """The NotificationPolicy that routed it, if any."""
     digest: Digest | None = None
-    waited: bool = False
+    delayed: bool = False
     """True if quiet hours delayed it."""
     effect: PageState | None = None
     """The state that the message puts the page in; None if it is informational."""
@@ -78,7 +78,7 @@ class Rules:
     policies: tuple[NotificationPolicy, ...]
     otherwise: NotificationPolicy
 
-    def of(self, incident: Incident) -> Sequence[NotificationPolicy]:
+    def select_policies(self, incident: Incident) -> Sequence[NotificationPolicy]:
         """Return the policies that match the Incident, or else the default.
 
         A prediction needs a policy that asks for it, unless a preventive change went wrong.
@@ -105,36 +105,40 @@ def list_pending_notifications(
         return []
     by_serial: dict[int, ScheduledNotification] = {}
     desired = pages.desired_page(incident)
-    routed = [call for policy in rules.of(incident) for call in _route_policy(policy, incident, destination, now)]
+    routed = [
+        call for policy in rules.select_policies(incident) for call in _route_policy(policy, incident, destination, now)
+    ]
     for call in (*_suppress_pages(routed, desired), *_update_page(rules, incident, destination, desired, now)):
         existing = by_serial.get(call.serial)
         if existing is None or call.at < existing.at:
             by_serial[call.serial] = call
     ordered = [by_serial[serial] for serial in sorted(by_serial)]
     # Of the notifications that quiet hours delayed, send only the latest.
-    return [call for n, call in enumerate(ordered) if not call.waited or not any(c.waited for c in ordered[n + 1 :])]
+    return [call for n, call in enumerate(ordered) if not call.delayed or not any(c.delayed for c in ordered[n + 1 :])]
 
 
 def record_delivery(
-    incident: Incident, told: DestinationStatus, call: ScheduledNotification, now: datetime
+    incident: Incident, status: DestinationStatus, call: ScheduledNotification, now: datetime
 ) -> DestinationStatus:
     """Return a destination's status with the delivery time and page state after a notification was sent."""
-    page = told.page or (PageState.NOT_PAGED if told.at is None else PageState.TRIGGERED)
-    severity = told.severity
+    page = status.page or (PageState.NOT_PAGED if status.at is None else PageState.TRIGGERED)
+    severity = status.severity
     if call.effect is PageState.TRIGGERED:
         desired, severity = pages.desired_page(incident), incident.spec.severity
         overrides = desired is not None and desired.state is PageState.ACKNOWLEDGED and call.since >= desired.since
         page = PageState.RETRIGGERED if overrides else PageState.TRIGGERED
     elif call.effect is PageState.RESOLVED or (call.effect is not None and page.is_open):
         page = call.effect
-    return told.model_copy(
+    return status.model_copy(
         update={"at": get_delivery_time(call, now), "missed": None, "page": page, "severity": severity}
     )
 
 
 def wants_follow_up(rules: Rules, incident: Incident, destination: str) -> bool:
     """Return False only if the destination opted out. A page outlives the route that triggered it."""
-    routes = [n for policy in rules.of(incident) for n in policy.spec.notify if n.destination == destination]
+    routes = [
+        n for policy in rules.select_policies(incident) for n in policy.spec.notify if n.destination == destination
+    ]
     return not routes or any(route.follow_up or Event.ENDED in route.events for route in routes)
 
 
@@ -294,7 +298,12 @@ def _update_page(
     at, event = _await_impact(incident, desired.event, desired.since), desired.event
     suffix = _key_suffix(event, at) if event in (pages.RECOVERED, pages.SILENCED) else ""
     digest = next(
-        (p.spec.digest for p in rules.of(incident) if p.spec.digest and destination in list_destinations(p)), None
+        (
+            p.spec.digest
+            for p in rules.select_policies(incident)
+            if p.spec.digest and destination in list_destinations(p)
+        ),
+        None,
     )
     yield ScheduledNotification(
         max(at, now), at, desired.entry.serial or 0, event, "", digest, effect=desired.state, key_suffix=suffix

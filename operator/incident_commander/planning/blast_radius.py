@@ -97,7 +97,7 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
         replaced_pods=replaced[: _count_scaled_down(step, target) or None],
         interrupted=[*owners, *stateful] if stateful else [],
         local_data=sorted({_find_data_folder(obj, owners[-1]) for obj in stateful} - {""}),
-        replica_data=sorted({find_irreplaceable_mount(obj, alone=True) for obj in stateful} - {""}),
+        replica_data=sorted({find_irreplaceable_mount(obj, single_replica=True) for obj in stateful} - {""}),
         pending_config=[f"{kind.kind}/{name}" for kind, name in pending],
         untested_config=[fields.name(config) for config in configs if _is_untested(config, situation)],
     )
@@ -243,8 +243,8 @@ def _find_data_folder(obj: Object, owner: Object) -> str:
     A StatefulSet without a claim stores its data in its pods; for other workloads the mount path decides.
     """
     if fields.text(owner, "kind") == "StatefulSet":
-        return find_irreplaceable_mount(obj, alone=False) if has_claims(obj) else local_data(obj)
-    return find_irreplaceable_mount(obj, alone=fields.integer(owner, "spec", "replicas") == 1)
+        return find_irreplaceable_mount(obj, single_replica=False) if has_claims(obj) else local_data(obj)
+    return find_irreplaceable_mount(obj, single_replica=fields.integer(owner, "spec", "replicas") == 1)
 
 
 def _find_remaining_edit(config_map: Object, situation: Situation, *, is_reverted: bool) -> datetime | None:

@@ -73,9 +73,9 @@ def find_helm_release(step: Step, situation: Situation) -> str | None:
     return find_upgraded_release(situation.target, reader, list_revisions(reader, situation.related))
 
 
-def was_oom_killed(own: Sequence[Object]) -> bool:
+def was_oom_killed(workload_pods: Sequence[Object]) -> bool:
     """Return True if the last termination of a container in these pods was an OOM kill."""
-    return any(fields.text(state, "reason") == "OOMKilled" for state in _list_terminations(own))
+    return any(fields.text(state, "reason") == "OOMKilled" for state in _list_terminations(workload_pods))
 
 
 def _has_crashed(reader_pods: Sequence[Object]) -> bool:

@@ -178,7 +178,7 @@ def _prefer_keeping_edits(plans: list[tuple[Hypothesis, Runbook, Plan]], situati
             return
 
 
-def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], doubts: Collection[str]) -> None:
+def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], failed_runbooks: Collection[str]) -> None:
     """Move previously failed fixes behind others of equal confidence and no higher risk.
 
     Voters read the same Incident, so they derive the same order.
@@ -187,8 +187,8 @@ def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], doubts: 
         for index in range(start, len(plans) - 1):
             (cause, _, plan), (other_cause, _, other) = plans[index : index + 2]
             if (
-                f"{plan.cause}/{plan.runbook}" not in doubts
-                or f"{other.cause}/{other.runbook}" in doubts
+                f"{plan.cause}/{plan.runbook}" not in failed_runbooks
+                or f"{other.cause}/{other.runbook}" in failed_runbooks
                 or plan.only_asks
                 or other.only_asks
                 or cause.confidence != other_cause.confidence

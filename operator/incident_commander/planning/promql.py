@@ -41,10 +41,10 @@ def find_syntax_error(query: str) -> str:
     return f"the query ends with the operator {last.strip()!r}" if last else ""
 
 
-def unparsable_checks(checks: Sequence[PromQLCheck], where: str) -> list[str]:
-    """Return an error for each check with an invalid query. ``where`` is the list's field path."""
+def unparsable_checks(checks: Sequence[PromQLCheck], path: str) -> list[str]:
+    """Return an error for each check with an invalid query. ``path`` is the list's field path."""
     results = ((index, check, find_syntax_error(check.query)) for index, check in enumerate(checks))
-    return [f"{where}[{index}].query of {check.name!r}: {problem}" for index, check, problem in results if problem]
+    return [f"{path}[{index}].query of {check.name!r}: {problem}" for index, check, problem in results if problem]
 
 
 def find_invalid_queries(runbook: Runbook) -> list[str]:

@@ -140,9 +140,9 @@ def _build_pattern(text: str, known: Mapping[str, str], seen: dict[str, str]) ->
     return "".join(parts)
 
 
-def same_object(one: TargetRef, other: TargetRef) -> bool:
+def same_object(first: TargetRef, other: TargetRef) -> bool:
     """Return True if two references have the same kind, namespace and name. UIDs are compared elsewhere."""
-    return (one.kind, one.namespace, one.name) == (other.kind, other.namespace, other.name)
+    return (first.kind, first.namespace, first.name) == (other.kind, other.namespace, other.name)
 
 
 def _build_refusal(plan: Plan, detail: str) -> Refusal:

@@ -21,12 +21,12 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class Stake:
-    """A class of plans. ``least`` is its minimum confidence in percent."""
+    """A class of plans. ``min_confidence`` is its minimum confidence in percent."""
 
-    what: str
+    description: str
     if_wrong: str
     while_waiting: str
-    least: int
+    min_confidence: int
 
 
 STATE: Final = Stake(
@@ -56,7 +56,7 @@ OTHER: Final = Stake(
 STAKES: Final = (STATE, RELEASE, MILD, OTHER)
 """The first matching class applies. A Runbook or a policy can raise its threshold but not lower it."""
 
-MIN_ACTION_CONFIDENCE: Final = min(stake.least for stake in STAKES)
+MIN_ACTION_CONFIDENCE: Final = min(stake.min_confidence for stake in STAKES)
 """The lowest confidence at which any plan is executed."""
 
 _STATEFUL = frozenset({"StatefulSet", "PersistentVolumeClaim", "Job", "CronJob"})
@@ -85,15 +85,16 @@ def require_confidence(
         )
     stake = classify_plan_risk(plan, hypothesis, situations)
     policy_minimum = policy.spec.min_confidence if policy is not None else 0
-    if hypothesis.confidence < max(stake.least, policy_minimum):
+    if hypothesis.confidence < max(stake.min_confidence, policy_minimum):
         source = (
             f"RemediationPolicy {policy.metadata.name}"
-            if policy is not None and policy_minimum > stake.least
-            else stake.what
+            if policy is not None and policy_minimum > stake.min_confidence
+            else stake.description
         )
         raise Refusal(
             "NotSureEnough",
-            f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, but {max(stake.least, policy_minimum)}% "
+            f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, but "
+            f"{max(stake.min_confidence, policy_minimum)}% "
             f"is required ({source})",
         )
 

@@ -36,8 +36,8 @@ def _iter_parameter_errors(step: RunbookStep) -> Iterator[str]:
     for name in accepted.needed:
         if not step.parameters.get(name):
             yield f"{step.action} needs the parameter {name!r}"
-    if accepted.some and not any(step.parameters.get(name) for name in accepted.some):
-        yield f"{step.action} needs one of {', '.join(accepted.some)}"
+    if accepted.at_least_one and not any(step.parameters.get(name) for name in accepted.at_least_one):
+        yield f"{step.action} needs one of {', '.join(accepted.at_least_one)}"
     if step.action is ActionName.SET_ENV and "value" in step.parameters and not step.parameters.get("name"):
         yield f"{step.action} needs the parameter 'name' with 'value'"
 
@@ -50,4 +50,4 @@ def _get_accepted_parameters(step: RunbookStep) -> Parameters | None:
     if inner not in set(ActionName) - {ActionName.GITOPS_PROPOSAL, ActionName.ESCALATE}:
         return None
     proposed = CATALOGUE[ActionName(inner)].takes
-    return Parameters((*accepted.needed, *proposed.needed), proposed.some, proposed.optional)
+    return Parameters((*accepted.needed, *proposed.needed), proposed.at_least_one, proposed.optional)

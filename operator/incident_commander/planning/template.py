@@ -55,9 +55,9 @@ def build_values(incident: Incident, hypothesis: Hypothesis) -> dict[str, str]:
     return facts | build_base_values(incident, hypothesis.object or incident.spec.target_ref)
 
 
-def build_base_values(incident: Incident, about: TargetRef | None) -> dict[str, str]:
-    """Return the template values that need no diagnosis. ``about`` supplies ``${object.*}``."""
-    values = _get_ref_values("target", incident.spec.target_ref) | _get_ref_values("object", about)
+def build_base_values(incident: Incident, subject: TargetRef | None) -> dict[str, str]:
+    """Return the template values that need no diagnosis. ``subject`` supplies ``${object.*}``."""
+    values = _get_ref_values("target", incident.spec.target_ref) | _get_ref_values("object", subject)
     values["incident.name"] = incident.metadata.name
     values["incident.namespace"] = incident.metadata.namespace or ""
     values["incident.severity"] = incident.spec.severity.value

@@ -80,7 +80,9 @@ class Messages:
         def is_relevant(ref: str) -> bool:
             return evidence.target is None or ref in refs
 
-        yield from (m for m in map(self.from_event, evidence.of(kinds.EVENT)) if is_relevant(reference(m.subject)))
+        yield from (
+            m for m in map(self.from_event, evidence.list_objects(kinds.EVENT)) if is_relevant(reference(m.subject))
+        )
         for obj in (obj for ref, obj in self._objects.items() if is_relevant(ref)):
             yield from (self.from_condition(obj, n) for n in range(len(fields.items(obj, "status", "conditions"))))
         logs = [log for log in evidence.logs if is_relevant(f"Pod/{log.namespace}/{log.pod}")]

@@ -43,7 +43,9 @@ def remove_noise(rules: Sequence[CompiledRule], evidence: Evidence) -> tuple[Evi
         return obj if after == before else {**obj, "status": {**obj["status"], "conditions": after}}
 
     objects = {resource: tuple(map(filter_conditions, listed)) for resource, listed in evidence.objects.items()}
-    if evidence.asked(kinds.EVENT):
-        objects[kinds.EVENT.resource] = tuple(e for e in evidence.of(kinds.EVENT) if is_signal(messages.from_event(e)))
+    if evidence.was_collected(kinds.EVENT):
+        objects[kinds.EVENT.resource] = tuple(
+            e for e in evidence.list_objects(kinds.EVENT) if is_signal(messages.from_event(e))
+        )
     filtered = replace(evidence, objects=objects, logs=tuple(map(filter_log, evidence.logs)))
     return filtered, build_matches(((noise_rules[index], sample) for index, sample in samples.items()), evidence)

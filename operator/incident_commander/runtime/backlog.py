@@ -29,11 +29,11 @@ _log = structlog.get_logger(__name__)
 
 
 class Backlog:
-    """A reader that passes each backlog Incident to ``tell``, unless the watch has delivered it, possibly newer."""
+    """A reader that passes each backlog Incident to ``deliver``, unless the watch has delivered it, possibly newer."""
 
-    def __init__(self, cluster: KubernetesCluster, tell: Callable[[Mapping[str, Any]], None]) -> None:
+    def __init__(self, cluster: KubernetesCluster, deliver: Callable[[Mapping[str, Any]], None]) -> None:
         self._cluster = cluster
-        self._deliver = tell
+        self._deliver = deliver
         self._watched_uids: set[str] = set()
         self._task: asyncio.Task[None] | None = None
 
@@ -51,7 +51,7 @@ class Backlog:
             self._task.cancel()
         self._watched_uids.clear()
 
-    def shown(self, body: Mapping[str, Any]) -> None:
+    def mark_delivered(self, body: Mapping[str, Any]) -> None:
         """Record that the watch has delivered this Incident."""
         if self._task is not None and not self._task.done():
             self._watched_uids.add(fields.text(body, "metadata", "uid"))

@@ -51,7 +51,7 @@ def add_coordinator(process: Process) -> None:
     from incident_commander.runtime.deciding import add_decisions
     from incident_commander.runtime.notifying import Notifying
 
-    cluster = process.cluster("coordinator").remembering(LIST_CACHE_SECONDS, COORDINATOR_CACHED_KINDS)
+    cluster = process.cluster("coordinator").with_list_cache(LIST_CACHE_SECONDS, COORDINATOR_CACHED_KINDS)
     notifying = Notifying(process, cluster)
     experience = Experience(cluster, process.clock, process.settings.namespace)
     coordinator = Coordinator(
@@ -63,14 +63,14 @@ def add_coordinator(process: Process) -> None:
         destinations=notifying.destinations,
         settled=notifying.settled,
         audience=notifying.get_audience,
-        doubts=experience.doubts,
+        failed_runbooks=experience.list_failed_runbooks,
     )
     process.telemetry.coordinates()
     process.count_open_incidents()
     gauges = AgentGauges(process.registry)
     process.serve(partial(watch_agents, cluster, process.clock, gauges, process.settings.namespace, process.stop))
     lease = process.lease("coordinator", cluster)
-    queue = process.add("coordinator", coordinator.reconcile, coordinator_interest, lease, looks_once=True)
+    queue = process.add("coordinator", coordinator.reconcile, coordinator_interest, lease, use_snapshot=True)
     coordinator.wake = lambda namespace, name: queue.add(Key(namespace, name))
     notifying.begin(lease)
     process.repeat("experience", experience.count, lease)
@@ -143,7 +143,7 @@ def add_executor(process: Process) -> None:
     process.add("executor-undo", executor.reconcile, undo_interest, lease)
     process.listen(executor.ledger)
     process.listen(executor.claims)
-    process.repeat("executor-ledger", executor.keep_ledger, lease)
+    process.repeat("executor-ledger", executor.sync_ledger, lease)
 
 
 def add_agent(
@@ -156,7 +156,7 @@ def add_agent(
     from incident_commander.runtime.journaling import Journaling
 
     component = f"agent-{name}"
-    cluster = process.cluster(component).remembering(LIST_CACHE_SECONDS)
+    cluster = process.cluster(component).with_list_cache(LIST_CACHE_SECONDS)
     agent = build_agent(
         role,
         cluster=cluster,
@@ -175,17 +175,17 @@ def add_agent(
         cluster,
         process.clock,
         telemetry=process.telemetry,
-        in_charge=lease.held,
+        is_leader=lease.is_held,
     )
     interest = agent_interest(name, role.value, agent.speaks_in)
-    process.add(component, runner.reconcile, interest, lease, looks_once=True, only_open=True)
+    process.add(component, runner.reconcile, interest, lease, use_snapshot=True, only_open=True)
     if role in WRITERS and process.settings.changes:
         journaling = Journaling(
             role,
             process.cluster(component),
             process.clock,
             namespace=process.settings.namespace,
-            in_charge=lease.held,
+            is_leader=lease.is_held,
             telemetry=process.telemetry,
             resources=process.settings.changes_resources,
         )
@@ -225,7 +225,7 @@ def add_gateway(process: Process) -> None:
         # Bind here: if the address is in use, uvicorn would exit with a less helpful error.
         serving = asyncio.create_task(web.serve(sockets=[listen(bind)]))
         stopping = asyncio.create_task(process.stop.wait())
-        renewing = asyncio.create_task(certificate.keep()) if certificate is not None else None
+        renewing = asyncio.create_task(certificate.watch()) if certificate is not None else None
         await asyncio.wait({serving, stopping}, return_when=asyncio.FIRST_COMPLETED)
         if renewing is not None:
             renewing.cancel()

@@ -35,7 +35,9 @@ def add_decisions(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
     entries, _ = read_destinations(process.settings)
     for name, entry in entries.items():
         if _BUTTONS_OPTION in entry.options:
-            process.serve(partial(listen, name, SlackButtons(entry.options), decisions.answer, lease, process.stop))
+            process.serve(
+                partial(listen, name, SlackButtons(entry.options), decisions.handle_press, lease, process.stop)
+            )
 
 
 def read_chat_users(settings: Settings) -> Mapping[tuple[str, str], str]:
@@ -49,14 +51,14 @@ def read_chat_users(settings: Settings) -> Mapping[tuple[str, str], str]:
         raise ConfigurationError(f"{PREFIX}NOTIFY_PEOPLE_FILE: {file}: {error}") from error
 
 
-async def listen(name: str, chat: Chat, answer: PressHandler, lease: LeaseHold, stop: asyncio.Event) -> None:
+async def listen(name: str, chat: Chat, handler: PressHandler, lease: LeaseHold, stop: asyncio.Event) -> None:
     """Receive button presses while the Lease is held, until ``stop``. Chat errors are logged and retried."""
     while not stop.is_set():
-        if not lease.held():
+        if not lease.is_held():
             await _wait(stop, _POLL_SECONDS)
             continue
-        listening = asyncio.create_task(chat.listen(answer))
-        while lease.held() and not stop.is_set() and not listening.done():
+        listening = asyncio.create_task(chat.listen(handler))
+        while lease.is_held() and not stop.is_set() and not listening.done():
             await asyncio.wait({listening}, timeout=_POLL_SECONDS)
         listening.cancel()
         (result,) = await asyncio.gather(listening, return_exceptions=True)

@@ -39,15 +39,15 @@ def read_yaml(text: str) -> Any:
 
 
 def parse_entries(
-    found: object, drivers: Mapping[str, Driver[Port]], one: str, example: str
+    config: object, drivers: Mapping[str, Driver[Port]], noun: str, example: str
 ) -> dict[str, Configured[Port]]:
-    """Parse the mapping ``found`` into configured drivers by name, or raise ``ConfigurationError``.
+    """Parse the mapping ``config`` into configured drivers by name, or raise ``ConfigurationError``.
 
-    ``one`` (such as "a sink") and ``example`` are used in error messages.
+    ``noun`` (such as "a sink") and ``example`` are used in error messages.
     """
-    if not isinstance(found, Mapping):
-        raise ConfigurationError(f"it must be a map of {one.partition(' ')[2]}s, for example `on-call: {example}`")
-    return {str(name): _parse_entry(str(name), entry, drivers, one, example) for name, entry in found.items()}
+    if not isinstance(config, Mapping):
+        raise ConfigurationError(f"it must be a map of {noun.partition(' ')[2]}s, for example `on-call: {example}`")
+    return {str(name): _parse_entry(str(name), entry, drivers, noun, example) for name, entry in config.items()}
 
 
 def is_valid_name(name: str) -> bool:

@@ -25,10 +25,10 @@ def add_explanations(process: Process, cluster: Cluster, lease: LeaseHold) -> No
         message = f"Language models are disabled; Incidents are handled without them: {error}"
         unusable = InvalidSettingsReporter(cluster, process.clock, config_map, _NOT_USABLE, message)
         process.telemetry.models_unusable()
-        process.repeat("explanations", unusable.tell, lease)
+        process.repeat("explanations", unusable.report, lease)
         return
     caps = SpendingLimitReporter(cluster, process.clock, process.settings.namespace, process.telemetry)
-    ledger = Ledger(cluster, process.clock, process.settings.namespace, config.limits, caps.tell)
+    ledger = Ledger(cluster, process.clock, process.settings.namespace, config.limits, caps.report)
     explanations = Explanations(
         cluster,
         process.clock,

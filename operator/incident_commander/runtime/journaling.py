@@ -46,13 +46,13 @@ class Journaling:
         clock: Clock,
         *,
         namespace: str,
-        in_charge: Callable[[], bool],
+        is_leader: Callable[[], bool],
         telemetry: PrometheusTelemetry,
         resources: Sequence[str] = (),
     ) -> None:
         self._cluster = cluster
         self._clock = clock
-        self._is_leader = in_charge
+        self._is_leader = is_leader
         self._telemetry = telemetry
         self._writer = writer
         self._resources = resources
@@ -116,14 +116,14 @@ class Journaling:
         try:
             await self._store.append(batch, now)
         except ClusterError:
-            self._journal.give_back(batch)
+            self._journal.requeue(batch)
             raise
         self._update_metrics(len(batch))
 
     def _update_metrics(self, stored: int) -> None:
         """Update the journal metrics. Also called at startup, so that dashboards have data before the first change."""
         dropped, self._dropped = self._journal.dropped - self._dropped, self._journal.dropped
-        self._telemetry.remembers(
+        self._telemetry.record_journal_stats(
             self._writer.value,
             stored=stored,
             dropped=dropped,
@@ -155,13 +155,13 @@ class Journaling:
                 case WatchEventType.LISTED:
                     listed.update(key_of_object(kind, obj) for obj in objects)
                     for obj in objects:
-                        self._journal.saw(kind, obj, now, listed=True)
+                        self._journal.record_object(kind, obj, now, listed=True)
                 case WatchEventType.ALL_LISTED:
-                    self._journal.only(kind, listed, now)
+                    self._journal.record_missing(kind, listed, now)
                     listed = set()
                 case WatchEventType.CHANGED:
                     for obj in objects:
-                        self._journal.saw(kind, obj, now)
+                        self._journal.record_object(kind, obj, now)
                 case WatchEventType.DELETED:
                     for obj in objects:
-                        self._journal.gone(kind, obj, now)
+                        self._journal.record_deletion(kind, obj, now)

@@ -58,9 +58,9 @@ def parse_model_config(text: str) -> Configuration:
     return build_model_config(read_yaml(text))
 
 
-def build_model_config(told: object) -> Configuration:
+def build_model_config(parsed_yaml: object) -> Configuration:
     """Build the configuration from a parsed YAML document. May raise ``ConfigurationError``."""
-    document = _parse_map(told, "it", ("models", "tasks", "limits", _GUARDRAIL, "language"))
+    document = _parse_map(parsed_yaml, "it", ("models", "tasks", "limits", _GUARDRAIL, "language"))
     model_entries = build_models(document)
     models = {}
     for name, entry in model_entries.items():
@@ -76,13 +76,13 @@ def build_model_config(told: object) -> Configuration:
     return Configuration(models, routes, limits, guardrail, _parse_language(document.get("language")))
 
 
-def build_models(found: Mapping[str, object]) -> dict[str, Configured[LanguageModel]]:
+def build_models(config: Mapping[str, object]) -> dict[str, Configured[LanguageModel]]:
     """Return the configured models by name, expanding a Bedrock entry without ``model`` to a model family.
 
     May raise ``ConfigurationError``.
     """
     models: dict[str, Configured[LanguageModel]] = {}
-    for name, entry in parse_entries(found.get("models") or {}, DRIVERS, "a model", _EXAMPLE).items():
+    for name, entry in parse_entries(config.get("models") or {}, DRIVERS, "a model", _EXAMPLE).items():
         if entry.driver is not bedrock.DRIVER or "model" in entry.options:
             models[name] = entry
             continue
@@ -165,14 +165,14 @@ def _parse_limits(value: object) -> Limits:
     return Limits(caps, reserve, namespaces)
 
 
-def _parse_caps(given: Mapping[str, object], path: str, defaults: Mapping[Period, Amount]) -> dict[Period, Amount]:
+def _parse_caps(config: Mapping[str, object], path: str, defaults: Mapping[Period, Amount]) -> dict[Period, Amount]:
     """Parse the caps for the given periods, filling missing values from ``defaults``."""
     caps = {}
     for period in Period:
-        if not given.get(period):
+        if not config.get(period):
             continue
         period_path = f"{path}.{period}"
-        cap, default = _parse_map(given[period], period_path, ("dollars", "tokens")), defaults[period]
+        cap, default = _parse_map(config[period], period_path, ("dollars", "tokens")), defaults[period]
         money = parse_dollars({"dollars": str(cap["dollars"])}, "dollars") if "dollars" in cap else default.dollars
         caps[period] = Amount(money, _parse_integer(cap.get("tokens"), f"{period_path}.tokens", default.tokens))
     return caps

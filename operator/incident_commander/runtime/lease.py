@@ -45,7 +45,7 @@ class LeaseTimes:
 
 
 class LeaseHold:
-    """A candidate for one Lease. ``held`` expires locally, so it can be checked before every write.
+    """A candidate for one Lease. ``is_held`` expires locally, so it can be checked before every write.
 
     ``annotations`` are written to the Lease with each renewal.
     """
@@ -75,13 +75,13 @@ class LeaseHold:
         self._observed_holder: tuple[tuple[object, object], datetime] | None = None
         self._reported_held = False
 
-    def held(self) -> bool:
+    def is_held(self) -> bool:
         """Return True if this process currently holds the Lease."""
         return self._held_until is not None and self._clock.now() < self._held_until
 
     def term(self) -> int:
         """Return the leadership term, or 0 if the Lease is not held. State cached in an earlier term is stale."""
-        return self._terms if self.held() else 0
+        return self._terms if self.is_held() else 0
 
     @property
     def name(self) -> str:
@@ -97,7 +97,7 @@ class LeaseHold:
             except ClusterError as error:
                 # Retry quickly, so that several attempts fit before the Lease expires.
                 pause = max(1.0, pause / 5)
-                _log.warning("Lease was not renewed", lease=self._name, held=self.held(), error=str(error))
+                _log.warning("Lease was not renewed", lease=self._name, held=self.is_held(), error=str(error))
             self._report_change()
             await asyncio.sleep(pause)
 
@@ -130,7 +130,7 @@ class LeaseHold:
 
     async def release(self) -> None:
         """Release the Lease, if held, so that the next candidate need not wait."""
-        if not self.held():
+        if not self.is_held():
             return
         self._held_until = None
         self._report_change()
@@ -161,7 +161,7 @@ class LeaseHold:
         return {"holderIdentity": self._holder, "leaseDurationSeconds": seconds, "renewTime": _format_micro_time(now)}
 
     def _mark_held(self, since: datetime) -> None:
-        if not self.held():
+        if not self.is_held():
             self._terms += 1
         self._held_until = since + self._times.margin
 
@@ -179,7 +179,7 @@ class LeaseHold:
 
     def _report_change(self) -> None:
         """Log and invoke the callback if leadership was gained or lost since the last call."""
-        held = self.held()
+        held = self.is_held()
         if held is not self._reported_held:
             self._reported_held = held
             _log.info("Lease is held" if held else "Lease is not held", lease=self._name, holder=self._holder)

@@ -25,7 +25,7 @@ def add_memory_search(process: Process, cluster: Cluster, lease: LeaseHold, path
     except (ConfigurationError, OSError, UnicodeDecodeError) as error:
         config_map, message = (process.settings.namespace, "memory-store"), f"The memory store is disabled: {error}"
         reporter = InvalidSettingsReporter(cluster, process.clock, config_map, "MemoryStoreNotUsable", message)
-        process.repeat("memory", reporter.tell, lease)
+        process.repeat("memory", reporter.report, lease)
     else:
         process.add("memory", searcher.reconcile, searcher.interest, lease)
 

@@ -102,7 +102,7 @@ class Notifying:
         rules = self._get_rules()
         if rules is None:
             return frozenset({f"namespace/{incident.metadata.namespace}"})
-        return frozenset(policy.metadata.name for policy in rules.of(incident))
+        return frozenset(policy.metadata.name for policy in rules.select_policies(incident))
 
     def settled(self, incident: Incident) -> dict[str, int]:
         """Return the new timeline position of each destination that has no notification to send for the Incident.
@@ -121,7 +121,7 @@ class Notifying:
         """
         self._process.repeat("notification-policies", self._policies.read, lease)
         for index, warning in enumerate(self._warnings):
-            self._process.repeat(f"notification-settings-{index}", warning.tell, lease)
+            self._process.repeat(f"notification-settings-{index}", warning.report, lease)
         if self._deliveries:
             self._process.add("problem-monitor", self._monitor.reconcile, problem_interest, lease)
         for name, delivery in self._deliveries.items():

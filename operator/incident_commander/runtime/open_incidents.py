@@ -59,7 +59,7 @@ class OpenIncidents:
         """Discard the state from before the last relist, which is complete by now."""
         self._before = {}
 
-    def under_way(self) -> bool:
+    def has_pending_work(self) -> bool:
         """Return True if any Incident is waiting for the operator rather than for approval or verification."""
         return any(incident.phase in _ACTIVE_PHASES and not incident.grouped for incident in self._open.values())
 
@@ -69,6 +69,6 @@ class OpenIncidents:
         phases: dict[str, PhaseStats] = {}
         for incident in self._open.values():
             totals = phases.get(incident.phase, PhaseStats())
-            age = max(totals.longest_seconds, 0.0 if incident.grouped else (now - incident.since).total_seconds())
+            age = max(totals.max_seconds, 0.0 if incident.grouped else (now - incident.since).total_seconds())
             phases[incident.phase] = PhaseStats(totals.count + 1, age)
         self._gauges.show(phases, sum(incident.storm for incident in self._open.values()))

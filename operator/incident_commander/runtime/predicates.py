@@ -30,8 +30,8 @@ Interest = Callable[[Mapping[str, Any]], object]
 class AgentInputs:
     """An agent's watched fields and its own annotation keys. Removing a key triggers a reconcile; adding does not."""
 
-    about: object
-    own: frozenset[str]
+    watched: object
+    annotation_keys: frozenset[str]
 
 
 _MAX_TRACKED_INCIDENTS = 20_000
@@ -93,7 +93,7 @@ def _is_settled(status: Mapping[str, Any]) -> bool:
     )
 
 
-def agent_interest(agent: str, role: str, speaks_in: Collection[Phase]) -> Interest:
+def agent_interest(agent: str, role: str, phases: Collection[Phase]) -> Interest:
     """Build an agent's predicate from the round and its annotations. Resolution also watches other statements.
 
     Another alert with an already firing name does not trigger new evidence gathering.
@@ -104,7 +104,7 @@ def agent_interest(agent: str, role: str, speaks_in: Collection[Phase]) -> Inter
         """Return the Incident fields whose change triggers this agent, or None if it has nothing to do."""
         status = body.get("status") or {}
         phase = status.get("phase")
-        if phase != Phase.VOTING and phase not in speaks_in:
+        if phase != Phase.VOTING and phase not in phases:
             return None
         if phase == Phase.VERIFYING and not _has_cause_check(status):
             return None
@@ -123,23 +123,25 @@ def agent_interest(agent: str, role: str, speaks_in: Collection[Phase]) -> Inter
 class ChangeFilter:
     """An LRU record of each Incident's inputs when it last triggered one component."""
 
-    def __init__(self, interest: Interest, remembered: int = _MAX_TRACKED_INCIDENTS) -> None:
+    def __init__(self, interest: Interest, max_entries: int = _MAX_TRACKED_INCIDENTS) -> None:
         self._interest = interest
-        self._limit = remembered
+        self._limit = max_entries
         self._seen: OrderedDict[str, tuple[str, frozenset[str]]] = OrderedDict()
 
-    def concerned(self, body: Mapping[str, Any]) -> bool:
+    def is_relevant(self, body: Mapping[str, Any]) -> bool:
         """Return True if the component may have work to do for the Incident."""
         return self._get_inputs(body) is not None
 
-    def news(self, body: Mapping[str, Any]) -> bool:
+    def detect_change(self, body: Mapping[str, Any]) -> bool:
         """Record the Incident's inputs and return True if they changed, so that it needs a reconcile."""
         uid = str((body.get("metadata") or {}).get("uid"))
         inputs = self._get_inputs(body)
         if inputs is None:
-            self.forget(body)
+            self.discard(body)
             return False
-        inputs, own_keys = (inputs.about, inputs.own) if isinstance(inputs, AgentInputs) else (inputs, frozenset())
+        inputs, own_keys = (
+            (inputs.watched, inputs.annotation_keys) if isinstance(inputs, AgentInputs) else (inputs, frozenset())
+        )
         digest = hashlib.sha1(
             json.dumps(inputs, sort_keys=True, default=str).encode(), usedforsecurity=False
         ).hexdigest()
@@ -149,7 +151,7 @@ class ChangeFilter:
             self._seen.popitem(last=False)
         return previous is None or previous[0] != digest or not previous[1] <= own_keys
 
-    def forget(self, body: Mapping[str, Any]) -> None:
+    def discard(self, body: Mapping[str, Any]) -> None:
         """Discard the Incident's record, so that its next event is treated as a change."""
         self._seen.pop(str((body.get("metadata") or {}).get("uid")), None)
 

@@ -67,7 +67,7 @@ class Process:
         # The ``_created`` series would double the scrape size and are unused.
         disable_created_metrics()  # type: ignore[no-untyped-call]
         self.telemetry = PrometheusTelemetry(self.registry)
-        self.telemetry.built(importlib.metadata.version("incident-commander"))
+        self.telemetry.export_build_info(importlib.metadata.version("incident-commander"))
         self.metrics = (
             PrometheusMetrics.of(settings, settings.prometheus_url, self.telemetry.queried)
             if settings.prometheus_url
@@ -93,7 +93,7 @@ class Process:
     def cluster(self, component: str) -> KubernetesCluster:
         """Return an API client for the component, whose ServiceAccount has the same name."""
         user = f"system:serviceaccount:{self.settings.namespace}:{component}" if self._impersonate else None
-        return self._base.seen_as(
+        return self._base.with_identity(
             f"incident-commander/{importlib.metadata.version('incident-commander')} ({component})",
             impersonate=user,
             observe=partial(self.telemetry.requested, component),
@@ -101,7 +101,7 @@ class Process:
 
     def person(self, user: str) -> KubernetesCluster:
         """Return an API client that impersonates the user."""
-        return self._base.seen_as(
+        return self._base.with_identity(
             f"incident-commander/{importlib.metadata.version('incident-commander')} (decisions)",
             impersonate=user,
             observe=partial(self.telemetry.requested, "decisions"),
@@ -131,27 +131,27 @@ class Process:
         lease: LeaseHold,
         *,
         workers: int = 1,
-        looks_once: bool = False,
+        use_snapshot: bool = False,
         only_open: bool = False,
     ) -> WorkQueue:
         """Add a reconciler that runs while ``lease`` is held, and return its queue. Reconcilers may share a Lease.
 
-        ``workers`` multiplies the configured worker count. ``looks_once`` serves the first read from the watch event,
+        ``workers`` multiplies the configured worker count. ``use_snapshot`` serves the first read from the watch event,
         which is safe only if the reconciler detects stale data before or during a write. ``only_open`` means that it
         ignores terminal Incidents.
         """
 
         async def reconcile_if_leader(namespace: str, name: str) -> float | None:
-            cached = subscriber.told(Key(namespace, name))
-            if not lease.held():
+            cached = subscriber.pop_cached(Key(namespace, name))
+            if not lease.is_held():
                 return None
-            if looks_once:
+            if use_snapshot:
                 start_read_snapshot(cached)
             return await reconcile(namespace, name)
 
         def open_span(key: Key) -> AbstractContextManager[None]:
             incident = self._traces.find(key.namespace, key.name)
-            return trace_incident(f"reconcile {component}", incident if incident and lease.held() else None)
+            return trace_incident(f"reconcile {component}", incident if incident and lease.is_held() else None)
 
         queue = WorkQueue(
             component,
@@ -160,8 +160,8 @@ class Process:
             telemetry=self.telemetry,
             open_span=open_span,
         )
-        self.telemetry.works(component, queue)
-        subscriber = Subscriber(queue, interest, keeps=looks_once)
+        self.telemetry.register_queue(component, queue)
+        subscriber = Subscriber(queue, interest, cache_objects=use_snapshot)
         self._subscribers.append(subscriber)
         self._only_open &= only_open
         self._subscribers_by_lease.setdefault(lease.name, []).append(subscriber)
@@ -179,16 +179,18 @@ class Process:
 
     def is_occupied(self) -> bool:
         """Return True if an Incident is waiting for the operator, or the watch is not ready."""
-        return not self._watching.is_set() or (self._open_incidents is not None and self._open_incidents.under_way())
+        return not self._watching.is_set() or (
+            self._open_incidents is not None and self._open_incidents.has_pending_work()
+        )
 
     def repeat(self, component: str, work: Callable[[], Awaitable[float]], lease: LeaseHold) -> None:
         """Run ``work`` repeatedly while the Lease is held. It returns the next delay; failures use backoff."""
 
         async def work_if_leader(namespace: str, name: str) -> float:
-            return await work() if lease.held() else NOT_IN_CHARGE_SECONDS
+            return await work() if lease.is_held() else NOT_IN_CHARGE_SECONDS
 
         queue = WorkQueue(component, work_if_leader, workers=1, telemetry=self.telemetry)
-        self.telemetry.works(component, queue)
+        self.telemetry.register_queue(component, queue)
         queue.add(Key("", component))
         self._subscribers.append(Subscriber(queue, lambda body: None))
 
@@ -245,7 +247,7 @@ class Process:
             [*self._listeners, *self._subscribers],
             stop=self.stop,
             ready=self._watching,
-            trouble=self._readiness.trouble,
+            find_problem=self._readiness.find_problem,
             signals=self._install_signal_handlers,
             only_open=self._only_open,
         )
@@ -274,14 +276,14 @@ class Process:
                 subscriber.look_again()
 
     def _is_coordinating(self) -> bool:
-        return any(lease.name == "coordinator" and lease.held() for lease in self._leases)
+        return any(lease.name == "coordinator" and lease.is_held() for lease in self._leases)
 
     def _check_liveness(self) -> str:
         stuck = [s.queue.component for s in self._subscribers if s.queue.busiest_seconds() > STUCK_SECONDS]
         return f"a reconcile of {', '.join(stuck)} has run for more than {STUCK_SECONDS:.0f} s" if stuck else ""
 
     async def _check_readiness(self) -> str:
-        problem = await self._readiness.trouble()
+        problem = await self._readiness.find_problem()
         return problem or ("" if self._watching.is_set() else "Incidents are not being watched yet")
 
 

@@ -31,7 +31,13 @@ def add_recording(process: Process, cluster: Cluster, lease: LeaseHold) -> tuple
     source = f"incident-commander?{labels}" if labels else "incident-commander"
     for name, sink in (sinks | {name: _MisconfiguredSink(error) for name, error in errors.items()}).items():
         recorder = Recorder(
-            name, sink, cluster=cluster, clock=process.clock, telemetry=process.telemetry, source=source, beside=names
+            name,
+            sink,
+            cluster=cluster,
+            clock=process.clock,
+            telemetry=process.telemetry,
+            source=source,
+            other_sinks=names,
         )
         process.telemetry.records(name, recorder.waiting_seconds)
         process.add(f"audit-{name}", recorder.reconcile, recorder.interest, lease)
@@ -40,15 +46,15 @@ def add_recording(process: Process, cluster: Cluster, lease: LeaseHold) -> tuple
         unusable = InvalidSettingsReporter(
             cluster, process.clock, config_map, Reason.NOT_RECORDED, WAITING.format(name) + error
         )
-        process.repeat(f"settings-of-audit-{name}", unusable.tell, lease)
+        process.repeat(f"settings-of-audit-{name}", unusable.report, lease)
     return names
 
 
 class _MisconfiguredSink:
     """An ``EventSink`` that always fails, until the process restarts with a valid configuration."""
 
-    def __init__(self, why: str) -> None:
-        self._error = why
+    def __init__(self, reason: str) -> None:
+        self._error = reason
 
     async def append(self, event: AuditEvent) -> str:
         """Raise ``NotDelivered`` with the configuration error."""

@@ -78,11 +78,11 @@ async def _render_in_subprocess(payload: bytes) -> File:
     return file
 
 
-def render_report_file(incident: Incident, around: ReportContext, now: datetime, records: Sequence[Record]) -> File:
+def render_report_file(incident: Incident, context: ReportContext, now: datetime, records: Sequence[Record]) -> File:
     """Render the report as a PDF, which chats and phones preview, or as HTML if ReportLab is not installed."""
     from incident_commander.history.reports.incident import incident_report
 
-    document = incident_report(incident, around, now, records)
+    document = incident_report(incident, context, now, records)
     title = f"Report about {incident.key}"
     if find_spec("reportlab") is not None:
         from incident_commander.history.reports.pdf import render_pdf

@@ -62,13 +62,13 @@ class WatchLiveness:
         self._last = 0.0
         self._response: aiohttp.ClientResponse | None = None
 
-    def asked(self, now: float) -> None:
+    def record_request(self, now: float) -> None:
         """Record when a list or watch request was sent to the API server, to detect a stalled watch."""
         self._last = now
 
-    def answered(self, answer: aiohttp.ClientResponse) -> None:
+    def record_response(self, response: aiohttp.ClientResponse) -> None:
         """Record the API server's response, which stays open for minutes during a watch, to detect a stall."""
-        self._response = answer
+        self._response = response
 
     def lost(self, now: float) -> bool:
         """Return True if the watch has stalled."""
@@ -96,14 +96,14 @@ class Listener(Protocol):
 class Subscriber:
     """A listener that queues a component's Incidents on relevant changes and on each resync.
 
-    With ``keeps``, it also caches each event's object until the reconcile.
+    With ``cache_objects``, it also caches each event's object until the reconcile.
     """
 
-    def __init__(self, queue: WorkQueue, interest: Interest, *, keeps: bool = False) -> None:
+    def __init__(self, queue: WorkQueue, interest: Interest, *, cache_objects: bool = False) -> None:
         self.queue = queue
         self._filter = ChangeFilter(interest)
         self._open: set[Key] = set()
-        self._max_cached = MAX_CACHED_EVENTS if keeps else 0
+        self._max_cached = MAX_CACHED_EVENTS if cache_objects else 0
         self._cached: OrderedDict[Key, Object] = OrderedDict()
 
     def begin(self) -> None:
@@ -116,10 +116,10 @@ class Subscriber:
         meta = body.get("metadata") or {}
         key = Key(str(meta.get("namespace")), str(meta.get("name")))
         if event_type == "DELETED":  # or became terminal in a filtered watch, and may reopen
-            self._filter.forget(body)
-        changed = event_type != "DELETED" and self._filter.news(body)
+            self._filter.discard(body)
+        changed = event_type != "DELETED" and self._filter.detect_change(body)
         is_dormant = not changed and LABEL_ARCHIVED in (meta.get("labels") or {})
-        if event_type == "DELETED" or is_dormant or not self._filter.concerned(body):
+        if event_type == "DELETED" or is_dormant or not self._filter.is_relevant(body):
             self._open.discard(key)
             self._cached.pop(key, None)
             return
@@ -131,7 +131,7 @@ class Subscriber:
         if changed:
             self.queue.add(key)
 
-    def told(self, key: Key) -> Object | None:
+    def pop_cached(self, key: Key) -> Object | None:
         """Remove and return the Incident cached from its latest watch event, if any."""
         return self._cached.pop(key, None)
 
@@ -147,14 +147,14 @@ async def watch(
     *,
     stop: asyncio.Event,
     ready: asyncio.Event,
-    trouble: Callable[[], Awaitable[str]],
+    find_problem: Callable[[], Awaitable[str]],
     signals: Callable[[], None] = lambda: None,
     only_open: bool = False,
 ) -> None:
     """Pass Incident events to the listeners until ``stop`` is set, restarting the watch with backoff.
 
     Kopf exits on an error event in the watch, such as an etcd leader change, and watches nothing if it cannot resolve
-    the resource. ``ready`` is set only while the watch runs. ``trouble`` returns why it cannot start, or an empty
+    the resource. ``ready`` is set only while the watch runs. ``find_problem`` returns why it cannot start, or an empty
     string. ``signals`` reinstalls the handlers that Kopf replaces, so that shutdown does not wait seconds for Kopf.
     ``only_open`` filters out terminal Incidents on the server.
     """
@@ -162,7 +162,7 @@ async def watch(
     clock, pause = asyncio.get_running_loop().time, FIRST_PAUSE_SECONDS
     try:
         while not stop.is_set():
-            await _wait_until_watchable(trouble, stop)
+            await _wait_until_watchable(find_problem, stop)
             if stop.is_set():
                 return
             began = clock()
@@ -225,7 +225,7 @@ async def _run_kopf(
     @kopf.on.event(INCIDENT.group, INCIDENT.version, INCIDENT.plural, registry=registry)
     async def incident(event: Mapping[str, Any], **_: Any) -> None:
         if event["type"] is not None:
-            backlog.shown(event["object"])
+            backlog.mark_delivered(event["object"])
         dispatch(event["type"], event["object"])
 
     tasks = await kopf.spawn_tasks(
@@ -271,7 +271,7 @@ class _AllTasks(Collection[Any]):
 
 async def _wait_for_stall(liveness: WatchLiveness, ready: asyncio.Event) -> None:
     await ready.wait()
-    liveness.asked(asyncio.get_running_loop().time())
+    liveness.record_request(asyncio.get_running_loop().time())
     while True:
         await asyncio.sleep(WATCH_STALL_SECONDS / 10)
         if liveness.lost(asyncio.get_running_loop().time()):
@@ -325,7 +325,7 @@ class _Connection(kopf.AiohttpSession):
 async def connection_info(
     transport: Transport,
     listing: Callable[[], None] = lambda: None,
-    hearing: WatchLiveness | None = None,
+    watch_liveness: WatchLiveness | None = None,
     *,
     only_open: bool = False,
     rest: Callable[[], None] = lambda: None,
@@ -337,7 +337,7 @@ async def connection_info(
     backlog.
     """
     credentials = await transport.credentials()
-    liveness = hearing or WatchLiveness()
+    liveness = watch_liveness or WatchLiveness()
 
     async def select(request: aiohttp.ClientRequest, send: _Send) -> aiohttp.ClientResponse:
         """Add label and field selectors to Kopf's Incident requests, and track them for stall detection."""
@@ -350,10 +350,10 @@ async def connection_info(
             listing()
         if is_list:
             request.url = request.url.update_query(labelSelector=NOT_ARCHIVED)
-        liveness.asked(asyncio.get_running_loop().time())
+        liveness.record_request(asyncio.get_running_loop().time())
         selector = OPEN if only_open else _NO_BACKLOG if is_list else ""
         response = await (_send_with_selector(request, send, selector) if selector else send(request))
-        liveness.answered(response)
+        liveness.record_response(response)
         if is_first_page and response.ok and request.url.query.get("fieldSelector") == _NO_BACKLOG:
             rest()
         return response

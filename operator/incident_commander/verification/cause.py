@@ -24,8 +24,8 @@ def is_cause_check_requested(verification: Verification | None) -> bool:
     return verification is not None and any(check.name == CAUSE_GONE for check in verification.checks)
 
 
-def cause_check(plan: Plan, seen: Diagnosis | None, least: int) -> Check:
-    """Fail if the plan's cause is still diagnosed on the same object, with a confidence of ``least`` or more.
+def cause_check(plan: Plan, seen: Diagnosis | None, min_confidence: int) -> Check:
+    """Fail if the plan's cause is still diagnosed on the same object, with a confidence of ``min_confidence`` or more.
 
     Also fail if the object's configuration is missing or has changed since its pods started, which a rollback may not
     have reverted. ``seen`` is the follow-up diagnosis, or None if the agent did not respond.
@@ -33,7 +33,7 @@ def cause_check(plan: Plan, seen: Diagnosis | None, least: int) -> Check:
     if seen is None:
         message = "the diagnosis agent did not confirm that the cause is gone; check that it is running"
         return Check(name=CAUSE_GONE, result=CheckResult.INCONCLUSIVE, message=message)
-    if (hypothesis := find_remaining_cause(plan, seen, least)) is not None:
+    if (hypothesis := find_remaining_cause(plan, seen, min_confidence)) is not None:
         message = (
             f"{hypothesis.cause} {'is still present' if hypothesis.cause is plan.cause else 'may affect new pods'}: "
             f"{hypothesis.summary}"
@@ -42,9 +42,11 @@ def cause_check(plan: Plan, seen: Diagnosis | None, least: int) -> Check:
     return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {plan.cause} since the change")
 
 
-def find_remaining_cause(plan: Plan, seen: Diagnosis, least: int) -> Hypothesis | None:
+def find_remaining_cause(plan: Plan, seen: Diagnosis, min_confidence: int) -> Hypothesis | None:
     """Return a hypothesis that the plan's object still has the plan's cause or a startup problem, or None."""
-    candidates = (h for h in seen.hypotheses if h.cause in {plan.cause, *_STARTUP_CAUSES} and h.confidence >= least)
+    candidates = (
+        h for h in seen.hypotheses if h.cause in {plan.cause, *_STARTUP_CAUSES} and h.confidence >= min_confidence
+    )
     return next(
         (h for h in candidates if h.object is not None and _get_identity(h.object) == _get_identity(plan.object)), None
     )

@@ -43,7 +43,7 @@ def decide_verdict(
     settled_at = started_at + timedelta(seconds=min(plan.settle_seconds, plan.window_seconds))
     ends_at = started_at + timedelta(seconds=plan.window_seconds)
     if now < ends_at:
-        if observation.failed_for_good and now >= settled_at:
+        if observation.failed_permanently and now >= settled_at:
             return Verdict(
                 CheckResult.FAIL, _format_checks(observation, CheckResult.FAIL) or "the workload failed permanently"
             )
@@ -53,7 +53,7 @@ def decide_verdict(
     if _may_recover(observation, helped):
         if now < ends_at + window:
             return _poll_again(plan, ends_at + window - now, "waiting for the workload to become healthy")
-        if observation.course is RolloutProgress.ADVANCING:
+        if observation.progress is RolloutProgress.ADVANCING:
             return Verdict(
                 CheckResult.INCONCLUSIVE,
                 f"the rollout is still in progress: {_format_checks(observation, CheckResult.FAIL)}",
@@ -84,7 +84,9 @@ def _poll_again(plan: VerificationPlan, remaining: timedelta, message: str) -> V
 def _may_recover(observation: Observation, helped: bool) -> bool:
     """Return True if the workload may still recover. Starting or missing pods qualify only if the fix had helped."""
     recovering = (RolloutProgress.ADVANCING, RolloutProgress.RESTARTED, *([RolloutProgress.WAITING] if helped else []))
-    return observation.ill_with_the_change and not observation.failed_for_good and observation.course in recovering
+    return (
+        observation.unhealthy_with_change and not observation.failed_permanently and observation.progress in recovering
+    )
 
 
 def _format_checks(observation: Observation, result: CheckResult) -> str:

@@ -27,13 +27,13 @@ _COMPARE: dict[str, Callable[[Decimal, Decimal], bool]] = {
 
 @dataclass(frozen=True, slots=True)
 class Observation:
-    """All checks of one poll. ``failed_for_good``: waiting longer cannot make the workload healthy."""
+    """All checks of one poll. ``failed_permanently``: waiting longer cannot make the workload healthy."""
 
     checks: tuple[Check, ...]
-    failed_for_good: bool = False
+    failed_permanently: bool = False
     changed_since: str = ""
     """The client that overwrote the change, or made it before the executor did, and now owns the fields."""
-    course: RolloutProgress = RolloutProgress.FAILING
+    progress: RolloutProgress = RolloutProgress.FAILING
     """The trend of an unhealthy workload."""
     released_by: str = ""
     """The client that has changed other parts of the pod template since the write."""
@@ -47,7 +47,7 @@ class Observation:
         return next((check.result for check in self.checks if check.name == name), None)
 
     @property
-    def ill_with_the_change(self) -> bool:
+    def unhealthy_with_change(self) -> bool:
         """Whether the workload is unhealthy while the change is still applied."""
         return (
             self.result(WORKLOAD_HEALTHY) is CheckResult.FAIL and self.result(CHANGE_IN_PLACE) is not CheckResult.FAIL

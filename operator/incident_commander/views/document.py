@@ -162,11 +162,11 @@ def _build_block(block: Block) -> BlockView:
         case Prose():
             return ProseBlock(text=block.text)
         case Items():
-            items = [ListItem(text=line.text, code=line.said) for line in block.lines]
-            return ListBlock(items=items, is_checklist=block.to_do)
+            items = [ListItem(text=line.text, code=line.quote) for line in block.lines]
+            return ListBlock(items=items, is_checklist=block.is_checklist)
         case Table():
             return TableBlock(
-                columns=list(block.heads), rows=[list(row) for row in block.rows], is_numeric=block.numbers
+                columns=list(block.headers), rows=[list(row) for row in block.rows], is_numeric=block.numbers
             )
         case Diff():
             return DiffBlock(title=block.title, lines=[DiffLine(mark=mark, text=text) for mark, text in block.lines])

@@ -108,7 +108,7 @@ def build_changes(incident: Incident, edits: Sequence[ObjectChange], gaps: Seque
         ChangeView(
             at=edit.version.at,
             object=edit.ref,
-            description=edit.said if edit.version.confirmed else f"{edit.said} (recorded by only one journal)",
+            description=edit.summary if edit.version.confirmed else f"{edit.summary} (recorded by only one journal)",
             differences=_list_differences(edit),
             is_related=edit.ref in related,
         )
@@ -128,7 +128,7 @@ def build_similar(incident: Incident, results: Recalled) -> SimilarList:
 
 
 def _list_differences(edit: ObjectChange) -> list[str]:
-    if explanation := edit.unseen():
+    if explanation := edit.explain_missing_diff():
         return [explanation]
     return [*map(str, edit.differences[:_MAX_ITEMS]), *_note_omitted(edit.differences, "fields")]
 

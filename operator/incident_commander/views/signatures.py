@@ -63,7 +63,7 @@ def build_vote_audit(
     """Check the certificate. ``gaps`` names inputs that could not be read, which makes the result Incomplete."""
     is_undecided = has_no_decision(incident)
     findings = [] if is_undecided or agents is None else audit(incident, agents, policy)
-    checks = [CertificateCheck(claim=item.claim, passed=item.holds, detail=item.detail) for item in findings]
+    checks = [CertificateCheck(claim=item.claim, passed=item.passed, detail=item.detail) for item in findings]
     return VoteAudit(
         votes=build_votes_view(incident),
         envelopes=[

@@ -97,7 +97,7 @@ def build_statistics(data: MonthData) -> StatisticsView:
     totals, comparison = _build_totals(data.month, current), compare_with_baselines(current, data.records)
     return StatisticsView(
         totals=totals,
-        avoided_minutes=comparison.total.total_seconds() / 60 if comparison.found else None,
+        avoided_minutes=comparison.total.total_seconds() / 60 if comparison.groups else None,
         trend=[_build_totals(month, records) for month, records in sorted(by_month.items())],
         learning=LearningView(
             records=len(data.records),

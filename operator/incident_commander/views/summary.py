@@ -55,7 +55,7 @@ def build_summary(incident: Incident) -> IncidentSummary:
         outcome=status.outcome,
         verdict=text,
         tone=tone,
-        target=status.target or (spec.target_ref.short if spec.target_ref else ""),
+        target=status.target or (spec.target_ref.short_ref if spec.target_ref else ""),
         alert=status.alert,
         cause=status.cause,
         confidence=status.confidence,

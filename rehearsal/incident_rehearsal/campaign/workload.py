@@ -162,7 +162,7 @@ class Workload:
 def _is_serving(container: Container) -> bool:
     behaviour = container.behaviour
     fits = behaviour.memory_bytes < (container.limit("memory") or float("inf"))
-    return fits and behaviour.exit_after is None and behaviour.answering is None and behaviour.answer_status < 400
+    return fits and behaviour.exit_after is None and behaviour.accepts_probes is None and behaviour.answer_status < 400
 
 
 def _is_degraded(container: Container) -> bool:

@@ -259,16 +259,16 @@ def rolling_bounds(deployment: Object) -> tuple[int, int]:
     """Return maxSurge and maxUnavailable as pod counts. If both are 0, maxUnavailable becomes 1."""
     desired = int(deployment["spec"]["replicas"])
     rolling = dig(deployment, "spec", "strategy", "rollingUpdate") or {"maxSurge": 0, "maxUnavailable": 0}
-    surge = _resolve_int_or_percent(rolling.get("maxSurge", "25%"), desired, up=True)
-    unavailable = _resolve_int_or_percent(rolling.get("maxUnavailable", "25%"), desired, up=False)
+    surge = _resolve_int_or_percent(rolling.get("maxSurge", "25%"), desired, round_up=True)
+    unavailable = _resolve_int_or_percent(rolling.get("maxUnavailable", "25%"), desired, round_up=False)
     return surge, unavailable if surge or unavailable else 1
 
 
-def _resolve_int_or_percent(value: Any, total: int, *, up: bool) -> int:
+def _resolve_int_or_percent(value: Any, total: int, *, round_up: bool) -> int:
     if isinstance(value, int):
         return value
     part = total * int(str(value).rstrip("%")) / 100
-    return math.ceil(part) if up else math.floor(part)
+    return math.ceil(part) if round_up else math.floor(part)
 
 
 def _get_revision(replica_set: Object) -> int:

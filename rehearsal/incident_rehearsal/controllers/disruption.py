@@ -65,7 +65,7 @@ class DisruptionController:
     def _count_desired_replicas(self, pods: Sequence[Object], namespace: str) -> int:
         """Return the total desired replicas of the pods' controllers."""
         owner_uids = {str(owner["uid"]) for pod in pods if (owner := controller_of(pod)) is not None}
-        controllers = (obj for _, obj in self._api.store.everything() if obj["metadata"]["uid"] in owner_uids)
+        controllers = (obj for _, obj in self._api.store.iter_all() if obj["metadata"]["uid"] in owner_uids)
         return sum(int(dig(obj, "spec", "replicas") or 0) for obj in controllers)
 
 

@@ -24,7 +24,7 @@ class GarbageCollector:
 
     def reconcile(self, namespace: str, name: str) -> float | None:
         """Delete the dependants of the object whose UID is ``name``."""
-        for resource, obj in list(self._api.store.everything()):
+        for resource, obj in list(self._api.store.iter_all()):
             owners = obj["metadata"].get("ownerReferences") or []
             if (
                 owners
@@ -51,7 +51,7 @@ class NamespaceController:
         stored = self._api.store.get(NAMESPACE, None, name)
         if stored is None or not stored["metadata"].get("deletionTimestamp"):
             return None
-        content = [(r, obj) for r, obj in self._api.store.everything() if namespace_of(obj) == name]
+        content = [(r, obj) for r, obj in self._api.store.iter_all() if namespace_of(obj) == name]
         if not content:
             self._api.finish_deletion(NAMESPACE, stored)
             return None

@@ -130,8 +130,8 @@ class Container:
             self._schedule(behaviour.exit_after, lambda: self.exit(behaviour.exit))
         if behaviour.failing is not None:
             self._schedule(_FAILURE_POLL_SECONDS, self._poll_failure)
-        if behaviour.chatter:
-            self._schedule(behaviour.chatter_seconds, self._log_periodically)
+        if behaviour.periodic_log:
+            self._schedule(behaviour.periodic_log_seconds, self._log_periodically)
         self._schedule_oom_kill()
 
     def _schedule_oom_kill(self) -> None:
@@ -156,9 +156,9 @@ class Container:
             self._schedule(_FAILURE_POLL_SECONDS, self._poll_failure)
 
     def _log_periodically(self) -> None:
-        if self.behaviour.chatter:
-            self.write_log(self.behaviour.chatter)
-            self._schedule(self.behaviour.chatter_seconds, self._log_periodically)
+        if self.behaviour.periodic_log:
+            self.write_log(self.behaviour.periodic_log)
+            self._schedule(self.behaviour.periodic_log_seconds, self._log_periodically)
 
     def write_log(self, *lines: str) -> None:
         """Append lines to the log and drop the oldest beyond its size limit."""

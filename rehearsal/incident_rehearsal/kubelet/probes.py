@@ -11,7 +11,7 @@ def probe_failure(probe: dict[str, Any], behaviour: Behaviour, age: float, ip: s
     """Return the kubelet's message for a failed probe, or an empty string on success."""
     http = probe.get("httpGet")
     target = http or probe.get("tcpSocket")
-    up = age >= behaviour.ready_after and (behaviour.answering is None or behaviour.answering())
+    up = age >= behaviour.ready_after and (behaviour.accepts_probes is None or behaviour.accepts_probes())
     if target is None:
         return "" if up else "command exited with 1"
     port = target["port"] if isinstance(target["port"], int) else ports.get(str(target["port"]), 0)

@@ -91,7 +91,7 @@ class Prometheus:
     def evaluate_range(self, promql: str, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
         """Evaluate a range query. Raises ``PromQLError``."""
         self.evaluate(promql, start)  # Reports errors in the parts that are skipped below.
-        tree, empty_until = drop_empty_alternatives(_parse_cached(promql), self.tsdb), self.beginning(promql)
+        tree, empty_until = drop_empty_alternatives(_parse_cached(promql), self.tsdb), self.get_earliest_time(promql)
         series: dict[Labels, list[tuple[float, float]]] = {}
         moment, last = start.timestamp(), end.timestamp()
         while moment <= last:
@@ -100,7 +100,7 @@ class Prometheus:
             moment += step_seconds
         return [Series(dict(key), points) for key, points in series.items()]
 
-    def beginning(self, promql: str) -> float:
+    def get_earliest_time(self, promql: str) -> float:
         """Return a time before which the expression has no results. Raises ``PromQLError``."""
         return get_earliest_time(_parse_cached(promql), self.tsdb)
 
@@ -132,7 +132,7 @@ class RehearsedMetrics:
         await self._clock.sleep(min(latency, _TIMEOUT_SECONDS))
         if latency >= _TIMEOUT_SECONDS:
             raise errors.MetricsUnavailable(f"query {query.name}: no response within {_TIMEOUT_SECONDS:.0f} s")
-        response_error = self._faults.strike(Call(self._user, "query", "prometheus", None, query.name))
+        response_error = self._faults.trigger(Call(self._user, "query", "prometheus", None, query.name))
         if response_error is not None:
             raise response_error
 

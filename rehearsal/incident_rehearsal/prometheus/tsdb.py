@@ -28,7 +28,7 @@ class Matcher(NamedTuple):
     operator: str
     value: str
 
-    def holds(self, labels: Mapping[str, str]) -> bool:
+    def matches(self, labels: Mapping[str, str]) -> bool:
         """Return True if the labels match. An absent label is treated as an empty string."""
         actual = labels.get(self.label, "")
         if self.operator in ("=", "!="):
@@ -110,7 +110,7 @@ class Tsdb:
         names = [name] if name is not None else sorted(self._series)
         rest = [m for m in matchers if not (m.label == "__name__" and m.operator == "=")]
         candidates = (self._series[metric][key] for metric in names for key in sorted(self._series.get(metric, {})))
-        return [points for points in candidates if all(matcher.holds(points.labels) for matcher in rest)]
+        return [points for points in candidates if all(matcher.matches(points.labels) for matcher in rest)]
 
     def _look_up_series(self, sample: Scraped) -> Points:
         name, labels, _ = sample

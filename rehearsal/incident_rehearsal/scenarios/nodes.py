@@ -19,7 +19,7 @@ def _prepare_blocked_drain(world: World) -> Stage:
     def program(context: Context) -> Behaviour:
         return Behaviour(start_lines=(f"starting {context.container} {context.tag}",))
 
-    service = Service.drawn(world, program)
+    service = Service.generate(world, program)
     service.replicas = 1
     service.deploy()
     limit = world.rng.choice(({"minAvailable": 1}, {"maxUnavailable": 0}))
@@ -53,7 +53,7 @@ def _prepare_node_pressure(world: World) -> Stage:
     def program(context: Context) -> Behaviour:
         return Behaviour(start_lines=(f"starting {context.container} {context.tag}",))
 
-    service = Service.drawn(world, program)
+    service = Service.generate(world, program)
     service.replicas = 4
     world.add_node("spare-1")
     service.deploy()

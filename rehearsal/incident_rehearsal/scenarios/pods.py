@@ -21,7 +21,7 @@ def _prepare_failing_pod(world: World) -> Stage:
         lines = (f"starting {context.container} {context.tag}",)
         return Behaviour(answer_status=500 if broken else 200, start_lines=lines)
 
-    service = Service.drawn(world, program)
+    service = Service.generate(world, program)
     service.replicas = max(3, service.replicas)
     service.deploy()
     spec = {"maxUnavailable": 1, "selector": {"matchLabels": {"app": service.name}}}

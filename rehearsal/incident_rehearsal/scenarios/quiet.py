@@ -19,7 +19,7 @@ def _prepare_transient_outage(world: World) -> Stage:
         lines = (f"starting {context.tag}", "connected to ledger.partner.example")
         return Behaviour(start_lines=lines, failing=lambda: dns_failure if state["down"] else None)
 
-    service = Service.drawn(world, program)
+    service = Service.generate(world, program)
     service.deploy()
     after, outage_seconds = world.rng.uniform(360, 720), world.rng.uniform(95, 130)
     world.clock.after(after, lambda: state.update(down=True))
@@ -39,9 +39,9 @@ SELF_HEALING = Scenario(
 
 def _prepare_healthy_release(world: World) -> Stage:
     def program(context: Context) -> Behaviour:
-        return Behaviour(start_lines=(f"starting {context.tag}",), chatter="GET /healthz 200")
+        return Behaviour(start_lines=(f"starting {context.tag}",), periodic_log="GET /healthz 200")
 
-    service = Service.drawn(world, program)
+    service = Service.generate(world, program)
     service.deploy()
     after = world.rng.uniform(300, 600)
     world.clock.after(after, lambda: service.roll_out(tag=service.tags[1], change="an ordinary release"))

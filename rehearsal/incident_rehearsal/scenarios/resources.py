@@ -19,7 +19,7 @@ def _prepare_low_memory_limit(world: World) -> Stage:
         lines = (f"starting {context.container} {context.tag}", "loading the catalogue into memory")
         return Behaviour(memory_bytes=int(size), start_lines=lines, ready_after=3.0)
 
-    service = Service.drawn(world, program)
+    service = Service.generate(world, program)
     service.deploy()
     after = world.rng.uniform(600, 900)
 
@@ -49,7 +49,7 @@ def _prepare_memory_leak(world: World) -> Stage:
         growth = (service.limit - start) / (minutes * 60)
         return Behaviour(memory_bytes=start, memory_growth=growth, start_lines=(f"starting {context.tag}",))
 
-    service = Service.drawn(world, program)
+    service = Service.generate(world, program)
     service.deploy()
     return service.stage(0.0, f"{service.name} leaks memory and reaches its limit in {minutes:.0f} minutes")
 
@@ -75,7 +75,7 @@ def _prepare_cpu_throttling(world: World) -> Stage:
         latency = 0.4 if state["busy"] else 0.02
         return Behaviour(cpu_cores=cores, answer_seconds=latency, start_lines=(f"starting {context.tag}",))
 
-    service = Service.drawn(world, program, cpu="300m")
+    service = Service.generate(world, program, cpu="300m")
     service.deploy()
     after = world.rng.uniform(600, 900)
 

@@ -22,11 +22,11 @@ _ROLLBACK = frozenset({ActionName.ROLLBACK_ROLLOUT})
 
 def _run_healthy_server(context: Context) -> Behaviour:
     lines = (f"starting {context.container} {context.tag}", "listening on :8080")
-    return Behaviour(memory_bytes=80 * MIB, start_lines=lines, chatter="GET /healthz 200")
+    return Behaviour(memory_bytes=80 * MIB, start_lines=lines, periodic_log="GET /healthz 200")
 
 
 def _prepare_bad_image(world: World) -> Stage:
-    service = Service.drawn(world, _run_healthy_server)
+    service = Service.generate(world, _run_healthy_server)
     service.deploy()
     after = world.rng.uniform(360, 720)
     missing = f"{service.tags[1]}-rc{world.rng.randint(1, 9)}"
@@ -61,7 +61,7 @@ def _prepare_crashing_release(world: World) -> Stage:
             exit=Exit(1, trace),
         )
 
-    service = Service.drawn(world, program)
+    service = Service.generate(world, program)
     service.deploy()
     after = world.rng.uniform(360, 720)
     world.clock.after(after, lambda: service.roll_out(tag=service.tags[1], change=f"release {service.tags[1]}"))
@@ -76,11 +76,13 @@ CRASHING_RELEASE = Scenario(
 )
 
 
-def _build_unrunnable_release(name: str, title: str, cause: Cause, why: str, **changed: Mapping[str, Any]) -> Scenario:
+def _build_unrunnable_release(
+    name: str, title: str, cause: Cause, reason: str, **changed: Mapping[str, Any]
+) -> Scenario:
     """Build a scenario in which the cluster cannot run a release's pods. The seed selects the rollout strategy."""
 
     def prepare(world: World) -> Stage:
-        service = Service.drawn(world, _run_healthy_server, strategy=world.rng.choice(("RollingUpdate", "Recreate")))
+        service = Service.generate(world, _run_healthy_server, strategy=world.rng.choice(("RollingUpdate", "Recreate")))
         enforced = {"pod-security.kubernetes.io/enforce": "baseline"}
         world.label(NAMESPACE, None, service.namespace, enforced)
         world.set_config(service.namespace, "settings", {"currency": "EUR"})
@@ -88,7 +90,7 @@ def _build_unrunnable_release(name: str, title: str, cause: Cause, why: str, **c
         after = world.rng.uniform(660, 900)
         tag = service.tags[1]
         world.clock.after(after, lambda: service.roll_out(tag=tag, change=f"release {tag}", **changed))
-        return service.stage(after, f"{service.name} {tag} {why}")
+        return service.stage(after, f"{service.name} {tag} {reason}")
 
     return Scenario(name, title, Truth(cause, frozenset({Outcome.REMEDIATED}), _ROLLBACK), prepare)
 
@@ -137,7 +139,7 @@ def _prepare_broken_edit(world: World, *, applied: bool = True) -> Stage:
         last = (*trace, f"ValueError: no table for {context.env['CURRENCY']}")
         return Behaviour(memory_bytes=40 * MIB, start_lines=("starting",), exit_after=0.8, exit=Exit(1, last))
 
-    service = Service.drawn(world, program, config="settings")
+    service = Service.generate(world, program, config="settings")
     settings = {"CURRENCY": "EUR", "REGION": "west"}
     make = world.kubectl_apply if applied else world.apply
     make(CONFIG_MAP, service.namespace, {"metadata": {"name": "settings"}, "data": settings})
@@ -182,9 +184,11 @@ def _prepare_stale_configuration(world: World) -> Stage:
         if login == state["login"]:
             return _run_healthy_server(context)
         error = f'FATAL: password authentication failed for user "{login}"'
-        return Behaviour(memory_bytes=80 * MIB, chatter=error, chatter_seconds=5.0, answering=lambda: False)
+        return Behaviour(
+            memory_bytes=80 * MIB, periodic_log=error, periodic_log_seconds=5.0, accepts_probes=lambda: False
+        )
 
-    service = Service.drawn(world, program, config="settings")
+    service = Service.generate(world, program, config="settings")
     world.set_config(service.namespace, "settings", {"DB_LOGIN": "orders-1"})
     service.deploy()
     after = world.rng.uniform(660, 900)
@@ -224,7 +228,7 @@ def _prepare_unhelpful_fix(world: World) -> Stage:
             exit=Exit(1, (*trace, "AssertionError: unexpected record layout")),
         )
 
-    service = Service.drawn(world, program, strategy="Recreate", config="shared-settings")
+    service = Service.generate(world, program, strategy="Recreate", config="shared-settings")
     world.set_config(service.namespace, "shared-settings", {"SCHEMA_VERSION": "1"})
     service.deploy()
     after = world.rng.uniform(360, 720)

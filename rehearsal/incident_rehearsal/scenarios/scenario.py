@@ -27,13 +27,13 @@ _NAMESPACES = ("shop", "store", "orders", "market")
 class Truth:
     """A scenario's ground truth: the real cause and the acceptable outcomes.
 
-    ``cause`` is None if nothing is wrong. ``mends`` lists the actions that help; no other may remain applied. None in
+    ``cause`` is None if nothing is wrong. ``fixes`` lists the actions that help; no other may remain applied. None in
     ``outcomes`` means that opening no Incident is acceptable.
     """
 
     cause: Cause | None
     outcomes: frozenset[Outcome | None]
-    mends: frozenset[ActionName] = frozenset()
+    fixes: frozenset[ActionName] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ class Stage:
     namespace: str
     name: str
     fault_at: datetime | None
-    story: str
+    description: str
 
     def workload(self) -> Object | None:
         """Return the current workload, or None if it was deleted."""
@@ -114,7 +114,7 @@ class Service:
     """A PersistentVolumeClaim to mount at /data."""
 
     @classmethod
-    def drawn(cls, world: World, program: Program, *, memory_mib: int = 0, **more: Any) -> Service:
+    def generate(cls, world: World, program: Program, *, memory_mib: int = 0, **more: Any) -> Service:
         """Return a Service with a seeded random name, version and size, and create its managed namespace and nodes."""
         rng = world.rng
         namespace, name = rng.choice(_NAMESPACES), rng.choice(_NAMES)
@@ -166,10 +166,10 @@ class Service:
 
         self.world.api.change(DEPLOYMENT, self.namespace, self.name, apply_release, manager="helm")
 
-    def stage(self, fault_after: float | None, story: str) -> Stage:
+    def stage(self, fault_after: float | None, description: str) -> Stage:
         """Build the Stage for a scenario about this workload."""
         at = None if fault_after is None else self.world.clock.now() + timedelta(seconds=fault_after)
-        return Stage(self.world, DEPLOYMENT, self.namespace, self.name, at, story)
+        return Stage(self.world, DEPLOYMENT, self.namespace, self.name, at, description)
 
     def build_deployment(self) -> Object:
         """Build the Deployment with the first tag."""

@@ -106,7 +106,7 @@ async def test_owner_changes_and_removes_rolled_back_fields(owner: Owner, crash:
     step = await owner.roll_back(good, release(2, args=["b"], readinessProbe={"tcpSocket": {"port": 1}}), crash=crash)
     assert await already_written(owner.cluster, step) is not None
     author = get_authorship(step, await owner.read(kinds.DEPLOYMENT, "web"))
-    assert (author.ours, author.others, author.nobodys) == (True, (), False)
+    assert (author.by_executor, author.others, author.unmanaged) == (True, (), False)
 
     container = container_of(await owner.apply(release(3, readinessProbe={"tcpSocket": {"port": 80}})))
     assert container["image"].endswith(":3")

@@ -78,7 +78,7 @@ async def test_what_it_took_comes_back_whole_and_in_order(shelf: Shelf, options:
     for some in given:
         assert [one.text for one in found if f'"id":"{some[0].incident}/' in one.text] == [one.text for one in some]
     chains = Chains()
-    assert [one for event in found for one in chains.saw(replace(event, incident=""))] == []
+    assert [one for event in found for one in chains.verify_event(replace(event, incident=""))] == []
     assert [*chains.end()] == []
 
 

@@ -58,5 +58,5 @@ async def test_texts_of_which_every_letter_is_a_token_are_compared_too() -> None
     russian, japanese = "База данных не отвечает на запросы. ", "データベースが応答しません。"
     texts = ["the database does not answer", *((text * 100)[:1000] for text in (russian, japanese))]
     with serving(embeddings=True) as address:
-        answered = await near(address).ask(COMPARE, json.dumps(texts), critical=False)
-    assert [one is not None for one in answered.answer.likenesses] == [True, True]
+        answered = await near(address).query(COMPARE, json.dumps(texts), critical=False)
+    assert [one is not None for one in answered.response.likenesses] == [True, True]

@@ -27,8 +27,8 @@ async def test_a_true_model_answers_in_the_form_that_is_asked_for() -> None:
         )
         models = Models(found.models, found.routes, ledger(found.limits))
         for country, capital in (("France", "Paris"), ("Italy", "Rome")):
-            answered = await models.ask(NAME, f'"{country}"', critical=False)
-            assert answered.answer.capital == capital
+            answered = await models.query(NAME, f'"{country}"', critical=False)
+            assert answered.response.capital == capital
             assert 0 < answered.reply.output_tokens <= 30
             assert (
                 answered.reply.cost == Decimal(answered.reply.input_tokens + answered.reply.output_tokens) / 1_000_000

@@ -40,7 +40,7 @@ async def kept(installed: Installed, *writers: Role) -> AsyncIterator[None]:
             clusters[-1],
             SystemClock(),
             namespace=OPERATOR_NAMESPACE,
-            in_charge=lambda: True,
+            is_leader=lambda: True,
             telemetry=telemetry,
         )
         tasks.append(asyncio.create_task(journaling.run(stop)))

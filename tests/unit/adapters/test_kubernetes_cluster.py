@@ -224,7 +224,7 @@ class TestIdentity:
         self, server: ScriptedServer, connect: Callable[..., KubernetesCluster]
     ) -> None:
         seen: list[tuple[str, int]] = []
-        cluster = connect().seen_as(
+        cluster = connect().with_identity(
             "ic (executor)",
             impersonate="system:serviceaccount:ic:executor",
             observe=lambda method, status, seconds: seen.append((method, status)),
@@ -238,7 +238,7 @@ class TestIdentity:
     async def test_without_impersonation_the_credentials_own_user_acts(
         self, server: ScriptedServer, connect: Callable[..., KubernetesCluster]
     ) -> None:
-        await connect().seen_as("ic").get(NODE, None, "n1")
+        await connect().with_identity("ic").get(NODE, None, "n1")
         assert "Impersonate-User" not in server.asked[0][3]
 
     async def test_stale_credentials_are_loaded_anew_once(
@@ -390,7 +390,7 @@ class TestListening:
 async def test_one_that_remembers_its_lists_sees_what_it_wrote(
     server: ScriptedServer, connect: Callable[..., KubernetesCluster]
 ) -> None:
-    cluster = connect().remembering(60)
+    cluster = connect().with_list_cache(60)
     server.answers = [(200, {"items": []}), (200, {"metadata": {"name": "a"}}), (200, {"items": [{"kind": "A"}]})]
     assert await cluster.list(CONFIG_MAP, "shop") == await cluster.list(CONFIG_MAP, "shop") == []
     await cluster.patch(CONFIG_MAP, "shop", "a", {}, patch_type=PatchType.MERGE)
@@ -401,7 +401,7 @@ async def test_one_that_remembers_its_lists_sees_what_it_wrote(
 async def test_one_that_remembers_its_lists_does_not_wait_for_the_servers_cache_but_after_its_own_writes(
     server: ScriptedServer, connect: Callable[..., KubernetesCluster]
 ) -> None:
-    cluster, strict = connect().remembering(60), connect()
+    cluster, strict = connect().with_list_cache(60), connect()
     server.answers = [(200, {"items": []})]
     await cluster.list(POD, "shop")
     await cluster.list(AGENT)
@@ -418,7 +418,7 @@ async def test_an_incident_that_the_watch_has_shown_is_asked_for_only_when_it_wa
 ) -> None:
     shown = {"metadata": {"namespace": "shop", "name": "down", "resourceVersion": "7"}}
     stored = {"metadata": {**shown["metadata"], "resourceVersion": "8"}}
-    cluster, strict = connect().remembering(60), connect()
+    cluster, strict = connect().with_list_cache(60), connect()
     server.answers = [(200, stored)]
     start_read_snapshot(shown)
     assert await strict.get(INCIDENT, "shop", "down") == stored
@@ -432,7 +432,7 @@ async def test_an_incident_that_the_watch_has_shown_is_asked_for_only_when_it_wa
 async def test_a_trial_run_changes_nothing_that_was_listed(
     server: ScriptedServer, connect: Callable[..., KubernetesCluster]
 ) -> None:
-    cluster = connect().remembering(60)
+    cluster = connect().with_list_cache(60)
     server.answers = [(200, {"items": []}), (200, {"metadata": {"name": "a"}})]
     await cluster.list(POD, "shop")
     await cluster.patch(POD, "shop", "a", {}, patch_type=PatchType.MERGE, dry_run=True)

@@ -73,7 +73,7 @@ async def test_a_service_is_asked_through_the_api_server_with_its_headers_and_wi
 ) -> None:
     (tmp_path / "token").write_text("secret")
     found = await reach.get(SERVICE, PrometheusAccess(tmp_path / "token", headers={"X-Scope-OrgID": "team-a"}))
-    assert (found.status, found.through) == (200, "through the API server")
+    assert (found.status, found.route) == (200, "through the API server")
     (request,) = server.heard
     assert request.path_qs == proxy_path(SERVICE)
     assert (request.headers["X-Scope-OrgID"], request.headers["Authorization"]) == ("team-a", "Bearer mine")
@@ -116,7 +116,7 @@ async def test_directly_a_token_is_sent(reach: ServiceClient, tmp_path: Path) ->
     (tmp_path / "token").write_text("secret\n")
     async with TestServer(app, shutdown_timeout=0) as running:
         found = await reach.get(str(running.make_url("/")), PrometheusAccess(tmp_path / "token"))
-    assert (found.through, protected.heard[0].headers["Authorization"]) == ("directly", "Bearer secret")
+    assert (found.route, protected.heard[0].headers["Authorization"]) == ("directly", "Bearer secret")
 
 
 @pytest.mark.parametrize(("to", "status"), [("/there", 200), ("http://localhost:9/there", 302)])

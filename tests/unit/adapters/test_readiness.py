@@ -48,11 +48,11 @@ async def test_it_follows_the_api_server_there_and_back() -> None:
     ]:
         server.state = state
         await clock.sleep(3)
-        assert await ready.trouble() == trouble
+        assert await ready.find_problem() == trouble
 
 
 async def test_many_who_ask_at_once_are_one_request() -> None:
     server = ApiServer()
     ready = Readiness(cast(Cluster, server), VirtualClock())
-    assert set(await asyncio.gather(*(ready.trouble() for _ in range(20)))) == {""}
+    assert set(await asyncio.gather(*(ready.find_problem() for _ in range(20)))) == {""}
     assert server.asked == 1

@@ -137,10 +137,10 @@ def shown(version: str, name: str = "down") -> dict[str, object]:
 def test_what_the_watch_has_shown_answers_the_first_who_asks() -> None:
     recent = RecentLists(1.0)
     start_read_snapshot(shown("7"))
-    assert recent.told(INCIDENT, "shop", "other") is None
-    assert recent.told(POD, "shop", "down") is None
-    assert recent.told(INCIDENT, "shop", "down") == shown("7")
-    assert recent.told(INCIDENT, "shop", "down") is None
+    assert recent.pop_incident(INCIDENT, "shop", "other") is None
+    assert recent.pop_incident(POD, "shop", "down") is None
+    assert recent.pop_incident(INCIDENT, "shop", "down") == shown("7")
+    assert recent.pop_incident(INCIDENT, "shop", "down") is None
 
 
 @pytest.mark.parametrize(("stored", "seen"), [("8", False), ("7", True), (None, False), ("x", False)])
@@ -149,9 +149,9 @@ def test_the_watch_is_not_believed_about_what_it_has_not_shown_yet(stored: str |
     recent = RecentLists(1.0)
     recent.writes(INCIDENT, "shop", "down")
     if stored is not None:
-        recent.wrote(INCIDENT, shown(stored))
+        recent.record_write(INCIDENT, shown(stored))
     start_read_snapshot(shown("7"))
-    assert (recent.told(INCIDENT, "shop", "down") is not None) is seen
+    assert (recent.pop_incident(INCIDENT, "shop", "down") is not None) is seen
 
 
 def test_a_vote_uses_no_list_that_was_requested_before_it_and_later_votes_share_one() -> None:

@@ -138,7 +138,7 @@ class TestAgent:
     async def test_approves_what_policy_allows(self) -> None:
         ballot = await self.ballot(self.world())
         assert (ballot.decision, ballot.reason) == (Decision.APPROVE, VoteReason.ALLOWED_NOW)
-        assert isinstance(ballot.aside, Account)
+        assert isinstance(ballot.extra_statement, Account)
 
     async def test_rejects_in_a_freeze_window(self) -> None:
         window = {"name": "now", "from": "2026-01-05T00:00:00Z", "until": "2026-01-06T00:00:00Z"}

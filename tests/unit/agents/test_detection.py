@@ -93,7 +93,7 @@ class TestAllAlerts:
     def test_no_end_counts_once_nobody_measures_any_more(self) -> None:
         for view in (self.view(Presence.ABSENT), self.view(Presence.UNHEARD, status=AlertStatus.RESOLVED)):
             assert (
-                combine_alert_states([replace(view, blind="no target of scrape job kubelet is up")])
+                combine_alert_states([replace(view, missing_source="no target of scrape job kubelet is up")])
                 is AlertState.UNKNOWN
             )
 
@@ -176,7 +176,7 @@ class TestAssessment:
 class TestVote:
     def test_a_yes_names_the_first_trouble_and_leaves_a_kubelets_words_to_the_assessment(self) -> None:
         crash = ContainerProblem("web-1", "web", False, "CrashLoopBackOff", "back-off 20s", 3, 1)
-        failing = WorkloadHealth(TARGET, True, False, crash.reason, crash.message, troubles=(crash,))
+        failing = WorkloadHealth(TARGET, True, False, crash.reason, crash.message, problems=(crash,))
         found = assess(an_incident(), [ACTIVE] * 4, failing, evidence_of())
         summary = summarize_symptom([ACTIVE] * 4, failing)
         assert crash.message in found.message
@@ -269,9 +269,9 @@ class TestAgent:
         quick = an_incident(phase=Phase.DIAGNOSING, started_at=NOW, spec={"target_ref": None})
         agent = self.agent(self.world(ready=True), _Prometheus([line(1)], [line(1)]))
         assert await agent.speak(a_case(quick)) is None
-        aside = (await agent.vote(a_case(quick), a_plan())).aside
+        aside = (await agent.vote(a_case(quick), a_plan())).extra_statement
         assert isinstance(aside, Assessment)
-        assert (await agent.vote(a_case(quick, own=said(Role.DETECTION, aside)), a_plan())).aside is None
+        assert (await agent.vote(a_case(quick, own=said(Role.DETECTION, aside)), a_plan())).extra_statement is None
 
     async def test_says_it_by_itself_where_the_diagnosis_takes_long(self) -> None:
         long = an_incident(phase=Phase.DIAGNOSING, started_at=NOW - timedelta(seconds=10), spec={"target_ref": None})
@@ -301,4 +301,4 @@ def test_evidence_of_the_board_is_what_health_understands() -> None:
     assert assess_workload_health(TARGET, well.objects).healthy is True
     sick = evidence_of(a_deployment(ready=1), a_replica_set(), a_pod("a"), a_pod("b", ready=False))
     assert assess_workload_health(TARGET, sick.objects).healthy is False
-    assert well.of(DEPLOYMENT)
+    assert well.list_objects(DEPLOYMENT)

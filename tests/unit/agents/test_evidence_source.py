@@ -50,7 +50,7 @@ async def test_full_evidence_answers_for_less(bench: Bench) -> None:
 
 async def test_less_does_not_answer_for_more(bench: Bench) -> None:
     await bench.source.evidence(an_incident(), PODS)
-    assert (await bench.source.evidence(an_incident(), NODES)).asked(kinds.NODE)
+    assert (await bench.source.evidence(an_incident(), NODES)).was_collected(kinds.NODE)
 
 
 async def test_after_two_seconds_it_is_read_anew(bench: Bench) -> None:
@@ -71,7 +71,7 @@ async def test_what_the_api_server_does_not_answer_is_not_judged_without(bench: 
     with pytest.raises(Unavailable, match="replicasets"):
         await bench.source.evidence(an_incident())
     found = await bench.source.evidence(an_incident())
-    assert found.asked(kinds.REPLICA_SET)
+    assert found.was_collected(kinds.REPLICA_SET)
     assert not found.unanswered
 
 
@@ -81,10 +81,10 @@ async def test_what_stays_without_an_answer_is_a_gap_after_a_while_for_all_incid
         await bench.source.evidence(an_incident())
     bench.world.clock.advance(21)
     found = await bench.source.evidence(an_incident())
-    assert not found.asked(kinds.REPLICA_SET)
+    assert not found.was_collected(kinds.REPLICA_SET)
     assert any("down" in gap for gap in found.gaps)
     other = Incident(metadata=ObjectMeta(name="x", namespace="shop", uid="another"))
-    assert not (await bench.source.evidence(other)).asked(kinds.REPLICA_SET)
+    assert not (await bench.source.evidence(other)).was_collected(kinds.REPLICA_SET)
     bench.world.clock.advance(120)
     with pytest.raises(Unavailable):
         await bench.source.evidence(an_incident())
@@ -96,7 +96,7 @@ async def test_events_of_nodes_that_stay_without_an_answer_do_not_hold_up_a_diag
     with pytest.raises(Unavailable):
         await bench.source.evidence(an_incident())
     bench.world.clock.advance(21)
-    assert (await bench.source.evidence(an_incident())).asked(kinds.EVENT)
+    assert (await bench.source.evidence(an_incident())).was_collected(kinds.EVENT)
 
 
 async def test_what_is_forbidden_is_a_gap_at_once(bench: Bench) -> None:

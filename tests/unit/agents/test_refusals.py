@@ -203,7 +203,7 @@ class TestPassing:
         book = await scene.book(plan)
         book.refuse(plan)
         assert book.certain(plan) is None
-        assert [(o.guard, o.reason) for o in [book.passing(plan)] if o] == [("freeze", "FreezeWindow")]
+        assert [(o.guard, o.reason) for o in [book.find_temporary_denial(plan)] if o] == [("freeze", "FreezeWindow")]
 
     async def test_what_outlasts_the_votes_is_turned_down_and_still_may_be_proposed_later(self) -> None:
         scene = Scene()
@@ -218,7 +218,7 @@ class TestPassing:
         scene = Scene(limits={"cooldownSeconds": 3600})
         await scene.past(ago=60)
         plan = await scene.plan()
-        held = (await scene.book(plan)).passing(plan)
+        held = (await scene.book(plan)).find_temporary_denial(plan)
         assert held is not None
         assert held.reason == "Cooldown"
         assert held.retry_at is not None
@@ -255,7 +255,7 @@ class TestPassing:
         await scene.past(ago=60)
         await frozen(scene, 4)
         plan = await scene.plan()
-        held = (await scene.book(plan)).passing(plan)
+        held = (await scene.book(plan)).find_temporary_denial(plan)
         assert held is not None
         assert held.reason == "FreezeWindow"
 

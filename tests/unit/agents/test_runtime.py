@@ -335,7 +335,7 @@ class TestHearing:
     async def test_its_own_former_word_is_known(self, stage: Stage) -> None:
         await stage.open()
         await self.heard(stage)
-        own = (await self.heard(stage)).own
+        own = (await self.heard(stage)).previous_statement
         assert own is not None
         assert own.body == SAYING
 
@@ -355,7 +355,7 @@ class TestVoting:
     async def test_who_will_know_more_soon_waits_until_the_round_nears_its_end(self, stage: Stage) -> None:
         await stage.voting()
         agent = Scripted()
-        agent.ballot = Ballot(Decision.ABSTAIN, "CauseUnknown", "its pods have just been started", early=True)
+        agent.ballot = Ballot(Decision.ABSTAIN, "CauseUnknown", "its pods have just been started", deferred=True)
         assert await stage.runner(agent).reconcile("shop", "web-down") > 0
         assert await stage.voted() is None
         stage.world.clock.advance(50)
@@ -466,7 +466,7 @@ class TestVoting:
     async def test_an_aside_is_written_together_with_the_vote(self, stage: Stage) -> None:
         await stage.voting()
         agent = Scripted()
-        agent.ballot = Ballot(Decision.APPROVE, "Because", "fine", aside=Account(story="fine"))
+        agent.ballot = Ballot(Decision.APPROVE, "Because", "fine", extra_statement=Account(story="fine"))
         await stage.runner(agent).reconcile("shop", "web-down")
         statement = await stage.spoken()
         assert statement is not None

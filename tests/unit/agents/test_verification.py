@@ -67,7 +67,7 @@ class TestVote:
         assert ballot.message == describe_measurement(a_plan(), broken).message
 
     def test_a_check_without_data_now_is_a_doubt(self) -> None:
-        ballot = vote(a_plan(), PASSED, CheckAvailability(health="", queries="", doubt="no data now for errors"))
+        ballot = vote(a_plan(), PASSED, CheckAvailability(health="", queries="", no_data="no data now for errors"))
         assert (ballot.decision, ballot.reason) == (Decision.ABSTAIN, VoteReason.NOT_MEASURABLE)
 
     def test_the_measurement_says_how_long_and_by_what(self) -> None:

@@ -23,9 +23,9 @@ EVIDENCE = Evidence(
 def test_resources_are_named_by_their_plural_and_count_as_not_asked() -> None:
     left = without(parts("events, replicasets"), EVIDENCE)
 
-    assert not left.asked(kinds.EVENT)
-    assert not left.asked(kinds.REPLICA_SET)
-    assert left.of(kinds.POD)
+    assert not left.was_collected(kinds.EVENT)
+    assert not left.was_collected(kinds.REPLICA_SET)
+    assert left.list_objects(kinds.POD)
     assert left.logs
     assert left.notes
 

@@ -162,10 +162,10 @@ def test_nobody_acts_on_what_was_restored(record: Path) -> None:
         body = {**restored, "status": status}
         for interest in (predicates.coordinator_interest, predicates.executor_interest, lambda _: "everything"):
             memory = ChangeFilter(interest)
-            assert not memory.concerned(body)
-            assert not memory.news(body)
+            assert not memory.is_relevant(body)
+            assert not memory.detect_change(body)
     known = summarise_incident(restored)
-    assert not any((known.open, known.handed_over, known.goes_on, known.listens))
+    assert not any((known.open, known.escalated, known.reopenable, known.accepts_repeats))
     ran = new.run("undo", "web-crash", "-n", "shop", "--yes")
     assert (ran.code, "restored from an audit log" in words(ran.err)) == (1, True)
 

@@ -68,7 +68,7 @@ def test_a_flood_of_tiny_values_is_refused_before_it_is_built(
     monkeypatch.setattr(yaml, "load_all", lambda *_, **__: pytest.fail("it was built"))
     with pytest.raises(CommandError) as refused:
         read(tmp_path, text)
-    assert refused.value.found == f"the file has more than {MAX_VALUES} keys and values"
+    assert refused.value.problem == f"the file has more than {MAX_VALUES} keys and values"
     assert "export one Incident only" in refused.value.advice
 
 
@@ -76,7 +76,7 @@ def test_a_flood_of_tiny_values_is_refused_before_it_is_built(
 def test_what_is_nested_too_deep_is_refused(tmp_path: Path, text: str) -> None:
     with pytest.raises(CommandError) as refused:
         read(tmp_path, text)
-    assert refused.value.found == f"the file is nested more than {MAX_DEPTH} levels deep"
+    assert refused.value.problem == f"the file is nested more than {MAX_DEPTH} levels deep"
 
 
 @pytest.mark.parametrize(
@@ -95,4 +95,4 @@ def test_what_is_nested_too_deep_is_refused(tmp_path: Path, text: str) -> None:
 def test_each_other_hostile_text_is_a_clear_error(tmp_path: Path, text: str, said: str) -> None:
     with pytest.raises(CommandError) as refused:
         read(tmp_path, text)
-    assert said in refused.value.found
+    assert said in refused.value.problem

@@ -36,7 +36,7 @@ TEXT = canonical_text(GOOD.to_json())
 
 
 def verified(incident: Incident) -> bool:
-    return all(finding.holds for finding in audit(incident, COUNCIL.agents, None))
+    return all(finding.passed for finding in audit(incident, COUNCIL.agents, None))
 
 
 def what_counts(incident: Incident) -> object:
@@ -76,7 +76,7 @@ def with_votes(votes: list[RecordedVote]) -> Incident:
 
 
 def false_claims(incident: Incident) -> list[str]:
-    return [f.detail for f in audit(incident, COUNCIL.agents, None) if f.holds is False]
+    return [f.detail for f in audit(incident, COUNCIL.agents, None) if f.passed is False]
 
 
 def test_votes_of_the_certificate_that_are_not_recorded_are_missed() -> None:

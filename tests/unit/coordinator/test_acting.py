@@ -108,7 +108,7 @@ class TestActing:
 
     def test_a_change_that_no_pod_can_get_stays_and_people_are_told_what_it_waits_for(self) -> None:
         board = self.verifying()
-        board.step(now=later(100), observation=replace(SICK, failed_for_good=True, course=RolloutProgress.BLOCKED))
+        board.step(now=later(100), observation=replace(SICK, failed_permanently=True, progress=RolloutProgress.BLOCKED))
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.INCONCLUSIVE)
 
     def test_a_plan_of_mode_auto_that_meets_mode_approve_is_planned_anew(self) -> None:
@@ -186,7 +186,7 @@ class TestActing:
         self, seconds: float, for_good: bool
     ) -> None:
         board = self.verifying()
-        seen = replace(SICK, changed_since="helm changed web", failed_for_good=for_good)
+        seen = replace(SICK, changed_since="helm changed web", failed_permanently=for_good)
         board.step(now=later(seconds), observation=seen)
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED)
         assert "0 of 3 ready" in board.status.message

@@ -49,7 +49,7 @@ async def test_the_effect_is_found_among_what_the_api_server_has() -> None:
     found = await effect(incident("db"))
     assert found is not None
     assert found.root.key == "shop/db-1"
-    assert "it is configured with the address of the Service db" in found.words()
+    assert "it is configured with the address of the Service db" in found.describe()
 
 
 async def test_what_has_ended_resolved_or_stands_for_a_storm_is_no_root() -> None:

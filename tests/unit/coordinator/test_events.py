@@ -50,5 +50,5 @@ class TestEvents:
 
     def test_what_went_wrong_on_the_way_is_posted_in_any_case(self) -> None:
         draft = Draft(Board().incident, NOW).set(phase=Phase.VOTING)
-        draft.tell(Reason.DECLINED, "beware", warning=True).tell(Reason.PLANNED, "fine")
-        assert [a.message for a in draft.done().announcements] == ["beware"]
+        draft.record(Reason.DECLINED, "beware", warning=True).record(Reason.PLANNED, "fine")
+        assert [a.message for a in draft.build().announcements] == ["beware"]

@@ -37,13 +37,13 @@ async def experience(*records: Record) -> Experience:
 
 async def test_a_runbook_is_doubted_against_the_cause_that_it_failed_against_and_no_other() -> None:
     found = await experience(*(failed(n, helped=False) for n in range(4)), failed(1, helped=False, cause="Unknown"))
-    assert found.doubts() == ["MemoryLeak/restart"]
+    assert found.list_failed_runbooks() == ["MemoryLeak/restart"]
 
 
 async def test_three_failures_are_no_proof_and_neither_are_some_among_successes() -> None:
-    assert (await experience(*(failed(n, helped=False) for n in range(3)))).doubts() == []
+    assert (await experience(*(failed(n, helped=False) for n in range(3)))).list_failed_runbooks() == []
     mixed = await experience(*(failed(n, helped=n > 3) for n in range(8)))
-    assert mixed.doubts() == []
+    assert mixed.list_failed_runbooks() == []
 
 
 async def test_records_that_may_not_be_read_leave_the_order_as_it_is() -> None:
@@ -51,4 +51,4 @@ async def test_records_that_may_not_be_read_leave_the_order_as_it_is() -> None:
     cluster.refuse = {("get", "configmaps"): errors.Forbidden("no")}
     found = Experience(cluster, Clock(), OPS)
     assert await found.count() > 0
-    assert found.doubts() == []
+    assert found.list_failed_runbooks() == []

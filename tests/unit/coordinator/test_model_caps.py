@@ -24,7 +24,7 @@ async def test_an_event_and_a_metric_say_it_once_an_hour() -> None:
 
     async def refused(namespace: str, tokens: int) -> None:
         with pytest.raises(CapReached):
-            await ledger(limits, bench, news.tell).set_aside(
+            await ledger(limits, bench, news.report).reserve(
                 Amount(Decimal(0), tokens), critical=False, namespace=namespace
             )
 

@@ -105,7 +105,7 @@ async def test_a_resize_is_done_when_the_kubelet_has_done_it(
         cast(Cluster, Answering(pod)), None, cast(Clock, None), Incident(), NOTHING_ELSE, target, None, attempt
     )
     assert [(check.name, check.result) for check in seen.checks] == [("ChangeInPlace", result)]
-    assert seen.failed_for_good is for_good
+    assert seen.failed_permanently is for_good
 
 
 @pytest.mark.parametrize(

@@ -56,8 +56,8 @@ class TestTurns:
     def test_so_many_begin_and_the_next_when_one_is_decided(self) -> None:
         turns, incidents = DiagnosisQueue(AT_ONCE), [an_incident(n) for n in range(5)]
         assert ask_settled(turns, incidents) == ["i0", "i1", "i2"]
-        assert turns.saw(an_incident(0, phase=Phase.VOTING), NOW) is None
-        assert turns.saw(an_incident(1, phase=Phase.EXECUTING), NOW) == ("shop", "i3")
+        assert turns.observe(an_incident(0, phase=Phase.VOTING), NOW) is None
+        assert turns.observe(an_incident(1, phase=Phase.EXECUTING), NOW) == ("shop", "i3")
         assert ask(turns, incidents[3:], 2) == ["i3"]
 
     def test_one_alone_begins_at_once_and_what_comes_beside_it_a_moment_later(self) -> None:
@@ -70,7 +70,7 @@ class TestTurns:
     def test_when_a_storm_shows_itself_within_that_moment_only_one_has_begun(self) -> None:
         turns, storm, incidents = DiagnosisQueue(AT_ONCE), an_incident(99), [an_incident(n) for n in range(8)]
         assert ask(turns, incidents) == ["i0"]
-        turns.saw(storm.model_copy(update={"spec": storm.spec.model_copy(update={"storm": True})}), NOW)
+        turns.observe(storm.model_copy(update={"spec": storm.spec.model_copy(update={"storm": True})}), NOW)
         assert ask(turns, incidents[1:], SETTLE.total_seconds()) == []
 
     def test_the_most_severe_of_those_that_wait_comes_next(self) -> None:
@@ -78,13 +78,13 @@ class TestTurns:
         ask_settled(turns, [an_incident(n) for n in range(AT_ONCE)])
         waiting = [an_incident(7), an_incident(8, Severity.INFO), an_incident(9, Severity.CRITICAL)]
         assert ask(turns, waiting) == []
-        turns.saw(an_incident(0, phase=Phase.RESOLVED), NOW)
+        turns.observe(an_incident(0, phase=Phase.RESOLVED), NOW)
         assert ask(turns, waiting, 2) == ["i9"]
 
     def test_in_a_storm_and_a_minute_after_it_they_begin_one_after_the_other(self) -> None:
         turns, storm = DiagnosisQueue(4), an_incident(99)
         storm = storm.model_copy(update={"spec": storm.spec.model_copy(update={"storm": True})})
-        turns.saw(storm, NOW)
+        turns.observe(storm, NOW)
         incidents = [an_incident(n) for n in range(8)]
         pause, over = STORM_PAUSE.total_seconds(), STORM.total_seconds()
         assert ask(turns, incidents) == ["i0"]
@@ -102,7 +102,7 @@ class TestTurns:
         ask_settled(turns, [an_incident(n) for n in range(AT_ONCE)])
         ask(turns, [*(an_incident(n, Severity.CRITICAL) for n in range(20, 30)), an_incident(9)])
         for number in range(AT_ONCE):
-            turns.saw(an_incident(number, phase=Phase.CLOSED), NOW)
+            turns.observe(an_incident(number, phase=Phase.CLOSED), NOW)
         assert ask(turns, [an_incident(9)], 5) == []
         assert ask(turns, [an_incident(9)], 10) == ["i9"]
 
@@ -110,13 +110,13 @@ class TestTurns:
         turns = DiagnosisQueue(1)
         assert ask(turns, [an_incident(1)]) == ["i1"]
         assert ask(turns, [an_incident(1)], 1) == ["i1"]
-        turns.give_back(an_incident(1))
+        turns.release(an_incident(1))
         assert ask(turns, [an_incident(2)], 1) == ["i2"]
 
     def test_after_a_restart_those_that_are_being_diagnosed_count(self) -> None:
         turns = DiagnosisQueue(AT_ONCE)
         for number in range(AT_ONCE):
-            turns.saw(an_incident(number, phase=Phase.VOTING), NOW)
+            turns.observe(an_incident(number, phase=Phase.VOTING), NOW)
         assert ask(turns, [an_incident(9)]) == []
 
     @given(st.lists(st.tuples(st.sampled_from(Severity), st.integers(1, 60)), min_size=1, max_size=40))
@@ -139,7 +139,7 @@ class TestTurns:
             assert len(at_it) <= AT_ONCE
             for number in range(len(arrived)):
                 if ends.get(f"i{number}", second + 1) <= second:
-                    turns.saw(an_incident(number, phase=Phase.EXECUTING), now)
+                    turns.observe(an_incident(number, phase=Phase.EXECUTING), now)
         assert not waiting
 
 

@@ -73,7 +73,7 @@ def shown() -> dict[str, list[str]]:
     found: dict[str, list[str]] = {analyser: [] for analyser in ALL}
     for name in sorted(CAUSES):
         first = worked_up(name).diagnosis.hypotheses[0]
-        for analyser, findings in worked_up(name).found.items():
+        for analyser, findings in worked_up(name).by_analyser.items():
             if any((f.cause, f.object) == (first.cause, first.object) for f in findings):
                 found[analyser].append(name)
     return found
@@ -95,7 +95,9 @@ def findings() -> str:
                 for h in worked_up(name).diagnosis.hypotheses
             ],
             "found": {
-                analyser: [_plain(f) for f in of_one] for analyser, of_one in worked_up(name).found.items() if of_one
+                analyser: [_plain(f) for f in of_one]
+                for analyser, of_one in worked_up(name).by_analyser.items()
+                if of_one
             },
         }
         for name in sorted([*CAUSES, *CONTROLS])
@@ -111,7 +113,7 @@ def _plain(finding: Finding) -> dict[str, object]:
         "summary": finding.summary,
         "facts": dict(finding.facts),
         "evidence": [f"{c.kind} {c.ref} {c.path} = {c.value}" for c in finding.evidence],
-        "about": sorted(finding.about),
+        "about": sorted(finding.affected),
         "depends_on": sorted(finding.depends_on),
     }
 

@@ -39,7 +39,7 @@ _WARNINGS = (
 
 def with_noise(evidence: Evidence, chance: random.Random) -> Evidence:
     """Up to eight neighbours in good health, in the same namespace, with old troubles and noisy logs."""
-    namespaces = [o["metadata"]["namespace"] for o in evidence.of(kinds.POD)] or ["shop"]
+    namespaces = [o["metadata"]["namespace"] for o in evidence.list_objects(kinds.POD)] or ["shop"]
     objects = {resource: list(found) for resource, found in evidence.objects.items()}
     logs = list(evidence.logs)
     for n in range(chance.randrange(3, 9)):

@@ -47,6 +47,6 @@ def test_whom_it_calls_is_named_when_he_uses_all_the_cpu_that_he_may(usage: floa
 
 @pytest.mark.parametrize(("suffers", "named"), [("Deployment/shop/orders", True), ("Deployment/shop/other", False)])
 def test_a_node_counts_for_whom_the_target_needs_and_not_for_running_the_target(suffers: str, named: bool) -> None:
-    finding = Finding(Cause.KUBE_PROXY_DOWN, None, 86, "", (), about=frozenset({"Node/a", suffers}))
+    finding = Finding(Cause.KUBE_PROXY_DOWN, None, 86, "", (), affected=frozenset({"Node/a", suffers}))
     (ranked,) = rank([finding], frozenset({"Deployment/shop/web"}), frozenset({"Node/a", "Deployment/shop/orders"}))
     assert (ranked.confidence >= CONFIDENCE_THRESHOLD) is named

@@ -155,7 +155,7 @@ def test_a_maximum_that_was_cut_is_the_cause_where_callers_wait_though_its_metri
     seen = replace(evidence(shop, owner, caller, *around), versions=versions)
     top = diagnose(seen, incident(), NOW).hypotheses[0]
     assert (top.cause is Cause.HPA_AT_MAXIMUM) is blamed, top
-    assert assess_relevance(seen, build_target_ref(hpa)).concerned, "whoever calls what it scales needs it"
+    assert assess_relevance(seen, build_target_ref(hpa)).relevant, "whoever calls what it scales needs it"
 
 
 @pytest.mark.parametrize(("since", "blamed"), [(30, True), (600, False)], ids=["ill since", "it was to spare him"])
@@ -172,7 +172,7 @@ def test_so_it_is_where_those_that_were_taken_away_had_worked_for_whom_they_call
     cut = event(hpa, "SuccessfulRescale", "New size: 4; reason: Current number of replicas above Spec.MaxReplicas")
     seen = evidence(boss, owner, called, service("boss", {"app": "boss"}), web, workers, pod(workers, "f"), hpa, cut)
     assert (diagnose(seen, incident(), NOW).hypotheses[0].cause is Cause.HPA_AT_MAXIMUM) is blamed
-    assert assess_relevance(seen, build_target_ref(hpa)).concerned
+    assert assess_relevance(seen, build_target_ref(hpa)).relevant
 
 
 def test_the_maximum_of_an_autoscaler_that_keda_keeps_is_raised_there():

@@ -50,9 +50,9 @@ def test_an_alert_gets_the_complaint_that_names_whom_it_is_about_and_the_setting
     report = report_of("shop", said(PASSED_OVER, *EVERYDAY, called=True))
     assert report.verdict is Verdict.UNKNOWN
     assert report.lead is not None
-    assert str(report.lead.about) == "Deployment/shop/dns-sync"
+    assert str(report.lead.subject) == "Deployment/shop/dns-sync"
     assert "owner id does not match" in report.headline
-    assert "--owner-id in the arguments of container web" in report.lead.next_step.words
+    assert "--owner-id in the arguments of container web" in report.lead.next_step.text
 
 
 def test_everyday_lines_are_no_lead_whoever_was_called() -> None:
@@ -81,7 +81,7 @@ def test_a_crash_that_nobody_knows_gets_the_advice_of_its_own_words() -> None:
     found = evidence(None, SYNC, RS, sick, node(), logs=[words])
     root = report_of("shop", run_diagnosis(found, None, NOW)).roots[0]
     assert root.next_step is not None
-    assert root.next_step.words == 'Investigate this message: "plan 7 was retired, and is no longer accepted".'
+    assert root.next_step.text == 'Investigate this message: "plan 7 was retired, and is no longer accepted".'
 
 
 def test_a_finding_that_only_says_where_gets_the_advice_for_what_it_cites() -> None:
@@ -99,4 +99,4 @@ def test_a_probe_that_found_the_container_ended_says_nothing_of_why() -> None:
     )
     found = evidence(None, SYNC, RS, sick, node(), event(sick, "Unhealthy", errored))
     root = report_of("shop", run_diagnosis(found, None, NOW)).roots[0]
-    assert "not found" not in (root.next_step.words if root.next_step else "") + str(root)
+    assert "not found" not in (root.next_step.text if root.next_step else "") + str(root)

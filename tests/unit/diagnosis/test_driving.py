@@ -53,7 +53,7 @@ def test_what_moved_first_stands_first_and_what_did_not_move_is_not_told() -> No
         ("latency_p90 of Deployment/shop/orders rose",),
         ("latency_p90 of Deployment/shop/web rose",),
     ]
-    assert list(found.began) == sorted(found.began)
+    assert list(found.start_times) == sorted(found.start_times)
 
 
 def test_without_series_nothing_is_drawn() -> None:

@@ -48,8 +48,8 @@ def without_finding(of: Evidence) -> list[Examined]:
 def test_metrics_of_one_kind_rule_out_nothing_that_needs_another() -> None:
     whole = replace(evidence(None, deployment()), series=LATENCY)
     found = {e.analyser: e for e in without_finding(whole)}
-    assert found["network"].looked_at["metrics"] == 1
-    assert found["network"].answered
+    assert found["network"].evidence_counts["metrics"] == 1
+    assert found["network"].is_conclusive
     assert found["saturation"].missing == ("metrics of CPU",)
     assert found["cpu"].missing == ("metrics of throttling",)
     assert found["memory"].missing == ("metrics of memory",)
@@ -68,7 +68,7 @@ def test_queues_that_are_measured_rule_out_no_replica_that_is_behind() -> None:
 def test_a_kind_that_was_read_only_in_part_rules_out_nothing() -> None:
     whole = evidence(None, deployment())
     found = {e.analyser: e for e in without_finding(replace(whole, partial=("pods",)))}
-    assert not any(e.answered for e in found.values())
+    assert not any(e.is_conclusive for e in found.values())
     assert found["images"].missing == ("all pods",)
 
 
@@ -92,19 +92,19 @@ def test_what_events_tell_is_not_ruled_out_without_them_and_what_logs_tell_is() 
     spoken = Log("shop", "web", "web", False, ("ready",))
     found = {e.analyser: e for e in without_finding(Evidence(None, NOW, {kinds.POD.resource: ()}, (spoken,)))}
     assert [found[name].missing for name in ("images", "probes", "setups")] == [("events",)] * 3
-    assert found["resolution"].answered
+    assert found["resolution"].is_conclusive
 
 
 def test_without_pods_nothing_is_ruled_out() -> None:
     found = without_finding(Evidence(None, NOW, {kinds.EVENT.resource: ()}))
     assert found
-    assert not any(e.answered for e in found)
+    assert not any(e.is_conclusive for e in found)
 
 
 def test_what_only_logs_tell_is_not_ruled_out_without_them() -> None:
     spoken = Log("shop", "web", "web", False, ("ready",))
     silent, heard = (
-        {e.question: e.answered for e in without_finding(Evidence(None, NOW, POD_AND_EVENTS, logs))}
+        {e.question: e.is_conclusive for e in without_finding(Evidence(None, NOW, POD_AND_EVENTS, logs))}
         for logs in ((), (spoken,))
     )
     question = next(q for q in silent if q.startswith("A database, cache"))
@@ -115,7 +115,7 @@ def test_what_only_logs_tell_is_not_ruled_out_without_them() -> None:
 def test_what_was_looked_at_and_what_is_missing_is_told() -> None:
     heard = Log("shop", "web", "web", False, ("ready", "serving"))
     found = {e.analyser: e for e in without_finding(Evidence(None, NOW, POD_AND_EVENTS, (heard,)))}
-    assert found["databases"].looked_at == {"pods": 0, "events": 0, "logs": 2}
+    assert found["databases"].evidence_counts == {"pods": 0, "events": 0, "logs": 2}
     assert found["databases"].missing == ()
     assert found["saturation"].missing == ("metrics",)
     assert found["autoscaling"].missing == ("horizontalpodautoscalers.autoscaling",)
@@ -124,8 +124,8 @@ def test_what_was_looked_at_and_what_is_missing_is_told() -> None:
 def test_of_a_long_log_the_lines_that_were_searched_are_counted() -> None:
     heard = Log("shop", "web", "web", False, ("serving",) * 5000)
     found = {e.analyser: e for e in without_finding(Evidence(None, NOW, POD_AND_EVENTS, (heard,)))}
-    assert found["databases"].looked_at["logs"] == 5000
-    assert found["dependencies"].looked_at["logs"] == 5000
+    assert found["databases"].evidence_counts["logs"] == 5000
+    assert found["dependencies"].evidence_counts["logs"] == 5000
 
 
 def test_no_analyser_is_run_a_second_time(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -138,8 +138,8 @@ def test_the_same_cause_found_by_another_analyser_is_not_ruled_out() -> None:
     web = deployment(ready=0)
     workup = run_diagnosis(evidence(None, web), None, NOW)
     one = Finding(Cause.CONTROL_PLANE_DOWN, None, 60, "", ())
-    found = {**workup.found, "components": [one]}
-    silent = {e.analyser for e in ruled_out.list_empty_checks(replace(workup, found=found)) if e.answered}
+    found = {**workup.by_analyser, "components": [one]}
+    silent = {e.analyser for e in ruled_out.list_empty_checks(replace(workup, by_analyser=found)) if e.is_conclusive}
     assert "control_plane" not in silent
 
 
@@ -148,7 +148,7 @@ def test_a_cause_whose_words_stand_in_a_log_is_not_ruled_out() -> None:
     rs = replica_set(web, "6d4b75cb6d")
     one = pod(rs, "abcde")
     heard = log(one, *["dial tcp: lookup audit.example.org: no such host"] * 3)
-    silent = {e.analyser for e in without_finding(evidence(None, web, rs, one, logs=(heard,))) if e.answered}
+    silent = {e.analyser for e in without_finding(evidence(None, web, rs, one, logs=(heard,))) if e.is_conclusive}
     assert not silent & {"resolution", "dependencies", "references", "unreached"}
     assert "databases" in silent
 

@@ -83,7 +83,7 @@ def test_the_reason_of_the_end_stands_in_the_headline_with_what_to_do(name: str)
     assert program.get("hides", "\n") not in top.summary
     assert top.cause == program.get("cause", "CrashLoop"), top.summary
     assert step is not None
-    assert program.get("next", "") in step.words
+    assert program.get("next", "") in step.text
 
 
 def test_who_is_called_reads_which_database_or_limit_it_is_about() -> None:

@@ -19,7 +19,7 @@ KLOG = "I0303 11:58:02.130000       1 main.go:63] serving"
 def on_node(cores: int, line: str, variable: dict[str, Any] | None) -> Hypothesis:
     held, machine = throttled(0.8, 0.49), node()
     machine["status"]["capacity"] = {"cpu": str(cores)}
-    slow = held.of(kinds.POD)[0]
+    slow = held.list_objects(kinds.POD)[0]
     slow["spec"]["containers"][0]["env"] = [{"name": "GOMAXPROCS", **variable}] if variable else []
     held = replace(held, objects={**held.objects, kinds.NODE.resource: [machine]}, logs=(log(slow, line),))
     return diagnose(held, incident("CPUThrottlingHigh"), NOW).hypotheses[0]

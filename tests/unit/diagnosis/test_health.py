@@ -49,7 +49,7 @@ def diagnosed(target: Object | None, *objects: Object, **more: Any) -> Diagnosis
 def recorded_of_pods(*objects: Object) -> Evidence:
     """As if pods, events and nodes were all that was saved."""
     whole = evidence(None, *objects)
-    kept = {kind.resource: whole.of(kind) for kind in (kinds.POD, kinds.EVENT, kinds.NODE)}
+    kept = {kind.resource: whole.list_objects(kind) for kind in (kinds.POD, kinds.EVENT, kinds.NODE)}
     return replace(whole, objects=kept)
 
 

@@ -42,7 +42,7 @@ def test_the_kernels_list_tells_who_it_was(rows: list[str], named: str | None) -
         Case(made.evidence(notes=[Note("dmesg-node-a", (HEAD, *rows))]), None, NOW), made.nodes[0]
     )
     assert (found is not None) is (named is not None)
-    assert found is None or (f"{named}, a process outside of Kubernetes (25.6 GiB)" in found.words)
+    assert found is None or (f"{named}, a process outside of Kubernetes (25.6 GiB)" in found.description)
 
 
 @pytest.mark.parametrize(("free", "told"), [(2 * GIB, True), (28 * GIB, False)])

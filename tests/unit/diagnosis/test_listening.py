@@ -46,15 +46,15 @@ class TestRemarks:
 
     def test_what_was_served_and_what_was_not_are_two(self) -> None:
         lines = [f"GET /orders HTTP {503 if n % 50 == 7 else 200}" for n in range(200)]
-        (remark,) = IndexedLog(log(lines)).heard(REFUSED)
-        assert [lines[place][-3:] for place in remark.places] == ["503"] * 4
+        (remark,) = IndexedLog(log(lines)).find_matching_groups(REFUSED)
+        assert [lines[place][-3:] for place in remark.indexes] == ["503"] * 4
 
     def test_they_come_in_the_order_in_which_they_were_made_last(self) -> None:
         assert [r.line for r in IndexedLog(log(["a", "b", "a", "c", "b"])).remarks] == ["a", "c", "b"]
 
     def test_quoted_words_are_not_the_programs_own(self) -> None:
         lines = ['INFO ticket opened subject="connection refused"'] * 3
-        assert IndexedLog(log(lines)).heard(REFUSED) == []
+        assert IndexedLog(log(lines)).find_matching_groups(REFUSED) == []
 
     def test_of_a_log_that_says_ever_new_things_the_end_and_the_start_are_searched_and_counted(self) -> None:
         letters = "abcdefghij"
@@ -143,6 +143,6 @@ class TestBusyLogs:
         made = shop()
         lines = [f"dial tcp 10.244.9.{n % 9}:8080: connect: connection refused" for n in range(3000)]
         made.logs = [log(lines)]
-        complaints = Case(made.evidence(), None, NOW).complaints["Deployment/shop/orders"]
+        complaints = Case(made.evidence(), None, NOW).connection_errors["Deployment/shop/orders"]
         assert {c.address.host for c in complaints} == {f"10.244.9.{n}" for n in range(9)}
         assert complaints[-1].line == lines[-1]

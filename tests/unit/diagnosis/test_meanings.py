@@ -34,4 +34,4 @@ def test_nothing_is_added_that_is_no_meaning_or_no_news(remedy: str) -> None:
 
 def test_of_a_long_summary_the_innermost_error_at_its_end_is_kept() -> None:
     found = Finding(Cause.VOLUME_MOUNT_FAILED, None, 80, f"{'mount failed: ' * 100}access denied", ())
-    assert found.shown().summary.endswith("access denied")
+    assert found.shorten().summary.endswith("access denied")

@@ -64,7 +64,7 @@ def test_who_stopped_being_ready_right_after_is_taken_to_miss_it(cut):
     held = seen(made, CUT - 20)
     top = diagnose(held, None, NOW).hypotheses[0]
     assert (top.cause, top.object.name, top.confidence >= 75) == (cause, "orders", True), top
-    assert assess_relevance(held, top.object).concerned
+    assert assess_relevance(held, top.object).relevant
     assert "calls it" not in top.summary
 
 
@@ -91,7 +91,7 @@ def test_an_address_anywhere_in_a_script_shows_whom_it_calls(cut, mark, calls):
 @pytest.mark.parametrize("kind", ["services", "deployments"])
 def test_what_serves_and_is_called_by_nobody_known_stays_a_bystander(kind):
     made = shop()
-    assert assess_relevance(seen(made, CUT - 20), build_target_ref(getattr(made, kind)["orders"])).concerned is False
+    assert assess_relevance(seen(made, CUT - 20), build_target_ref(getattr(made, kind)["orders"])).relevant is False
 
 
 @pytest.mark.parametrize(

@@ -478,7 +478,7 @@ def test_a_container_is_only_starting_for_as_long_as_its_siblings_took(
 @pytest.mark.parametrize(("since", "cause"), [(900, Cause.PROBE_MISCONFIGURED), (120, Cause.APP_NOT_ANSWERING)])
 def test_a_probe_that_the_running_container_has_passed_before_is_not_called_wrong(since: int, cause: Cause) -> None:
     found = not_ready("HTTP probe failed with statuscode: 404", HTTP)
-    (sick,) = found.of(kinds.POD)
+    (sick,) = found.list_objects(kinds.POD)
     sick["status"]["conditions"][1]["lastTransitionTime"] = ago(seconds=since)
     assert diagnose(found, incident(), NOW).hypotheses[0].cause is cause
 
@@ -486,7 +486,10 @@ def test_a_probe_that_the_running_container_has_passed_before_is_not_called_wron
 @pytest.mark.parametrize(("since", "cause"), [(90_000, Cause.PROBE_MISCONFIGURED), (1000, Cause.APP_NOT_ANSWERING)])
 def test_nor_is_one_that_its_pods_passed_before_a_restart(since, cause):
     found = not_ready("HTTP probe failed with statuscode: 404", HTTP, before=HTTP)
-    (web,), (_, old) = found.of(kinds.DEPLOYMENT), sorted(found.of(kinds.REPLICA_SET), key=fields.name, reverse=True)
+    (web,), (_, old) = (
+        found.list_objects(kinds.DEPLOYMENT),
+        sorted(found.list_objects(kinds.REPLICA_SET), key=fields.name, reverse=True),
+    )
     old["metadata"]["creationTimestamp"] = ago(seconds=90_000)
     web["status"]["conditions"] = [{"type": "Available", "status": "False", "lastTransitionTime": ago(seconds=since)}]
     assert diagnose(found, incident(), NOW).hypotheses[0].cause is cause

@@ -15,7 +15,7 @@ WEB, STORE, SERVICE = "Deployment/shop/web", "Deployment/shop/store", "Service/s
 
 
 def finding(cause: Cause, confidence: int, about: set[str], depends_on: set[str] | None = None) -> Finding:
-    return Finding(cause, None, confidence, "", (), about=frozenset(about), depends_on=frozenset(depends_on or ()))
+    return Finding(cause, None, confidence, "", (), affected=frozenset(about), depends_on=frozenset(depends_on or ()))
 
 
 def ranked(*findings: Finding, target: str = WEB, near: frozenset[str] = frozenset()) -> list[tuple[Cause, int]]:

@@ -288,5 +288,5 @@ def test_of_a_changed_callee_its_own_error_is_quoted_and_not_that_its_caller_fai
     served = '{"level":30,"req":{"method":"POST","url":"/o"},"res":{"statusCode":500},"msg":"request completed"}'
     own = [*['{"level":50,"msg":"no rate for zone 7"}'] * 9, *[served] * 10]
     made.logs = [log(made.pods["web"], *requests(410)), log(made.pods["orders"], *own, container="orders")]
-    (found,) = run_diagnosis(made.evidence(), incident(), NOW).found["ready_callees"]
+    (found,) = run_diagnosis(made.evidence(), incident(), NOW).by_analyser["ready_callees"]
     assert found.summary.endswith("no rate for zone 7")

@@ -283,7 +283,7 @@ def test_nobody_is_told_to_take_back_a_release_that_migrated_though_no_command_i
     told = {"orders": [migrated, *failures("ERROR no price")], "web": [at(20, "INFO up"), *failures("ERROR no order")]}
     made.logs = [log(made.pods[name], *lines, container=name) for name, lines in told.items()]
     top = made.diagnose().hypotheses[0]
-    assert (top.cause, next_step(top).words.split()[0]) == (Cause.CRASH_AFTER_ROLLOUT, "Fix")
+    assert (top.cause, next_step(top).text.split()[0]) == (Cause.CRASH_AFTER_ROLLOUT, "Fix")
 
 
 @pytest.mark.parametrize(
@@ -314,4 +314,4 @@ def test_a_release_that_put_an_empty_dir_in_place_of_a_claim_is_to_get_that_back
     made.deployments["orders"]["spec"]["template"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
     made.release("orders", 5 * MINUTES, template=template("orders", container("orders"), volumes=[claim]))
     made.logs = [log(made.pods["orders"], *failures("ERROR no prices"), container="orders")]
-    assert "point volume data at PVC prices again" in next_step(made.diagnose().hypotheses[0]).words
+    assert "point volume data at PVC prices again" in next_step(made.diagnose().hypotheses[0]).text

@@ -102,9 +102,9 @@ def test_more_pods_of_a_callee_are_not():
 def test_a_rival_is_no_bystander_only_while_it_was_scaled_lately():
     made = with_rival()
     held = scaled(made, "mailer", 1, 1)
-    assert assess_relevance(held, build_target_ref(made.deployments["mailer"])).concerned is False
+    assert assess_relevance(held, build_target_ref(made.deployments["mailer"])).relevant is False
     held = scaled(made, "mailer", 3, 1)
-    assert assess_relevance(held, build_target_ref(made.deployments["mailer"])).concerned is True
+    assert assess_relevance(held, build_target_ref(made.deployments["mailer"])).relevant is True
 
 
 @pytest.mark.parametrize(("minutes", "suspected"), [(7, True), (3, False), (120, False)])
@@ -120,4 +120,4 @@ def test_without_logs_a_job_that_began_right_before_is_nearly_as_likely_as_a_fau
     top, *others = diagnose(held, incident(), NOW).hypotheses
     close = [one.object.name for one in others if one.confidence >= top.confidence - TIE_MARGIN]
     assert (top.object.name, "export" in close) == ("web", suspected)
-    assert assess_relevance(held, build_target_ref(job)).concerned is (minutes < 60)
+    assert assess_relevance(held, build_target_ref(job)).relevant is (minutes < 60)

@@ -96,6 +96,6 @@ def test_a_healthy_caller_of_the_same_dependency_is_no_bystander_while_its_relea
     stock = [*application("stock"), service("stock", {"app": "stock"})]
     sick = waiting(seconds=300)
     assert (
-        assess_relevance(evidence(sick[0], *sick[1:], *stock, made, *rest), build_target_ref(made)).concerned
+        assess_relevance(evidence(sick[0], *sick[1:], *stock, made, *rest), build_target_ref(made)).relevant
         is concerned
     )

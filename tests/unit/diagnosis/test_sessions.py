@@ -88,7 +88,7 @@ def test_a_leak_is_seen_without_logs_once_the_database_is_nearly_full():
 
 @pytest.mark.parametrize(("told", "concerned"), [({}, True), ({"state": "idle"}, False), ({"until": 600}, False)])
 def test_who_is_well_and_shares_a_database_is_a_bystander_unless_it_leaks(told, concerned):
-    assert assess_relevance(seen(**told), build_target_ref(deployment("sales-reports"))).concerned is concerned
+    assert assess_relevance(seen(**told), build_target_ref(deployment("sales-reports"))).relevant is concerned
 
 
 @pytest.mark.parametrize(

@@ -12,8 +12,10 @@ def test_a_series_that_names_nobody_is_about_nobody_though_a_pod_has_no_address_
     made = shop()
     made.pods["orders"]["status"].pop("podIP", None)
     subjects = Subjects(Case(made.evidence(), None, NOW))
-    assert subjects.of({"code": "200"}) == ""
-    assert subjects.of({"instance": f"{made.pods['orders']['metadata']['name']}:metrics"}) == "Deployment/shop/orders"
+    assert subjects.resolve({"code": "200"}) == ""
+    assert (
+        subjects.resolve({"instance": f"{made.pods['orders']['metadata']['name']}:metrics"}) == "Deployment/shop/orders"
+    )
 
 
 @pytest.mark.parametrize(
@@ -26,4 +28,4 @@ def test_a_series_that_names_nobody_is_about_nobody_though_a_pod_has_no_address_
     ids=["CloudWatch by YACE", "CloudWatch", "Google Cloud"],
 )
 def test_what_clouds_measure_names_its_pod_in_their_own_words(labels: dict[str, str]) -> None:
-    assert Subjects(Case(shop().evidence(), None, NOW)).of(labels) == "Deployment/shop/orders"
+    assert Subjects(Case(shop().evidence(), None, NOW)).resolve(labels) == "Deployment/shop/orders"

@@ -38,7 +38,7 @@ def test_a_label_of_its_controller_tells_what_it_made() -> None:
     mine = resource("things.example.com/v1", "Thing", "x")
     other = resource("things.example.com/v1", "Thing", "y")
     case = Case(evidence(None, *made, mine, other), None, NOW)
-    assert [w.ref for w in find_relations(case, mine).makes] == [f"Deployment/{NS}/web"]
+    assert [w.ref for w in find_relations(case, mine).managed] == [f"Deployment/{NS}/web"]
     assert not find_relations(case, other).workloads
 
 

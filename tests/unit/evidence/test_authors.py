@@ -15,7 +15,7 @@ def test_the_last_who_wrote_content_is_named():
     ]
     found = last_edit({"metadata": {"managedFields": entries}})
     assert found is not None
-    assert found.by == "kubectl-edit"
+    assert found.author == "kubectl-edit"
     assert (
         last_edit({"metadata": {"managedFields": [entry("kubelet", 1, {"f:spec": {"f:podCIDR": {}}})]}}, NODE) is None
     )

@@ -9,7 +9,7 @@ def test_of_a_gap_with_many_names_the_first_are_shown_where_room_is_short() -> N
     gaps = Gaps()
     for n in range(20):
         gaps.add("not in the bundle: at all", f"kind-{n}")
-    (gap,) = gaps.listed(5)
+    (gap,) = gaps.format_messages(5)
     assert "kind-19: not in the bundle: at all" in gap
     assert shorten_gap(gap).endswith("kind-11 and 8 more: not in the bundle: at all")
 

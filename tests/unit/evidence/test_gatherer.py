@@ -51,7 +51,7 @@ async def test_objects_logs_and_metrics_of_the_target_are_gathered() -> None:
     metrics = FakeMetrics()
     found = await gather(TARGET, cluster=cluster, metrics=metrics, clock=FakeClock(), namespace=NS)
     assert found.find(kinds.DEPLOYMENT, NS, "web") is not None
-    assert len(found.of(kinds.POD)) == 2
+    assert len(found.list_objects(kinds.POD)) == 2
     assert [log.lines for log in found.logs if log.previous] == [("boot", "panic: no rate")]
     assert "container_memory_working_set" in found.metrics
     assert found.gaps == ()
@@ -69,7 +69,7 @@ async def test_secrets_are_never_asked_for_and_values_of_config_maps_are_not_kep
     cluster = FakeCluster(WEB, config, secret, service("store", {"app": "store"}))
     found = await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
     assert not any("secret" in call for call in cluster.calls)
-    kept = found.of(kinds.CONFIG_MAP)[0]
+    kept = found.list_objects(kinds.CONFIG_MAP)[0]
     assert kept["data"].keys() == config["data"].keys()
     assert kept["data"]["STORE"] == "http://store:6379"
     assert all(kept["data"][key].startswith("sha256:") for key in ("PASSWORD", "ELSEWHERE"))
@@ -83,8 +83,8 @@ async def test_what_the_operator_says_and_keeps_itself_is_no_evidence() -> None:
     kept = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta("incident-commander-model-costs"), "data": {}}
     cluster = FakeCluster(WEB, own, event(WEB, "BackOff", "again"), kept)
     found = await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
-    assert [one["reason"] for one in found.of(kinds.EVENT)] == ["BackOff"]
-    assert found.of(kinds.CONFIG_MAP) == ()
+    assert [one["reason"] for one in found.list_objects(kinds.EVENT)] == ["BackOff"]
+    assert found.list_objects(kinds.CONFIG_MAP) == ()
 
 
 async def test_a_refused_kind_is_a_gap_and_absent_and_everything_else_is_there() -> None:
@@ -92,8 +92,8 @@ async def test_a_refused_kind_is_a_gap_and_absent_and_everything_else_is_there()
         WEB, SICK, refuse={kinds.NODE: Forbidden("nodes is forbidden"), kinds.EVENT: Unavailable("503")}
     )
     found = await gather(TARGET, cluster=cluster, metrics=FakeMetrics(), clock=FakeClock(), namespace=NS)
-    assert not found.asked(kinds.NODE)
-    assert found.asked(kinds.POD)
+    assert not found.was_collected(kinds.NODE)
+    assert found.was_collected(kinds.POD)
     assert any(gap.startswith("nodes: Forbidden") for gap in found.gaps)
     assert any(gap.startswith("events in shop, ") and "ServiceUnavailable: 503" in gap for gap in found.gaps)
 
@@ -112,7 +112,7 @@ async def test_what_does_not_answer_in_time_is_a_gap() -> None:
     limits = Limits(seconds=1)  # what does answer must be in time on a busy machine, too
     found = await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS, limits=limits)
     assert any(gap.startswith("replicasets.apps in shop") and "no response within 1 s" in gap for gap in found.gaps)
-    assert found.asked(kinds.DEPLOYMENT)
+    assert found.was_collected(kinds.DEPLOYMENT)
 
 
 async def test_metrics_that_did_not_come_in_time_are_worth_asking_for_again() -> None:
@@ -187,7 +187,7 @@ async def test_too_many_objects_are_cut_with_the_targets_and_the_sick_ones_kept(
     found = await gather(
         TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS, limits=Limits(objects_per_kind=10)
     )
-    names = [p["metadata"]["name"] for p in found.of(kinds.POD)]
+    names = [p["metadata"]["name"] for p in found.list_objects(kinds.POD)]
     assert len(names) == 10
     assert SICK["metadata"]["name"] in names
     assert any(gap.startswith("pods: only 10 of 61") for gap in found.gaps)
@@ -226,7 +226,7 @@ async def test_pods_of_a_node_are_gathered_across_namespaces() -> None:
 async def test_broken_objects_are_left_out_and_counted() -> None:
     broken: list[Object] = [{"kind": "Pod", "metadata": {"name": 7, "namespace": NS}}]
     found = await gather(TARGET, cluster=FakeCluster(WEB, SICK, *broken), metrics=None, clock=FakeClock(), namespace=NS)
-    assert len(found.of(kinds.POD)) == 1
+    assert len(found.list_objects(kinds.POD)) == 1
     assert any(gap == "pods: 1 are not well-formed objects" for gap in found.gaps)
 
 
@@ -234,7 +234,7 @@ async def test_events_of_nodes_come_from_the_namespace_in_which_the_kubelet_writ
     about_node = event(node(), "NodeNotReady", "Node node-a status is now: NodeNotReady")
     about_node["metadata"]["namespace"] = "default"
     found = await gather(TARGET, cluster=FakeCluster(WEB, about_node), metrics=None, clock=FakeClock(), namespace=NS)
-    assert [e["reason"] for e in found.of(kinds.EVENT)] == ["NodeNotReady"]
+    assert [e["reason"] for e in found.list_objects(kinds.EVENT)] == ["NodeNotReady"]
 
 
 async def test_the_dns_of_the_cluster_is_gathered_and_is_no_part_of_the_namespace() -> None:
@@ -244,7 +244,7 @@ async def test_the_dns_of_the_cluster_is_gathered_and_is_no_part_of_the_namespac
     dns, other = in_kube_system("coredns", "kube-dns"), in_kube_system("metrics-server", "metrics-server")
     cluster = FakeCluster(WEB, dns, other)
     found = await gather(None, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
-    assert {o["metadata"]["name"] for o in found.of(kinds.DEPLOYMENT)} == {"web", "coredns"}
+    assert {o["metadata"]["name"] for o in found.list_objects(kinds.DEPLOYMENT)} == {"web", "coredns"}
     assert found.namespace == NS
 
 
@@ -259,7 +259,7 @@ async def test_who_may_not_look_into_kube_system_is_told_so() -> None:
 
     cluster.list = list_  # type: ignore[method-assign]
     found = await gather(TARGET, cluster=cluster, metrics=FakeMetrics(), clock=FakeClock(), namespace=NS)
-    assert len(found.of(kinds.POD)) == 1
+    assert len(found.list_objects(kinds.POD)) == 1
     assert any("pods in kube-system" in gap and "Forbidden" in gap for gap in found.gaps)
 
 
@@ -326,7 +326,7 @@ async def test_who_is_behind_a_webhook_that_fails_is_read_where_it_runs() -> Non
     bystander = merged(deployment("other"), {"metadata": {"namespace": "elsewhere"}})
     cluster = FakeCluster(WEB, RS, event(RS, "FailedCreate", call), guard, bystander)
     found = await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
-    assert [o["metadata"]["name"] for o in found.of(kinds.DEPLOYMENT)] == ["web", "guard"]
+    assert [o["metadata"]["name"] for o in found.list_objects(kinds.DEPLOYMENT)] == ["web", "guard"]
     quiet = FakeCluster(WEB, RS, guard)
     await gather(TARGET, cluster=quiet, metrics=None, clock=FakeClock(), namespace=NS)
     assert not any(" policies " in asked for asked in quiet.calls)
@@ -359,8 +359,8 @@ class TestCustomResources:
         ]
         cluster = Extending([widget, store], WEB, *objects)
         found = await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
-        assert [o["metadata"]["name"] for o in found.of(widget)] == ["one"]
-        assert [o["metadata"]["name"] for o in found.of(store)] == ["all"]
+        assert [o["metadata"]["name"] for o in found.list_objects(widget)] == ["one"]
+        assert [o["metadata"]["name"] for o in found.list_objects(store)] == ["all"]
 
     async def test_who_mirrors_a_cloud_is_asked_last_and_what_is_over_the_bound_is_said(self) -> None:
         many = [custom(f"Cloud{n}", group="cloud.example") for n in range(30)]

@@ -191,17 +191,17 @@ def test_each_edge_cites_what_stands_there() -> None:
 
 
 def test_what_has_a_pod_that_is_not_ready_is_sick() -> None:
-    assert build_graph(seen(*OBJECTS)).sick == {f"Deployment/{NS}/store"}
+    assert build_graph(seen(*OBJECTS)).unhealthy == {f"Deployment/{NS}/store"}
 
 
 def test_a_service_that_selects_nothing_is_there_and_sick() -> None:
     wrong = service("front", {"app": "webb"})
     found = build_graph(seen(*OBJECTS, wrong))
     assert f"Service/{NS}/front" in found.nodes
-    assert found.sick == {f"Deployment/{NS}/store", f"Service/{NS}/front"}
+    assert found.unhealthy == {f"Deployment/{NS}/store", f"Service/{NS}/front"}
     without_pods = build_graph(seen(wrong))
     assert without_pods.nodes == (f"Service/{NS}/front",)
-    assert not without_pods.sick, "pods were not read"
+    assert not without_pods.unhealthy, "pods were not read"
 
 
 def test_what_is_scaled_to_zero_is_there_with_its_service() -> None:
@@ -209,8 +209,8 @@ def test_what_is_scaled_to_zero_is_there_with_its_service() -> None:
     labels = idle["spec"]["template"]["metadata"]["labels"]
     found = build_graph(seen(*OBJECTS, idle, replica_set(idle, "7d4b75cb6d", replicas=0), service("idle", labels)))
     assert ("Service/idle", "selects", "Deployment/idle") in drawn(found)
-    assert f"Service/{NS}/idle" in found.sick
-    assert f"Deployment/{NS}/idle" not in found.sick
+    assert f"Service/{NS}/idle" in found.unhealthy
+    assert f"Deployment/{NS}/idle" not in found.unhealthy
 
 
 HOSTILE = 'a"]; click n0 "http://evil" \\" <script> \x1b[31m -->|x| b\n%%{init}%%'

@@ -62,7 +62,7 @@ def test_it_does_count_while_the_rollout_goes_on() -> None:
     objects = rolled(web)
     found = health(web, *objects, pod(objects[0], "zzzzz", crash_looping()))
     assert (found.healthy, found.rollout_complete) == (False, False)
-    assert [t.reason for t in found.troubles] == ["CrashLoopBackOff"]
+    assert [t.reason for t in found.problems] == ["CrashLoopBackOff"]
 
 
 def test_a_manifest_tells_nothing_of_health() -> None:

@@ -96,4 +96,4 @@ def test_a_statefulset_that_went_back_has_an_older_revision_again(made, again):
         {"revision": number, "metadata": {**meta, "name": f"db-{number}", "creationTimestamp": at}}
         for number, at in ((3, made), (2, "2026-03-01T10:00:00Z"))
     ]
-    assert [one.again for one in list_revisions(target, {"controllerrevisions.apps": kept})] == [again, False]
+    assert [one.reactivated for one in list_revisions(target, {"controllerrevisions.apps": kept})] == [again, False]

@@ -74,7 +74,7 @@ class TestBesideTheNamespace:
         assert [one.fields for one in found] == [f"spec.nodeName=node-{name}" for name in ("x", 0, 1, 2)]
 
     def test_a_poll_looks_at_nothing_beside_its_target(self) -> None:
-        assert not build_polling_scope(TARGET).surroundings
+        assert not build_polling_scope(TARGET).cluster_context
         assert build_list_requests(kinds.POD, NS, TARGET, system=False) == [Listing(kinds.POD, NS)]
 
     def test_all_namespaces_hold_kube_system_already(self) -> None:

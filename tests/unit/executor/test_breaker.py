@@ -36,9 +36,12 @@ def test_three_of_five_within_the_hour_trip_it_and_the_reason_names_who_took_the
 def test_what_is_about_to_be_undone_is_foreseen() -> None:
     stands = past(uid="a", minutes_ago=50)
     history = [stands, past(StepOutcome.UNDONE, uid="b", minutes_ago=20)]
-    assert len(select_recent_attempts(history, now=NOW, reset_at=None, rule=RULE).bad) == 1
+    assert len(select_recent_attempts(history, now=NOW, reset_at=None, rule=RULE).failures) == 1
     after = simulate_undo(history, stands, NOW)
-    assert [p.incident_uid for p in select_recent_attempts(after, now=NOW, reset_at=None, rule=RULE).bad] == ["b", "a"]
+    assert [p.incident_uid for p in select_recent_attempts(after, now=NOW, reset_at=None, rule=RULE).failures] == [
+        "b",
+        "a",
+    ]
 
 
 @pytest.mark.parametrize(

@@ -58,7 +58,7 @@ async def test_between_two_writes_the_rest_is_refused_and_the_first_taken_back(l
 
 def _when(node: Node, moment: Any) -> None:
     """Take over when the executor makes such a request."""
-    strike = node.world.faults.strike
+    strike = node.world.faults.trigger
     done: list[Call] = []
 
     def watched(call: Call) -> BaseException | None:
@@ -69,7 +69,7 @@ def _when(node: Node, moment: Any) -> None:
             node.world.edit(kinds.INCIDENT, node.home, "inc", spec={**spec, "claim": held})
         return strike(call)
 
-    node.world.faults.strike = watched  # type: ignore[method-assign]
+    node.world.faults.trigger = watched  # type: ignore[method-assign]
 
 
 async def test_what_is_done_whole_stays_unless_a_person_asks_to_undo_it() -> None:

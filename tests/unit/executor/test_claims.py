@@ -61,8 +61,8 @@ def test_it_counts_while_somebody_may_be_at_it(phase: str, firing: bool, at_once
     stage, claims = Stage(), Claims()
     claims.saw("ADDED", other(stage, "u", phase, firing=firing))
     now = stage.world.clock.now()
-    assert bool(claims.standing(now)) == at_once
-    assert bool(claims.standing(now + CLAIM_GRACE_PERIOD + timedelta(seconds=1))) == later
+    assert bool(claims.list_active(now)) == at_once
+    assert bool(claims.list_active(now + CLAIM_GRACE_PERIOD + timedelta(seconds=1))) == later
 
 
 def test_what_is_gone_is_forgotten() -> None:
@@ -71,9 +71,9 @@ def test_what_is_gone_is_forgotten() -> None:
     for body in (other(stage, "u"), other(stage, "u")):
         claims.saw("ADDED", body)
         claims.saw("DELETED", body)
-        assert claims.standing(now) == []
+        assert claims.list_active(now) == []
     claims.saw("ADDED", other(stage, "u"))
     claims.begin()
-    assert claims.standing(now), "until the list has shown it"
+    assert claims.list_active(now), "until the list has shown it"
     claims.begin()
-    assert claims.standing(now) == []
+    assert claims.list_active(now) == []

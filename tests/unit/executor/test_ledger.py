@@ -150,7 +150,7 @@ async def archived_without_room(runs: int) -> Stage:
     """A certified plan whose Runbook ran so often two days ago, of which nothing is kept apart."""
     stage = Stage()
     plan = await stage.prepare()
-    await stage.executor().keep_ledger()
+    await stage.executor().sync_ledger()
     at = (stage.world.clock.now() - timedelta(days=2)).isoformat()
     attempt = past(runbook=plan.runbook, target_uid=plan.object.uid or "").attempt.to_json()
     for dated in (attempt, *attempt["steps"]):
@@ -186,7 +186,7 @@ async def test_an_archived_incident_of_which_one_attempt_is_known_tells_of_its_o
 async def test_nothing_is_written_while_archived_incidents_cannot_be_read() -> None:
     stage = await archived_without_room(0)
     executor = stage.executor()
-    await executor.keep_ledger()
+    await executor.sync_ledger()
     stage.world.faults.inject(lambda: Unavailable("away"), verb="list", resource=kinds.INCIDENT.resource)
     with pytest.raises(Unavailable):
         await executor.reconcile("shop", "inc")

@@ -120,7 +120,7 @@ async def test_a_simple_fix_costs_few_requests() -> None:
     stage = Stage()
     await stage.prepare()
     executor = stage.executor()
-    await executor.keep_ledger()
+    await executor.sync_ledger()
     before = len(stage.world.audit.entries)
     await executor.reconcile("shop", "inc")
     assert await outcome(stage) is StepOutcome.APPLIED
@@ -147,7 +147,7 @@ class TestTheLease:
         one, other = await two(maxPerHour=1)
         terms = [1]
         executor = one.executor(term=lambda: terms[0])
-        await executor.keep_ledger()
+        await executor.sync_ledger()
         await one.executor().reconcile("shop", "inc")  # the process that holds the Lease meanwhile
         terms[0] = 2
         assert await executor.reconcile("shop", "other")

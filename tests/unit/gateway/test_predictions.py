@@ -126,11 +126,11 @@ async def test_predictions_notify_only_on_request_and_within_the_budget() -> Non
         {"metadata": {}, "spec": {"match": {"predicted": True}, "notify": [{"destination": "chat"}]}}
     )
     rules = Rules((PAGER, chat), PAGER)
-    assert [policy for incident in bench.incidents() for policy in rules.of(incident)] == [chat] * 5
+    assert [policy for incident in bench.incidents() for policy in rules.select_policies(incident)] == [chat] * 5
     incident = bench.incidents()[0]
     timeline = [TimelineEntry.model_construct(phase=phase, reason="") for phase in (Phase.EXECUTING, Phase.ESCALATED)]
     failed = incident.model_copy(update={"status": incident.status.model_copy(update={"timeline": timeline})})
-    assert rules.of(failed) == [PAGER]
+    assert rules.select_policies(failed) == [PAGER]
 
 
 @pytest.mark.parametrize(
@@ -159,7 +159,7 @@ async def test_an_early_warning_gains_a_confined_series_and_still_pages(expressi
     (incident,) = bench.incidents()
     series = incident.spec.prediction
     assert (series and (series.usage, series.limit, series.horizon_seconds)) == expected
-    assert Rules((), PAGER).of(incident) == [PAGER]
+    assert Rules((), PAGER).select_policies(incident) == [PAGER]
 
 
 @pytest.mark.parametrize("phase", ["AwaitingApproval", "Escalated"])

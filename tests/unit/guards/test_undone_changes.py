@@ -23,8 +23,8 @@ def written(minutes_ago: float, by: str = FIELD_MANAGER_EXECUTOR, name: str = "w
 
 def test_the_undo_and_not_the_fix_is_for_a_person() -> None:
     undo, fix = attribute_undos([written(9.99), written(10.2)], [UNDONE])
-    assert ObjectChange(undo, None).said == "reverted for ann by Incident Commander"
-    assert ObjectChange(fix, None).said == "changed by Incident Commander"
+    assert ObjectChange(undo, None).summary == "reverted for ann by Incident Commander"
+    assert ObjectChange(fix, None).summary == "changed by Incident Commander"
 
 
 @pytest.mark.parametrize(

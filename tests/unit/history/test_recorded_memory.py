@@ -17,5 +17,5 @@ async def test_of_those_with_one_cause_the_one_that_means_the_same_comes_first()
     cluster = FakeCluster()
     await Imported(cluster, "operator").keep([past("newer", 1), past("nearer", 2)])
     for likenesses, order in (({}, ["newer", "nearer"]), ({"newer": 10, "nearer": 90}, ["nearer", "newer"])):
-        memory = RecordedMemory(cluster, lambda: NOW, "operator", likenesses=likenesses)
+        memory = RecordedMemory(cluster, lambda: NOW, "operator", similarities=likenesses)
         assert [one.pattern.uid for one in (await memory.similar(past("now", 0))).similar] == order

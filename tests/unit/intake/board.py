@@ -17,7 +17,7 @@ from incident_commander.intake.known import summarise_incident
 
 NOW = datetime(2026, 1, 31, 12, tzinfo=UTC)
 TARGET = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="api", uid="u")
-LANE = Lane.of_target("shop", TARGET)
+LANE = Lane.for_target("shop", TARGET)
 
 
 def alert(
@@ -77,9 +77,9 @@ class Board:
     def _carry_out(self, decision: Decision) -> list[dict[int, Fate]]:
         done = []
         for patch in decision.patches:
-            [place] = [n for n, obj in enumerate(self.incidents) if obj["metadata"]["name"] == patch.known.name]
+            [place] = [n for n, obj in enumerate(self.incidents) if obj["metadata"]["name"] == patch.incident.name]
             self.incidents[place] = self._touch(jsonpatch.apply_patch(self.incidents[place], patch.operations))
-            done.append(patch.fates)
+            done.append(patch.outcomes)
         if decision.create is not None:
             assert decision.create.name not in {obj["metadata"]["name"] for obj in self.incidents}
             version = next(self._versions)
@@ -89,7 +89,7 @@ class Board:
                 "creationTimestamp": format_time(NOW + timedelta(seconds=version)),
             }
             self._touch(decision.create.body)
-            done.append(decision.create.fates)
+            done.append(decision.create.outcomes)
         self.writes += len(done)
         return done
 

@@ -32,7 +32,7 @@ def root_of(member: Member, others: list[Member], *links: Link) -> str | None:
 def test_a_caller_is_the_effect_of_what_it_calls_and_says_why() -> None:
     found = find_root_cause(an("web", 40), [an("db")], [calls("web", "db")])
     assert found is not None
-    assert found.words() == (
+    assert found.describe() == (
         "effect of Incident shop/db-1 about Deployment/shop/db, which began 40 s before this one: "
         "Deployment/shop/web calls Deployment/shop/db (DB_HOST names db)"
     )

@@ -390,7 +390,7 @@ class TestTruncatedAlerts:
 
 
 class TestAStorm:
-    LANE = Lane.of_storm("shop")
+    LANE = Lane.for_storm("shop")
 
     def test_has_one_incident_without_a_target(self) -> None:
         board = Board(self.LANE)
@@ -443,7 +443,7 @@ class TestAStorm:
         decision = decide(LANE, knowns, again, {})
         assert {fate for fate, _ in decision.settled.values()} == {Fate.UNCHANGED}
         assert decision.create is not None
-        assert list(decision.create.fates) == [60]
+        assert list(decision.create.outcomes) == [60]
 
 
 class TestThePatch:
@@ -509,7 +509,7 @@ def test_what_others_made_unreadable_reads_as_absent() -> None:
             "status": [],
         }
     )
-    assert (known.places, dict(known.alerts), known.omitted.total) == (3, {}, 0)
+    assert (known.alert_count, dict(known.alerts), known.omitted.total) == (3, {}, 0)
 
 
 _ALERTS = st.lists(

@@ -30,4 +30,4 @@ def taken(
     around: InquiryContext = InquiryContext(),  # noqa: B008 - frozen
 ) -> ValidatedResponse:
     """What of an answer counts."""
-    return inquiry.take(inquiry.task.answer.model_validate_json(answer), "nova", of, around)
+    return inquiry.take(inquiry.task.response_type.model_validate_json(answer), "nova", of, around)

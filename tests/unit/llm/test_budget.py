@@ -29,7 +29,7 @@ LIMITS = Limits(CAPS, reserve=20)
 
 def refused(spent: Mapping[Period, Spent], wanted: Amount, at: datetime, *, critical: bool) -> str:
     found = find_exceeded_cap(LIMITS, spent, wanted, at, critical=critical)
-    return found.why if found else ""
+    return found.reason if found else ""
 
 
 @pytest.mark.parametrize(
@@ -63,13 +63,13 @@ def test_people_who_know_of_a_cap_are_told_again_in_the_next_period_only() -> No
     known = add_usage(mark_cap_reported({}, Period.HOUR, AT), Amount(Decimal(1), 1), AT)
     at_cap = find_exceeded_cap(LIMITS, known, Amount(Decimal(1), 1), AT, critical=True)
     assert at_cap is not None
-    assert (at_cap.period, at_cap.told) == (Period.HOUR, True)
+    assert (at_cap.period, at_cap.reported) == (Period.HOUR, True)
     later = AT + timedelta(hours=1)
     again = find_exceeded_cap(
         LIMITS, add_usage(known, Amount(Decimal(1), 1), later), Amount(Decimal(1), 1), later, critical=True
     )
     assert again is not None
-    assert not again.told
+    assert not again.reported
 
 
 def test_a_namespace_has_its_own_caps_or_those_of_the_others_or_none() -> None:

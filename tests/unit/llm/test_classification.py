@@ -25,8 +25,8 @@ def nameless() -> Incident:
 
 
 def test_only_an_incident_that_nobody_knows_a_target_of_is_asked_about() -> None:
-    assert CLASSIFICATION.fits(nameless(), InquiryContext())
-    assert not CLASSIFICATION.fits(ended(), InquiryContext())
+    assert CLASSIFICATION.applies(nameless(), InquiryContext())
+    assert not CLASSIFICATION.applies(ended(), InquiryContext())
 
 
 def test_the_list_is_numbered_and_has_no_secrets() -> None:

@@ -34,7 +34,7 @@ def test_texts_are_sent_without_secrets_and_not_whole() -> None:
 def test_fewer_than_two_need_no_order_and_no_model() -> None:
     assert COMPARISON.evidence(ended(), remembered("now", "one")) == ""
     assert COMPARISON.evidence(ended(), InquiryContext()) == ""
-    assert not COMPARISON.fits(ended(phase=Phase.DIAGNOSING), InquiryContext())
+    assert not COMPARISON.applies(ended(phase=Phase.DIAGNOSING), InquiryContext())
 
 
 def test_each_text_gets_its_likeness_in_percent() -> None:

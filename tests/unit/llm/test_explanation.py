@@ -19,5 +19,5 @@ def test_only_those_that_cite_evidence_count() -> None:
 
 
 def test_nobody_is_asked_where_the_rules_know_a_cause() -> None:
-    assert EXPLANATION.fits(ended(), InquiryContext())
-    assert not EXPLANATION.fits(ended("Diagnosed", Phase.RESOLVED), InquiryContext())
+    assert EXPLANATION.applies(ended(), InquiryContext())
+    assert not EXPLANATION.applies(ended("Diagnosed", Phase.RESOLVED), InquiryContext())

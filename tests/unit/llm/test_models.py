@@ -19,10 +19,10 @@ async def test_the_next_one_is_asked_when_one_fails_and_all_that_was_spent_is_to
     silent, loose = Scripted(NotAnswered("too late", charged=True)), Scripted('{"wort": "ja"}')
     good, spare = Scripted(f"```json\n{GOOD}\n```", model="good"), Scripted(GOOD)
     models = {"silent": silent, "loose": loose, "good": good, "spare": spare}
-    answered = await Models(models, {"say": list(models)}, ledger()).ask(SAY, "[]", critical=False)
-    assert (answered.answer.word, answered.reply.model) == ("yes", "good")
+    answered = await Models(models, {"say": list(models)}, ledger()).query(SAY, "[]", critical=False)
+    assert (answered.response.word, answered.reply.model) == ("yes", "good")
     estimate = silent.asked[0].input_tokens + SAY.max_tokens
-    paid = [(one.prompt, one.model, one.result, one.why, Decimal(one.cost)) for one in answered.vain]
+    paid = [(one.prompt, one.model, one.result, one.why, Decimal(one.cost)) for one in answered.failed_attempts]
     assert paid == [
         ("say/1", "silent", "Failed", "too late", Decimal(estimate) / 1_000_000),
         ("say/1", "loose", "Misshapen", "the response does not match the requested schema", Decimal("0.0011")),
@@ -34,8 +34,8 @@ async def test_who_compares_texts_is_asked_that_alone_and_saves_nothing_beside_w
     near, writer, counted = Scripted('{"likenesses": []}', dollars="0"), Scripted(GOOD), Counted()
     near.embeds = True
     models = Models({"near": near, "writer": writer}, {}, ledger(), telemetry=counted)
-    await models.ask(SAY, "[]", critical=False)
-    await models.ask(COMPARE, "[]", critical=False)
+    await models.query(SAY, "[]", critical=False)
+    await models.query(COMPARE, "[]", critical=False)
     assert counted.asked == [("writer", "Answered"), ("near", "Answered")]
     assert counted.saved == 0
 
@@ -44,9 +44,9 @@ async def test_one_that_is_too_dear_is_passed_over_and_at_the_end_each_reason_is
     dear, free = Scripted(GOOD, dollars="1000"), Scripted(GOOD, NotAnswered("gone"), dollars="0")
     limits = Limits({Period.HOUR: Amount(Decimal("0.01"), 100_000)}, reserve=0)
     models = Models({"dear": dear, "free": free}, {"say": ["dear", "free"]}, ledger(limits))
-    assert (await models.ask(SAY, "[]", critical=False)).reply.cost == 0
+    assert (await models.query(SAY, "[]", critical=False)).reply.cost == 0
     with pytest.raises(NotAnswered, match=r"dear: 0.* of 0.01 US dollars of this hour .*; free: gone"):
-        await models.ask(SAY, "[]", critical=False)
+        await models.query(SAY, "[]", critical=False)
     assert dear.asked == []
 
 
@@ -79,7 +79,7 @@ async def test_one_that_failed_is_asked_last_the_next_time() -> None:
     ill, well = Scripted(NotAnswered("gone"), GOOD), Scripted(GOOD, GOOD, dollars="0.5")
     models = Models({"ill": ill, "well": well}, {"say": ["ill", "well"]}, ledger(), telemetry=telemetry)
     for _ in range(2):
-        await models.ask(SAY, "[]", critical=False)
+        await models.query(SAY, "[]", critical=False)
     assert telemetry.asked == [("ill", "Failed"), ("well", "Answered"), ("well", "Answered")]
     assert telemetry.saved == pytest.approx(2 * 0.5 * 1100 / 1_000_000)
 
@@ -89,7 +89,7 @@ async def test_evidence_that_the_guardrail_holds_back_is_sent_to_nobody() -> Non
         model, telemetry = Scripted(GOOD), Counted()
         models = Models({"one": model}, {}, ledger(), Strict(word), telemetry)
         with pytest.raises(NotAnswered, match=f"the evidence is not sent: {said}"):
-            await models.ask(SAY, '["attack"]', critical=False)
+            await models.query(SAY, '["attack"]', critical=False)
         assert (model.asked, telemetry.asked) == ([], [("none", "Blocked")])
 
 
@@ -104,24 +104,26 @@ async def test_the_guardrail_is_not_paid_for_what_the_budget_refuses() -> None:
     guardrail, models = Paid("attack"), {"one": Scripted(GOOD), "other": Scripted(GOOD)}
     nothing = Limits({Period.HOUR: Amount(Decimal(0), 0)}, reserve=0)
     with pytest.raises(AllModelsFailed) as refused:
-        await Models(models, {}, ledger(nothing), guardrail).ask(SAY, "[]", critical=False)
+        await Models(models, {}, ledger(nothing), guardrail).query(SAY, "[]", critical=False)
     assert ([one.result for one in refused.value.calls], guardrail.read) == (["NotPaid", "NotPaid"], 0)
-    await Models(models, {}, ledger(), guardrail).ask(SAY, "[]", critical=False)
+    await Models(models, {}, ledger(), guardrail).query(SAY, "[]", critical=False)
     assert guardrail.read == 2, "the evidence once, and the answer"
 
 
 async def test_an_answer_that_the_guardrail_holds_back_is_paid_and_dropped() -> None:
     rude, polite, telemetry = Scripted('{"word": "damn"}'), Scripted(GOOD), Counted()
     models = Models({"rude": rude, "polite": polite}, {}, ledger(), Strict("damn"), telemetry)
-    answered = await models.ask(SAY, "[]", critical=False)
-    assert [(one.result, one.cost, "damn" in one.why) for one in answered.vain] == [("Blocked", "0.001100", True)]
+    answered = await models.query(SAY, "[]", critical=False)
+    assert [(one.result, one.cost, "damn" in one.why) for one in answered.failed_attempts] == [
+        ("Blocked", "0.001100", True)
+    ]
     assert telemetry.asked == [("rude", "Blocked"), ("polite", "Answered")]
 
 
 async def test_what_is_easy_goes_to_the_cheapest_where_nobody_chose() -> None:
     models = {"a-dear": Scripted(GOOD, GOOD, dollars="2", model="dear"), "cheap": Scripted(GOOD, model="cheap")}
     asked = Models(models, {}, ledger())
-    assert (await asked.ask(SAY, "[]", critical=False)).reply.model == "cheap"
-    assert (await asked.ask(replace(SAY, name="explain"), "[]", critical=False)).reply.model == "dear"
+    assert (await asked.query(SAY, "[]", critical=False)).reply.model == "cheap"
+    assert (await asked.query(replace(SAY, name="explain"), "[]", critical=False)).reply.model == "dear"
     chosen = Models(models, {"say": ["a-dear"]}, ledger())
-    assert (await chosen.ask(SAY, "[]", critical=False)).reply.model == "dear"
+    assert (await chosen.query(SAY, "[]", critical=False)).reply.model == "dear"

@@ -35,6 +35,8 @@ def test_of_what_closed_by_itself_nobody_writes_and_a_fix_that_is_only_recommend
         Phase.ESCALATED: Outcome.ESCALATED,
         Phase.CLOSED: Outcome.SELF_HEALED,
     }
-    fits = [phase for phase, outcome in outcomes.items() if inquiry.fits(ended(phase=phase, outcome=outcome), GERMAN)]
+    fits = [
+        phase for phase, outcome in outcomes.items() if inquiry.applies(ended(phase=phase, outcome=outcome), GERMAN)
+    ]
     assert fits == [Phase.RESOLVED, Phase.ESCALATED]
-    assert inquiry.fits(ended(phase=Phase.CLOSED, outcome=Outcome.RECOMMENDED), GERMAN)
+    assert inquiry.applies(ended(phase=Phase.CLOSED, outcome=Outcome.RECOMMENDED), GERMAN)

@@ -60,7 +60,7 @@ def test_whatever_stands_there_comes_back_with_it(message: str) -> None:
     of = ended(message=message, hypotheses=[])
     sent = [f"so {text}" for text in insert_placeholders(of).sentences]
     kept, _ = translated(*sent, message=message)
-    assert kept == [insert_placeholders(of).filled(text).strip() for text in sent]
+    assert kept == [insert_placeholders(of).fill(text).strip() for text in sent]
 
 
 def test_the_original_is_no_translation() -> None:
@@ -68,7 +68,7 @@ def test_the_original_is_no_translation() -> None:
 
 
 def test_a_team_that_reads_english_needs_none() -> None:
-    assert [TRANSLATION.fits(ended(), InquiryContext(tag)) for tag in ("", "en", "en-GB", "de")] == [
+    assert [TRANSLATION.applies(ended(), InquiryContext(tag)) for tag in ("", "en", "en-GB", "de")] == [
         False,
         False,
         False,

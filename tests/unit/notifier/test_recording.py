@@ -103,7 +103,7 @@ class Stage:
 
     async def findings(self) -> list[str]:
         chains = Chains()
-        found = [one async for kept in self.shelf.read() for one in chains.saw(kept)]
+        found = [one async for kept in self.shelf.read() for one in chains.verify_event(kept)]
         return [one.what for one in (*found, *chains.end())]
 
 

@@ -26,7 +26,7 @@ def everything() -> CollectorRegistry:
     """All that any process exposes, in one registry."""
     registry = CollectorRegistry()
     telemetry = PrometheusTelemetry(registry)
-    telemetry.built("1.2.3")
+    telemetry.export_build_info("1.2.3")
     telemetry.coordinates()
     IncidentGauges(registry)
     AgentGauges(registry)

@@ -65,8 +65,8 @@ def without_spare() -> dict[str, Any]:
 def test_what_is_at_stake_decides_how_sure_one_has_to_be(
     step: dict[str, Any], changes: dict[str, Any], stake: Stake
 ) -> None:
-    assert planned(step, stake.least, **changes)
-    assert not planned(step, stake.least - 1, **changes)
+    assert planned(step, stake.min_confidence, **changes)
+    assert not planned(step, stake.min_confidence - 1, **changes)
 
 
 def test_people_are_asked_however_little_is_known() -> None:

@@ -73,7 +73,7 @@ def test_what_is_broken_stays_broken_when_nothing_is_done(name: str, seed: int) 
 def test_the_same_seed_gives_the_same_world_to_the_byte(name: str) -> None:
     first, second = play(name, 4, seconds=1000), play(name, 4, seconds=1000)
 
-    assert list(first.world.api.store.everything()) == list(second.world.api.store.everything())
+    assert list(first.world.api.store.iter_all()) == list(second.world.api.store.iter_all())
     assert list(first.world.alertmanager.outbox) == list(second.world.alertmanager.outbox)
 
 

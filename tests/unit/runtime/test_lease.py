@@ -43,7 +43,7 @@ class TestAcquiring:
     async def test_the_first_one_has_it(self, world: World, hold: Holder) -> None:
         one = hold("one")
         await one.step()
-        assert one.held()
+        assert one.is_held()
         assert (await spec(world))["holderIdentity"] == "one"
 
     async def test_what_was_known_in_an_earlier_term_is_told_apart(self, world: World, hold: Holder) -> None:
@@ -63,10 +63,10 @@ class TestAcquiring:
         await one.step()
         for _ in range(20):
             await two.step()
-            assert not two.held()
+            assert not two.is_held()
             world.clock.advance(5)
             await one.step()
-        assert one.held()
+        assert one.is_held()
 
     async def test_a_silent_holder_loses_it_after_its_duration(self, world: World, hold: Holder) -> None:
         one, two = hold("one"), hold("two")
@@ -74,10 +74,10 @@ class TestAcquiring:
         for _ in range(3):
             await two.step()
             world.clock.advance(5)
-        assert not two.held()
+        assert not two.is_held()
         world.clock.advance(1)
         await two.step()
-        assert two.held()
+        assert two.is_held()
         assert (await spec(world))["leaseTransitions"] == 1
 
     async def test_the_holder_stops_relying_on_it_before_another_may_take_it(self, world: World, hold: Holder) -> None:
@@ -85,15 +85,15 @@ class TestAcquiring:
         await one.step()
         await two.step()
         world.clock.advance(11)
-        assert not one.held()
+        assert not one.is_held()
         await two.step()
-        assert not two.held()
+        assert not two.is_held()
 
     async def test_a_restart_under_the_same_name_has_it_at_once(self, hold: Holder) -> None:
         await hold("pod-1").step()
         again = hold("pod-1")
         await again.step()
-        assert again.held()
+        assert again.is_held()
 
     async def test_the_time_that_another_wrote_does_not_matter(self, world: World, hold: Holder) -> None:
         """A holder whose clock is an hour behind is alive as long as its record changes."""
@@ -106,7 +106,7 @@ class TestAcquiring:
         }
         await world.cluster().create(LEASE, NAMESPACE, body)
         await two.step()
-        assert not two.held()
+        assert not two.is_held()
 
 
 class TestAnnotations:
@@ -129,7 +129,7 @@ class TestAnnotations:
         assert await told() == "aa"
         await one.release()
         await two.step()
-        assert two.held()
+        assert two.is_held()
         assert await told() == "bb"
 
 
@@ -138,9 +138,9 @@ class TestReleasing:
         one, two = hold("one"), hold("two")
         await one.step()
         await one.release()
-        assert not one.held()
+        assert not one.is_held()
         await two.step()
-        assert two.held()
+        assert two.is_held()
 
     async def test_does_not_take_it_from_another(self, world: World, hold: Holder) -> None:
         one, two = hold("one"), hold("two")
@@ -173,4 +173,4 @@ async def test_who_loses_the_race_does_not_hold_it(world: World, hold: Holder) -
     await hold("one").step()
     late = LeaseHold(_Refusing(world), world.clock, namespace=NAMESPACE, name="coordinator", holder="one", times=TIMES)
     await late.step()
-    assert not late.held()
+    assert not late.is_held()

@@ -55,9 +55,9 @@ class TestOpenIncidents:
         self.saw("a", "AwaitingApproval")
         self.saw("b", "Verifying")
         self.saw("c", "Escalated")
-        assert not self.open.under_way()
+        assert not self.open.has_pending_work()
         self.saw("d", None)
-        assert self.open.under_way()
+        assert self.open.has_pending_work()
 
     def test_the_age_is_that_of_the_longest_in_its_phase_at_the_time_of_the_scrape(self) -> None:
         self.saw("a", "AwaitingApproval")
@@ -118,7 +118,7 @@ def a_lease(role: Role, *, seconds_ago: float = 3, holder: str = "pod_1") -> dic
 class TestAgents:
     def test_six_that_live_are_six_that_can_vote(self) -> None:
         council = summarise_agents([an_agent(r) for r in Role], [a_lease(r) for r in Role], NOW)
-        assert (council.members, council.able, council.quorum) == (6, 6, 4)
+        assert (council.members, council.available, council.quorum) == (6, 6, 4)
         first = council.agents[0]
         assert (first.heartbeat, first.key_expiry) == (NOW - timedelta(seconds=3), NOW + timedelta(days=30))
 
@@ -127,12 +127,12 @@ class TestAgents:
         leases = [a_lease(r) for r in Role][:4]
         leases[0] = a_lease(Role.DETECTION, seconds_ago=21)
         leases[1] = a_lease(Role.DIAGNOSIS, holder="")
-        assert summarise_agents(agents, leases, NOW).able == 2
+        assert summarise_agents(agents, leases, NOW).available == 2
 
     def test_quarantine_takes_a_vote_and_not_the_membership(self) -> None:
         agents = [an_agent(r, quarantined=r is Role.DETECTION) for r in Role]
         council = summarise_agents(agents, [a_lease(r) for r in Role], NOW)
-        assert (council.members, council.able, council.quorum) == (6, 5, 4)
+        assert (council.members, council.available, council.quorum) == (6, 5, 4)
         assert [a.name for a in council.agents if a.quarantined] == ["detection"]
 
     def test_a_key_that_has_ended_is_no_key(self) -> None:

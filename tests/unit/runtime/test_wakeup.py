@@ -46,36 +46,36 @@ def with_annotation(body: dict[str, Any], key: str, value: str = "{}") -> dict[s
 
 class TestCoordinator:
     def test_hears_a_new_incident(self) -> None:
-        assert ChangeFilter(coordinator_interest).news({**incident(None), "status": {}})
+        assert ChangeFilter(coordinator_interest).detect_change({**incident(None), "status": {}})
 
     def test_hears_every_word_of_an_agent_once(self) -> None:
         memory = ChangeFilter(coordinator_interest)
-        memory.news(incident())
+        memory.detect_change(incident())
         spoken = with_annotation(incident(), "detection-statement")
-        assert memory.news(spoken)
-        assert not memory.news(spoken)
+        assert memory.detect_change(spoken)
+        assert not memory.detect_change(spoken)
 
     def test_hears_what_the_executor_recorded_and_what_a_person_approved(self) -> None:
         memory = ChangeFilter(coordinator_interest)
-        memory.news(incident("Executing"))
-        assert memory.news(incident("Executing", execution={"attempts": [{"outcome": "Applied"}]}))
+        memory.detect_change(incident("Executing"))
+        assert memory.detect_change(incident("Executing", execution={"attempts": [{"outcome": "Applied"}]}))
         approved = incident("AwaitingApproval")
-        memory.news(approved)
-        assert memory.news({**approved, "spec": {"approval": {"decision": "Approve"}}})
+        memory.detect_change(approved)
+        assert memory.detect_change({**approved, "spec": {"approval": {"decision": "Approve"}}})
 
     def test_hears_that_all_alerts_are_over_but_not_of_each_that_joins_or_is_counted(self) -> None:
         memory = ChangeFilter(coordinator_interest)
-        memory.news(with_alerts(incident(), ("Down", "firing")))
+        memory.detect_change(with_alerts(incident(), ("Down", "firing")))
         more = with_alerts(incident(), ("Down", "firing"), ("Slow", "firing"))
-        assert not memory.news(more)
+        assert not memory.detect_change(more)
         counted = with_annotation({**more, "spec": {**more["spec"], "omittedAlerts": 7}}, "omitted-alerts")
-        assert not memory.news(counted)
-        assert memory.news(with_alerts(incident(), ("Down", "resolved"), ("Slow", "resolved")))
+        assert not memory.detect_change(counted)
+        assert memory.detect_change(with_alerts(incident(), ("Down", "resolved"), ("Slow", "resolved")))
 
     def test_does_not_hear_its_own_message(self) -> None:
         memory = ChangeFilter(coordinator_interest)
-        memory.news(incident())
-        assert not memory.news(incident(message="gathering evidence"))
+        memory.detect_change(incident())
+        assert not memory.detect_change(incident(message="gathering evidence"))
 
     def test_is_done_with_what_has_ended_unless_a_person_wants_it_undone(self) -> None:
         ended = incident("Resolved")
@@ -114,8 +114,8 @@ class TestExecutor:
 
     def test_hears_the_next_round(self) -> None:
         memory = ChangeFilter(executor_interest)
-        memory.news(incident("Executing", consensus={"round": 1, "planDigest": "a"}))
-        assert memory.news(incident("Executing", consensus={"round": 2, "planDigest": "b"}))
+        memory.detect_change(incident("Executing", consensus={"round": 1, "planDigest": "a"}))
+        assert memory.detect_change(incident("Executing", consensus={"round": 2, "planDigest": "b"}))
 
     def test_looks_at_an_ended_incident_that_it_had_acted_on(self) -> None:
         assert executor_interest(incident("Closed", execution={"attempts": [{"id": "1"}]})) is not None
@@ -145,45 +145,45 @@ class TestAgents:
 
     def test_are_woken_by_a_new_round(self) -> None:
         memory = ChangeFilter(agent_interest("detection", "detection", DIAGNOSING))
-        memory.news(incident("Voting", consensus={"round": 1, "planDigest": "a"}))
-        assert memory.news(incident("Voting", consensus={"round": 2, "planDigest": "b"}))
+        memory.detect_change(incident("Voting", consensus={"round": 1, "planDigest": "a"}))
+        assert memory.detect_change(incident("Voting", consensus={"round": 2, "planDigest": "b"}))
 
     def test_are_not_woken_by_the_words_of_others(self) -> None:
         memory = ChangeFilter(agent_interest("detection", "detection", DIAGNOSING))
-        memory.news(incident())
-        assert not memory.news(with_annotation(incident(), "diagnosis-statement"))
+        memory.detect_change(incident())
+        assert not memory.detect_change(with_annotation(incident(), "diagnosis-statement"))
 
     def test_are_woken_by_another_kind_of_alert_and_not_by_one_more_of_the_same(self) -> None:
         memory = ChangeFilter(agent_interest("detection", "detection", DIAGNOSING))
-        memory.news(with_alerts(incident(), ("Down", "firing")))
-        assert not memory.news(with_alerts(incident(), ("Down", "firing"), ("Down", "firing")))
-        assert memory.news(with_alerts(incident(), ("Down", "firing"), ("Slow", "firing")))
-        assert memory.news(with_alerts(incident(), ("Down", "resolved"), ("Slow", "firing")))
+        memory.detect_change(with_alerts(incident(), ("Down", "firing")))
+        assert not memory.detect_change(with_alerts(incident(), ("Down", "firing"), ("Down", "firing")))
+        assert memory.detect_change(with_alerts(incident(), ("Down", "firing"), ("Slow", "firing")))
+        assert memory.detect_change(with_alerts(incident(), ("Down", "resolved"), ("Slow", "firing")))
 
     def test_notice_when_their_own_word_was_taken_away(self) -> None:
         memory = ChangeFilter(agent_interest("detection", "detection", DIAGNOSING))
-        memory.news(with_annotation(incident(), "detection-statement"))
-        assert memory.news(incident())
+        memory.detect_change(with_annotation(incident(), "detection-statement"))
+        assert memory.detect_change(incident())
 
     @pytest.mark.parametrize("role", ["detection", "resolution"])
     def test_are_not_woken_by_what_they_said_themselves(self, role: str) -> None:
         memory = ChangeFilter(agent_interest(role, role, DIAGNOSING))
-        memory.news(incident())
+        memory.detect_change(incident())
         spoken = with_annotation(incident(), f"{role}-statement")
-        assert not memory.news(spoken)
-        assert memory.news(incident()), "it was taken away"
-        memory.news(incident("Voting"))
-        assert not memory.news(with_annotation(incident("Voting"), f"{role}-vote"))
+        assert not memory.detect_change(spoken)
+        assert memory.detect_change(incident()), "it was taken away"
+        memory.detect_change(incident("Voting"))
+        assert not memory.detect_change(with_annotation(incident("Voting"), f"{role}-vote"))
 
     def test_resolution_is_woken_by_a_diagnosis(self) -> None:
         memory = ChangeFilter(agent_interest("resolution", "resolution", DIAGNOSING))
-        memory.news(incident())
-        assert memory.news(with_annotation(incident(), "diagnosis-statement"))
+        memory.detect_change(incident())
+        assert memory.detect_change(with_annotation(incident(), "diagnosis-statement"))
 
     def test_resolution_is_not_woken_by_what_is_said_beside_the_votes(self) -> None:
         memory = ChangeFilter(agent_interest("resolution", "resolution", DIAGNOSING))
-        memory.news(incident("Voting"))
-        assert not memory.news(with_annotation(incident("Voting"), "communication-statement"))
+        memory.detect_change(incident("Voting"))
+        assert not memory.detect_change(with_annotation(incident("Voting"), "communication-statement"))
 
     def test_that_only_vote_are_woken_for_nothing_else(self) -> None:
         interest = agent_interest("verification", "verification", frozenset())
@@ -197,19 +197,19 @@ class TestAgents:
 
 class TestMemory:
     def test_of_the_longest_unseen_is_given_up(self) -> None:
-        memory = ChangeFilter(coordinator_interest, remembered=1)
+        memory = ChangeFilter(coordinator_interest, max_entries=1)
         other = incident()
         other["metadata"]["uid"] = "u2"
-        memory.news(incident())
-        memory.news(other)
-        assert memory.news(incident())
+        memory.detect_change(incident())
+        memory.detect_change(other)
+        assert memory.detect_change(incident())
 
     def test_an_incident_that_was_made_anew_is_news(self) -> None:
         memory = ChangeFilter(coordinator_interest)
-        memory.news(incident())
+        memory.detect_change(incident())
         again = incident()
         again["metadata"]["uid"] = "u2"
-        assert memory.news(again)
+        assert memory.detect_change(again)
 
 
 class TestSubscriber:
@@ -277,26 +277,26 @@ class TestSubscriber:
             return None
 
         key = Key("shop", "x")
-        subscriber = Subscriber(WorkQueue("test", reconcile), coordinator_interest, keeps=True)
+        subscriber = Subscriber(WorkQueue("test", reconcile), coordinator_interest, cache_objects=True)
         subscriber.saw(None, incident())
         subscriber.saw("MODIFIED", incident(message="no news, but the latest"))
-        assert subscriber.told(key) == incident(message="no news, but the latest")
-        assert subscriber.told(key) is None
+        assert subscriber.pop_cached(key) == incident(message="no news, but the latest")
+        assert subscriber.pop_cached(key) is None
         subscriber.saw("MODIFIED", incident(message="no news"))
-        assert subscriber.told(key) is None
+        assert subscriber.pop_cached(key) is None
         subscriber.saw("MODIFIED", incident("Voting"))
         subscriber.saw("DELETED", incident("Voting"))
-        assert subscriber.told(key) is None
+        assert subscriber.pop_cached(key) is None
 
     async def test_keeps_few_and_none_unless_asked_to(self) -> None:
         async def reconcile(namespace: str, name: str) -> float | None:
             return None
 
         for keeps, kept in ((True, MAX_CACHED_EVENTS), (False, 0)):
-            subscriber = Subscriber(WorkQueue("test", reconcile), coordinator_interest, keeps=keeps)
+            subscriber = Subscriber(WorkQueue("test", reconcile), coordinator_interest, cache_objects=keeps)
             bodies = [incident() for _ in range(MAX_CACHED_EVENTS + 3)]
             for number, body in enumerate(bodies):
                 body["metadata"] |= {"name": f"x{number}", "uid": f"u{number}"}
                 subscriber.saw(None, body)
-            told = [subscriber.told(Key("shop", f"x{number}")) for number in range(len(bodies))]
+            told = [subscriber.pop_cached(Key("shop", f"x{number}")) for number in range(len(bodies))]
             assert len([body for body in told if body is not None]) == kept

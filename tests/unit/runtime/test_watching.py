@@ -163,7 +163,7 @@ async def watched(
     async with serving(api, folder) as transport:
         working = asyncio.create_task(queue.run())
         following = asyncio.create_task(
-            watch(transport, [subscriber], stop=stop, ready=ready, trouble=trouble, only_open=only_open)
+            watch(transport, [subscriber], stop=stop, ready=ready, find_problem=trouble, only_open=only_open)
         )
         found = asyncio.create_task(seen.until(name))
         try:
@@ -294,9 +294,9 @@ async def test_a_watch_that_is_refused_for_a_while_is_begun_anew(
 @pytest.mark.parametrize(("closed", "lost"), [(False, False), (True, True)])
 def test_a_watcher_that_vanished_is_missed_and_a_quiet_one_is_not(closed: bool, lost: bool) -> None:
     hearing = watcher.WatchLiveness()
-    hearing.asked(100.0)
+    hearing.record_request(100.0)
     assert not hearing.lost(159.0)
-    hearing.answered(Mock(closed=closed))
+    hearing.record_response(Mock(closed=closed))
     assert hearing.lost(161.0) is lost
 
 

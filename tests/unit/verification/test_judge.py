@@ -70,7 +70,7 @@ def test_what_cannot_be_measured_holds_people_up_for_five_minutes_at_most() -> N
 def test_a_workload_that_is_on_its_way_gets_a_second_window(
     course: RolloutProgress, helped: bool, at_the_end: CheckResult | None, a_window_later: CheckResult
 ) -> None:
-    seen = Observation((Check(name=WORKLOAD_HEALTHY, result=CheckResult.FAIL),), course=course)
+    seen = Observation((Check(name=WORKLOAD_HEALTHY, result=CheckResult.FAIL),), progress=course)
     found = [
         decide_verdict(PLAN, seen, started_at=START, now=at(seconds), helped=helped).result for seconds in (300, 600)
     ]

@@ -52,12 +52,12 @@ class Source(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Complaint:
-    """An error message. ``about`` is the object that logged it, or that it describes."""
+    """An error message. ``subject`` is the object that logged it, or that it describes."""
 
-    words: str
+    message: str
     source: Source
-    cited: Citation
-    about: TargetRef | None
+    citation: Citation
+    subject: TargetRef | None
     refs: frozenset[str]
     """The object, its workload, and all pods that logged the same message."""
     level: Level = Level.UNKNOWN
@@ -80,7 +80,7 @@ def collect_error_messages(case: Case) -> Iterator[Complaint]:
         *_collect_from_events(case),
         *_collect_from_notes(case),
     ):
-        key = str(complaint.about), _VARIABLE_PARTS.sub("", complaint.words)[:120]
+        key = str(complaint.subject), _VARIABLE_PARTS.sub("", complaint.message)[:120]
         existing = merged.get(key)
         if existing is None and len(merged) < _MAX_MESSAGES:
             merged[key] = complaint
@@ -100,16 +100,16 @@ def _collect_from_logs(case: Case) -> Iterator[Complaint]:
         about = workload.target if workload is not None else build_target_ref(pod) if pod is not None else None
         refs = {f"Pod/{log.namespace}/{log.pod}"} | ({workload.ref} if workload is not None else set())
         parsed = case.listen(log)
-        groups = [group for group in parsed.holding(_ERROR_KEYWORDS) if _is_informative(group)]
+        groups = [group for group in parsed.iter_containing(_ERROR_KEYWORDS) if _is_informative(group)]
         groups += [group for group in parsed.remarks if _KLOG.match(group.line) and group not in groups]
         groups.sort(key=lambda group: (-get_level(group.line.encode("utf-8", "replace")), -group.count))
         for group in groups[:_MAX_MESSAGES_PER_LOG]:
-            before, now = parsed.pace(group.places)
+            before, now = parsed.compute_hourly_rates(group.indexes)
             yield Complaint(
-                words=extract_message(group.line, _MAX_MESSAGE_LENGTH),
+                message=extract_message(group.line, _MAX_MESSAGE_LENGTH),
                 source=Source.LOG,
-                cited=citing.cite_log(log, group.line),
-                about=about,
+                citation=citing.cite_log(log, group.line),
+                subject=about,
                 refs=frozenset(refs),
                 level=get_level(group.line.encode("utf-8", "replace")),
                 count=group.count,
@@ -133,9 +133,9 @@ def _collect_from_conditions(case: Case) -> Iterator[Complaint]:
             continue
         for obj in objects:
             for remark in find_status_problems(obj)[:_MAX_CONDITIONS_PER_OBJECT]:
-                if remark.words and (not remark.works or remark.known):
+                if remark.message and (not remark.in_progress or remark.is_known_error):
                     yield _build_object_warning(
-                        obj, remark.words, Source.CONDITION, citing.cite_object(obj, remark.path)
+                        obj, remark.message, Source.CONDITION, citing.cite_object(obj, remark.path)
                     )
 
 
@@ -148,7 +148,7 @@ _KUBELET_STARTUP_REASON = "InvalidDiskCapacity"
 
 
 def _collect_from_events(case: Case) -> Iterator[Complaint]:
-    for event in case.evidence.of(kinds.EVENT):
+    for event in case.evidence.list_objects(kinds.EVENT):
         involved = fields.mapping(event, "involvedObject")
         is_operator_event = fields.text(involved, "apiVersion").startswith(f"{GROUP}/")
         if (
@@ -208,7 +208,7 @@ _NON_MESSAGE_PREFIXES = ("$", "#", "|", "+", "\u276f", ">")
 
 def _find_node(case: Case, note: Note, line: str) -> Object | None:
     """Return the node named in the journal line's prefix or in the file name."""
-    for node in case.evidence.of(kinds.NODE):
+    for node in case.evidence.list_objects(kinds.NODE):
         name = fields.name(node)
         if name in note.name or f" {name} " in line[:80]:
             return node

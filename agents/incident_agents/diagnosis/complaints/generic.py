@@ -52,9 +52,9 @@ def add_error_detail(case: Case, finding: Finding) -> Finding:
     ):
         return finding  # server errors about a misconfigured probe are only an effect
     if (known_error := _find_known_error(finding)) is not None:
-        excerpt = extract_message(known_error.said.string, _MAX_QUOTE_LENGTH, about=known_error.said.re)
+        excerpt = extract_message(known_error.match.string, _MAX_QUOTE_LENGTH, preferred=known_error.match.re)
         quoted = (
-            known_error.said[0][:_QUOTE_PREFIX_LENGTH] in finding.summary
+            known_error.match[0][:_QUOTE_PREFIX_LENGTH] in finding.summary
             or excerpt[:_QUOTE_PREFIX_LENGTH] in finding.summary
         )
         # the summary already quotes the log
@@ -74,13 +74,13 @@ def add_error_detail(case: Case, finding: Finding) -> Finding:
             finding.facts.get("dependency", "it")[:80]
         )
         return replace(finding, facts={**finding.facts, "remedy": remedy}) if remedy and not finding.object else finding
-    best = find_lead_for(case, finding.about | _get_node_refs(case, finding), _MIN_SCORE)
+    best = find_lead_for(case, finding.affected | _get_node_refs(case, finding), _MIN_SCORE)
     if best is None:
         return finding
     return replace(
         finding,
         summary=f"{finding.summary}{_format_quote(finding, best)}",
-        evidence=tuple(dict.fromkeys((*finding.evidence[:6], best.complaint.cited, *finding.evidence[6:]))),
+        evidence=tuple(dict.fromkeys((*finding.evidence[:6], best.error.citation, *finding.evidence[6:]))),
         facts={**finding.facts, "remedy": best.remedy},
     )
 
@@ -94,13 +94,13 @@ def _find_known_error(finding: Finding) -> KnownErrorMatch | None:
 
 
 def _format_quote(finding: Finding, best: Lead) -> str:
-    excerpt = extract_message(best.complaint.words, _MAX_QUOTE_LENGTH)
-    about = best.complaint.about
+    excerpt = extract_message(best.error.message, _MAX_QUOTE_LENGTH)
+    about = best.error.subject
     source = "it" if about is None or about == finding.object else str(about)
     return "" if excerpt[:_QUOTE_PREFIX_LENGTH] in finding.summary else f"; {source} reports: {excerpt}"
 
 
 def _get_node_refs(case: Case, finding: Finding) -> frozenset[str]:
     """Return the nodes that run the finding's pods, since a node error may be the cause."""
-    pods = (pod for workload in case.workloads if workload.ref in finding.about for pod in workload.living)
+    pods = (pod for workload in case.workloads if workload.ref in finding.affected for pod in workload.active_pods)
     return frozenset(f"Node/{fields.text(pod, 'spec', 'nodeName')}" for pod in pods)

@@ -38,15 +38,15 @@ _MIN_SCORE_ALERTED, _MIN_SCORE_PASTED, _MIN_SCORE_DEFAULT = -0.5, -0.3, 1.0
 class Lead:
     """The error message to investigate first, with its score and advice."""
 
-    complaint: Complaint
+    error: Complaint
     weight: float
     remedy: str
 
     @property
-    def said(self) -> str:
+    def description(self) -> str:
         """The message and its source, as a clause for a summary."""
-        source = f"{self.complaint.about} reports" if self.complaint.about is not None else "most relevant message"
-        return f"{source}: {extract_message(self.complaint.words)}"
+        source = f"{self.error.subject} reports" if self.error.subject is not None else "most relevant message"
+        return f"{source}: {extract_message(self.error.message)}"
 
 
 @cached_per_case
@@ -59,7 +59,7 @@ def find_lead(case: Case) -> Lead | None:
         if case.evidence.pasted
         else _MIN_SCORE_DEFAULT
     )
-    related = (message for message in collect_error_messages(case) if not is_unrelated_node(case, message.cited.ref))
+    related = (message for message in collect_error_messages(case) if not is_unrelated_node(case, message.citation.ref))
     errors = (message for message in related if _indicates_problem(extract_features(case, message)))
     return _select_best(
         case, [message for message in errors if not _is_routine_database_error(case, message)], min_score
@@ -70,16 +70,16 @@ def is_unrelated_node(case: Case, ref: str) -> bool:
     """Return True for a node that is not the Incident's target and runs none of its unhealthy pods."""
     if case.incident is None or not ref.startswith("Node/") or ref == str(case.evidence.target):
         return False
-    affected = (pod for workload, pod in case.sick if workload.ref in case.target_refs)
+    affected = (pod for workload, pod in case.unhealthy_pods if workload.ref in case.target_refs)
     return all(ref != f"Node/{fields.text(pod, 'spec', 'nodeName')}" for pod in affected)
 
 
-def find_lead_for(case: Case, about: frozenset[str], least: float) -> Lead | None:
+def find_lead_for(case: Case, refs: frozenset[str], min_score: float) -> Lead | None:
     """Return the best actionable message about the given objects. Pasted lines without a source also qualify."""
     related = (
         message
         for message in collect_error_messages(case)
-        if message.refs & about or (case.evidence.pasted and not message.refs)
+        if message.refs & refs or (case.evidence.pasted and not message.refs)
     )
     specific = (
         message
@@ -87,7 +87,7 @@ def find_lead_for(case: Case, about: frozenset[str], least: float) -> Lead | Non
         if message.source is not Source.CONDITION or "symptom" not in extract_features(case, message)
     )
     return _select_best(
-        case, [message for message in specific if extract_features(case, message) & _FAILURE_FEATURES], least
+        case, [message for message in specific if extract_features(case, message) & _FAILURE_FEATURES], min_score
     )
 
 
@@ -98,14 +98,14 @@ def _indicates_problem(signs: frozenset[str]) -> bool:
 
 def _is_routine_database_error(case: Case, complaint: Complaint) -> bool:
     """Return True for an occasional statement or session error from a ready database, with no visible impact."""
-    workload = case.by_ref.get(str(complaint.about))
+    workload = case.by_ref.get(str(complaint.subject))
     if (
         workload is None
         or not workload.ready
         or extract_features(case, complaint) & {"known", "often", "alerted", "felt"}
     ):
         return False
-    return any(pattern.search(complaint.words) for pattern in (_DUPLICATE_KEY, _SESSION_ERROR))
+    return any(pattern.search(complaint.message) for pattern in (_DUPLICATE_KEY, _SESSION_ERROR))
 
 
 def _select_best(case: Case, complaints: Iterable[Complaint], min_score: float) -> Lead | None:
@@ -117,12 +117,12 @@ def _select_best(case: Case, complaints: Iterable[Complaint], min_score: float) 
 
 def suggest_remedy(case: Case, complaint: Complaint) -> str:
     """Return the known error's remedy, or else a quotation and the setting that the message refers to."""
-    if advice := advise_on_message(complaint.words):
+    if advice := advise_on_message(complaint.message):
         return advice["remedy"]
-    workload, quoted = case.by_ref.get(str(complaint.about)), quote_message(complaint.words)
-    if _DUPLICATE_KEY.search(complaint.words):
+    workload, quoted = case.by_ref.get(str(complaint.subject)), quote_message(complaint.message)
+    if _DUPLICATE_KEY.search(complaint.message):
         return f"{quoted} If a client inserts the row twice by mistake, use an upsert."
-    location = find_mentioned_setting(case, workload, complaint.words) if workload is not None else ""
+    location = find_mentioned_setting(case, workload, complaint.message) if workload is not None else ""
     with_location = f"{quoted} Check {location}."
     return with_location if location and len(with_location) <= MAX_FACT_LENGTH else quoted
 

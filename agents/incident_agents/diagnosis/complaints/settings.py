@@ -53,10 +53,10 @@ _STOP_WORDS = frozenset(
 )
 
 
-def find_mentioned_setting(case: Case, workload: Workload, said: str) -> str:
+def find_mentioned_setting(case: Case, workload: Workload, message: str) -> str:
     """Describe the setting that best matches the message, or return an empty string if none clearly does."""
-    words = _tokenise(said)
-    values = {value.lower() for value in _VALUE.findall(said) if not value.isalpha() or len(value) > 3}
+    words = _tokenise(message)
+    values = {value.lower() for value in _VALUE.findall(message) if not value.isalpha() or len(value) > 3}
     best_score, description = _MIN_MATCH_SCORE - 1, ""
     for location, name, value in _iter_settings(case, workload):
         value_score = 2 if value and value.lower() in values else 0

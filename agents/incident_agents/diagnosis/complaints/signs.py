@@ -66,8 +66,8 @@ def extract_features(case: Case, complaint: Complaint) -> frozenset[str]:
 
 def _iter_features(case: Case, complaint: Complaint) -> Iterator[str]:
     yield "stands"
-    yield from (name for name, pattern in _load_patterns().items() if pattern.search(complaint.words))
-    if advise_on_message(complaint.words):
+    yield from (name for name, pattern in _load_patterns().items() if pattern.search(complaint.message))
+    if advise_on_message(complaint.message):
         yield "known"
     yield f"in-{complaint.source}"
     if complaint.source is Source.LOG:
@@ -93,9 +93,9 @@ def _iter_proximity_features(case: Case, complaint: Complaint) -> Iterator[str]:
         yield "of-sufferer"
     elif complaint.refs & _get_adjacent_refs(case):
         yield "of-neighbour"
-    if get_alert_identifiers(case) & {word.lower() for word in _IDENTIFIER.findall(complaint.words)}:
+    if get_alert_identifiers(case) & {word.lower() for word in _IDENTIFIER.findall(complaint.message)}:
         yield "names-sufferer"
-    if complaint.about is not None and _tokenise(complaint.about.name) & _get_alert_words(case):
+    if complaint.subject is not None and _tokenise(complaint.subject.name) & _get_alert_words(case):
         yield "alert-names-it"
     if affected:
         yield "felt"
@@ -107,10 +107,10 @@ def _iter_proximity_features(case: Case, complaint: Complaint) -> Iterator[str]:
 
 def _is_from_single_replica(case: Case, complaint: Complaint) -> bool:
     """Return True if only one of the workload's pods logged the message, although several logs were read."""
-    workload = case.by_ref.get(str(complaint.about)) if complaint.source is Source.LOG else None
+    workload = case.by_ref.get(str(complaint.subject)) if complaint.source is Source.LOG else None
     if workload is None:
         return False
-    pods_with_logs = [ref for pod in workload.living if any(case.logs(pod)) for ref in (reference(pod),)]
+    pods_with_logs = [ref for pod in workload.active_pods if any(case.logs(pod)) for ref in (reference(pod),)]
     return len(pods_with_logs) > 1 and sum(ref in complaint.refs for ref in pods_with_logs) == 1
 
 
@@ -135,7 +135,7 @@ def find_affected_refs(case: Case) -> frozenset[str]:
 
     Workloads with a high error rate are included if one of those calls them, or if there are no others.
     """
-    affected = {w.ref for w, _ in case.sick} | {
+    affected = {w.ref for w, _ in case.unhealthy_pods} | {
         w.ref for alert, w in find_workload_alerts(case) if find_explanation(case, alert) is None
     }
     affected |= case.target_refs | {w.ref for w in case.workloads if w.health.healthy is False}
@@ -149,7 +149,10 @@ def _get_adjacent_refs(case: Case) -> frozenset[str]:
     """Return the dependencies and nodes of the affected workloads."""
     affected, call_graph = find_affected_refs(case), build_call_graph(case)
     nodes = {
-        f"Node/{fields.text(pod, 'spec', 'nodeName')}" for w in case.workloads if w.ref in affected for pod in w.living
+        f"Node/{fields.text(pod, 'spec', 'nodeName')}"
+        for w in case.workloads
+        if w.ref in affected
+        for pod in w.active_pods
     }
     return frozenset(nodes).union(*(call_graph.get(ref, frozenset()) for ref in affected))
 

@@ -76,17 +76,17 @@ def _identify_call(case: Case, metric: str, labels: Labels) -> tuple[str, str] |
     if caller := labels.get("source_workload"):
         namespace = labels.get("source_workload_namespace", "")
         host = next((labels[key] for key in _MESH_PEERS if labels.get(key)), "")
-        ref = get_subject_resolver(case).of({"workload": caller, "namespace": namespace})
+        ref = get_subject_resolver(case).resolve({"workload": caller, "namespace": namespace})
     else:
         host = next((labels[key] for key in _PEERS if labels.get(key)), "") if _CLIENT_METRIC.search(metric) else ""
-        ref = get_subject_resolver(case).of(labels) if host else ""
+        ref = get_subject_resolver(case).resolve(labels) if host else ""
     return (ref, host) if ref and host else None
 
 
 def _detect_increase(key: _Key, points: Points, name: str, source: Series) -> Iterator[LatencyIncrease]:
     metric, ref, host = key
     change = detect_change(points)
-    if change is not None and change.up:
+    if change is not None and change.increased:
         unit = get_millisecond_factor(metric) or 1.0
         before, after = change.before * unit, change.after * unit
         shown = f"{before:.4g} ms before, {after:.4g} ms since per request to {host}"

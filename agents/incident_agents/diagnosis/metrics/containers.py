@@ -21,7 +21,7 @@ class _Recipe:
 
     rule: re.Pattern[str]
     part: str
-    whole: str = ""
+    total: str = ""
 
 
 _RECIPES = {
@@ -53,9 +53,9 @@ def _derive_from_recording(case: Case, name: str) -> QueryResult | None:
         if recipe.rule.search(rule):
             return QueryResult(Query(rule, rule), tuple(group))
     source, part = _compute_rates(recorded, recipe.part)
-    whole = _compute_rates(recorded, recipe.whole)[1]
+    whole = _compute_rates(recorded, recipe.total)[1]
     derived = {
-        key: divide_series(points, whole.get(key, ())) if recipe.whole else points for key, points in part.items()
+        key: divide_series(points, whole.get(key, ())) if recipe.total else points for key, points in part.items()
     }
     series = tuple(
         Series({"pod": pod, "container": container}, tuple(points)) for (pod, container), points in derived.items()

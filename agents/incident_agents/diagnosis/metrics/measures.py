@@ -72,11 +72,11 @@ _IGNORED_NAME = re.compile(
 )
 
 
-def measure_of(words: str) -> Measure | None:
+def measure_of(name: str) -> Measure | None:
     """Classify a metric or alert name. Return None if it indicates neither resource usage nor a symptom."""
-    if _IGNORED_NAME.search(words):
+    if _IGNORED_NAME.search(name):
         return None
-    return next((measure for measure, pattern in _NAME_PATTERNS if pattern.search(words)), None)
+    return next((measure for measure, pattern in _NAME_PATTERNS if pattern.search(name)), None)
 
 
 _UNITS = (

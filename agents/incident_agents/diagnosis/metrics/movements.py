@@ -75,9 +75,9 @@ class Movement:
     since: float | None = None
     """The boundary between before and after, in Unix seconds."""
     points: Points = ()
-    """Points for display. Like ``unit``, ``words`` and ``change``, they use the series' original unit."""
+    """Points for display. Like ``unit``, ``description`` and ``change``, they use the series' original unit."""
     unit: str = ""
-    words: str = ""
+    description: str = ""
     """A description of the change."""
     labels: Mapping[str, str] = field(default_factory=dict)
     """The labels of the source series."""
@@ -88,7 +88,7 @@ class Movement:
         return self.cite()
 
     @property
-    def rose(self) -> float:
+    def rise_factor(self) -> float:
         """The ratio of ``after`` to ``before``; 1 for an alert without values."""
         if self.before is None:
             return 1.0
@@ -98,7 +98,7 @@ class Movement:
         return self.after / max(self.before, floor)
 
     @property
-    def by(self) -> float:
+    def increase(self) -> float:
         """The absolute increase."""
         return self.after - (self.before or 0.0)
 
@@ -135,7 +135,7 @@ def list_metric_changes(case: Case) -> list[Movement]:
     onset = _first_alert_time(case)
     units = {name: measured.query.unit for name, measured in case.evidence.metrics.items()}
     recorded = get_counters(case)
-    derived, used = get_readings(recorded, subjects.of)
+    derived, used = get_readings(recorded, subjects.resolve)
     others = [
         _classify_series(name, series, subjects, units.get(name, ""))
         for name, group in recorded.items()
@@ -146,7 +146,7 @@ def list_metric_changes(case: Case) -> list[Movement]:
     results = [m for reading in joined if (m := _measure_movement(reading, onset)) is not None]
     highest: dict[tuple[str, Measure], float] = {}
     for m in results:
-        highest[m.subject, m.measure] = max(m.rose, highest.get((m.subject, m.measure), 0.0))
+        highest[m.subject, m.measure] = max(m.rise_factor, highest.get((m.subject, m.measure), 0.0))
     # Skip alerts whose metric is unchanged: they have probably been firing for weeks.
     return [
         *results,
@@ -181,7 +181,7 @@ def _classify_series(name: str, series: Series, subjects: Subjects, unit: str) -
     """Build a Reading by classifying the metric's name. Return None if the measure or subject is unknown."""
     metric = get_metric_name(name, series)
     measure = measure_of(metric)
-    subject = subjects.of(series.labels) if measure is not None else ""
+    subject = subjects.resolve(series.labels) if measure is not None else ""
     if measure is None or not subject or (measure is Measure.LATENCY and metric.endswith(_COUNTERS)):
         return None  # the rate of a duration counter is not a latency
     points = compute_rates(series.points) if metric.endswith(_COUNTERS) else series.points
@@ -212,7 +212,7 @@ def _measure_movement(reading: Reading, onset: float | None) -> Movement | None:
     description = f"{low / factor:.4g} before, {high / factor:.4g} {unit}".rstrip() + " since"
     if change is not None:
         change = replace(change, before=change.before / factor, after=change.after / factor)
-        description = change.words(unit)
+        description = change.describe(unit)
 
     def cite() -> Citation:
         before = f"; earlier samples are from replaced pod {reading.replaced}" if reading.replaced else ""
@@ -232,7 +232,7 @@ def _measure_movement(reading: Reading, onset: float | None) -> Movement | None:
         since=cut,
         points=points if factor == 1.0 else [(t, v / factor) for t, v in points],
         unit=unit,
-        words=description,
+        description=description,
     )
 
 
@@ -263,7 +263,7 @@ def _has_variation(values: Array) -> bool:
 
 def _convert_alerts(case: Case, subjects: Subjects) -> Iterator[Movement]:
     for alert in filter_problem_alerts(case.evidence.alerts):
-        measure, subject = measure_of(_alert_keywords(alert)), subjects.of(alert.labels)
+        measure, subject = measure_of(_alert_keywords(alert)), subjects.resolve(alert.labels)
         # Info alerts do not indicate a fault: most containers are throttled occasionally.
         if measure is not None and subject and get_severity(alert.labels) is not Severity.INFO:
             before, after = _parse_alert_values(alert)
@@ -291,10 +291,10 @@ def _alert_keywords(alert: Alert) -> str:
     return " ".join([alert.name, *more])
 
 
-def is_new(workload: Workload, moved: Movement) -> bool:
+def is_new(workload: Workload, movement: Movement) -> bool:
     """Return True if all pods started around or after the series' start, so rising traffic is normal ramp-up."""
-    first = moved.points[0][0] if moved.points else 0.0
-    starts = [fields.moment(pod, "status", "startTime") for pod in workload.living]
+    first = movement.points[0][0] if movement.points else 0.0
+    starts = [fields.moment(pod, "status", "startTime") for pod in workload.active_pods]
     return bool(starts) and all(at is not None and at.timestamp() > first - _RATE_WINDOW_SECONDS for at in starts)
 
 

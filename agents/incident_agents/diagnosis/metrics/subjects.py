@@ -64,8 +64,8 @@ class Subjects:
 
     def __init__(self, case: Case) -> None:
         self._case = case
-        self._nodes = {fields.name(n): f"Node/{fields.name(n)}" for n in case.evidence.of(kinds.NODE)}
-        for node in case.evidence.of(kinds.NODE):
+        self._nodes = {fields.name(n): f"Node/{fields.name(n)}" for n in case.evidence.list_objects(kinds.NODE)}
+        for node in case.evidence.list_objects(kinds.NODE):
             for address in fields.items(node, "status", "addresses"):
                 self._nodes.setdefault(fields.text(address, "address"), f"Node/{fields.name(node)}")
         self._workloads: dict[tuple[str, str], str] = {}
@@ -79,13 +79,13 @@ class Subjects:
             self._workloads[workload.namespace, workload.name] = workload.ref
             for pod in workload.pods:
                 self._workloads.setdefault((workload.namespace, fields.name(pod)), workload.ref)
-        for service in case.evidence.of(kinds.SERVICE):
+        for service in case.evidence.list_objects(kinds.SERVICE):
             if (backend := find_service_backend(case, service)) is not None:
                 self._workloads.setdefault((fields.namespace(service), fields.name(service)), backend.ref)
         self._instances = {
             name: w.ref
             for w in case.workloads
-            for p in w.living
+            for p in w.active_pods
             if not fields.flag(p, "spec", "hostNetwork")
             for name in {fields.text(p, "status", "podIP"), fields.name(p)} - {""}
         }
@@ -93,7 +93,7 @@ class Subjects:
         for (_, name), ref in self._workloads.items():
             self._by_name.setdefault(name, ref)
 
-    def of(self, labels: Mapping[str, str]) -> str:
+    def resolve(self, labels: Mapping[str, str]) -> str:
         """Return the reference of the workload or node that the labels identify, or an empty string."""
         if any(key.startswith(_YACE_PREFIX) for key in labels):
             labels = {

@@ -29,22 +29,27 @@ _Cite = Callable[[str], Citation]
 
 @dataclass(frozen=True, slots=True)
 class VolumeUsage:
-    """The used ratio of ``what`` (bytes or inodes). If not ``measured``, ``what`` names the reporting source."""
+    """The used ratio of ``resource`` (bytes or inodes).
+
+    If not ``measured``, ``resource`` names the reporting source.
+    """
 
     ratio: float
-    cited: Citation
-    what: str
+    citation: Citation
+    resource: str
     measured: bool = True
 
     @property
-    def words(self) -> str:
+    def description(self) -> str:
         """A message suffix with the usage, or with its source if it was not measured."""
-        return f": {self.ratio:.0%} of {self.what}" if self.measured else f", according to {self.what}"
+        return f": {self.ratio:.0%} of {self.resource}" if self.measured else f", according to {self.resource}"
 
 
 def read_volume_usage(case: Case, claim: Object, paths: Collection[str]) -> list[VolumeUsage]:
     """Return a PVC's byte and inode usage, where known. ``paths`` are its mount paths in pods."""
-    by_resource = {fill.what: fill for fill in (*_usage_from_df(case, claim, paths), *_usage_from_metrics(case, claim))}
+    by_resource = {
+        fill.resource: fill for fill in (*_usage_from_df(case, claim, paths), *_usage_from_metrics(case, claim))
+    }
     return list(by_resource.values())
 
 

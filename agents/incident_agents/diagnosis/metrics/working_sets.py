@@ -55,7 +55,7 @@ def working_set(case: Case, workload: Workload, pod: Object, container: str) -> 
             series.points, case.now.timestamp(), 1
         ) is not None:
             return list(series.points), partial(citing.cite_series, name, series)
-    if single_container and len(workload.living) == 1:
+    if single_container and len(workload.active_pods) == 1:
         return _find_workload_series(
             case, workload, fields.quantity(fields.items(pod, "spec", "containers")[0], *_LIMIT)
         )
@@ -95,6 +95,6 @@ def _index_by_workload(case: Case) -> dict[str, list[tuple[str, Series]]]:
         if measure_of(name) is not Measure.MEMORY or _PARTIAL_METRIC.search(name):
             continue
         for series in group:
-            if not get_pod_name(series.labels) and (ref := subjects.of(series.labels)):
+            if not get_pod_name(series.labels) and (ref := subjects.resolve(series.labels)):
                 index.setdefault(ref, []).append((name, drop_corrupt_points(series)))
     return index

@@ -31,7 +31,7 @@ def explain_admission_mutation(case: Case, finding: Finding) -> Reason | None:
     """Return a reason if the pod was rejected for something that admission added to its template."""
     if finding.cause not in _REJECTION_CAUSES or not finding.evidence:
         return None
-    workload = next((case.by_ref[ref] for ref in sorted(finding.about) if ref in case.by_ref), None)
+    workload = next((case.by_ref[ref] for ref in sorted(finding.affected) if ref in case.by_ref), None)
     spec = fields.mapping(workload.object, "spec", "template", "spec") if workload is not None else {}
     if workload is None or not fields.text(spec, "containers", 0, "image"):
         return None
@@ -53,10 +53,11 @@ def _find_injected_container(workload: Workload, spec: Object, message: str) -> 
     if not injected or declared & set(rejected):
         return None
     return Reason(
-        f"{injected[0]} is not in the pod template: a mutating webhook injects it into the pods of {workload.short}",
+        f"{injected[0]} is not in the pod template: a mutating webhook injects it into the pods of "
+        f"{workload.short_ref}",
         (citing.cite_object(workload.object, "spec.template.spec.containers"),),
         f"Fix {injected[0]} in the injector's settings (kubectl get mutatingwebhookconfigurations), or disable "
-        f"injection for {workload.short}. The workload's own containers were not rejected.",
+        f"injection for {workload.short_ref}. The workload's own containers were not rejected.",
     )
 
 
@@ -76,19 +77,24 @@ def _find_default_limit(case: Case, workload: Workload, spec: Object, message: s
     problem = f"container {name} has no {resource} limit of its own"
     remedy = Remedy(
         f"Set resources.limits.{resource} of container {name} in "
-        f"{workload.short}{f' (at least its request, {request})' if request else ''}, or change "
+        f"{workload.short_ref}{f' (at least its request, {request})' if request else ''}, or change "
         "the default of the LimitRange.",
-        target=workload.short,
+        target=workload.short_ref,
     )
     for limit_range in (
-        obj for obj in case.evidence.of(kinds.LIMIT_RANGE) if fields.namespace(obj) == workload.namespace
+        obj for obj in case.evidence.list_objects(kinds.LIMIT_RANGE) if fields.namespace(obj) == workload.namespace
     ):
         for n, item in enumerate(fields.items(limit_range, "spec", "limits")):
             if default := fields.text(item, "default", resource):
                 summary = f"{problem}, and gets the default of LimitRange {fields.name(limit_range)}, {default}"
                 return Reason(
-                    summary, (citing.cite_object(limit_range, f"spec.limits[{n}].default"),), remedy, lasting=True
+                    summary,
+                    (citing.cite_object(limit_range, f"spec.limits[{n}].default"),),
+                    remedy,
+                    is_permanent_fix=True,
                 )
     if is_fully_listed(case.evidence, kinds.LIMIT_RANGE, workload.namespace):
         return None
-    return Reason(f"{problem}, and gets one as the default of a LimitRange", (), remedy, sure=False, lasting=True)
+    return Reason(
+        f"{problem}, and gets one as the default of a LimitRange", (), remedy, confirmed=False, is_permanent_fix=True
+    )

@@ -51,11 +51,11 @@ def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) ->
         else finding.summary
     )
     if reasons:
-        finding = replace(finding, reason_is_guess=not all(reason.sure for reason in reasons))
-        chain = "; ".join(append_explanation(reason.words, Remedy.of(reason.remedy)) for reason in reasons)
+        finding = replace(finding, reason_is_guess=not all(reason.confirmed for reason in reasons))
+        chain = "; ".join(append_explanation(reason.description, Remedy.of(reason.remedy)) for reason in reasons)
         summary = f"{chain}; {'probably ' if finding.reason_is_guess else ''}as a result, {summary}"
     if prior_change is not None:
-        summary = f"{summary}; before that, {prior_change.words}"
+        summary = f"{summary}; before that, {prior_change.description}"
     if effect := _describe_impact(finding, others):
         summary = f"{summary}; impact: {effect}"
     facts = dict(finding.facts)
@@ -63,11 +63,11 @@ def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) ->
         "" if "remedy" in facts else _get_remedy_from_effects(finding, others)
     )
     can_roll_back = facts.get("recentRollout") == "true" and "servedRevision" in facts and "remedy" not in facts
-    if can_roll_back and any(reason.lasting for reason in reasons):
+    if can_roll_back and any(reason.is_permanent_fix for reason in reasons):
         facts["lasting"] = truncate_fact(remedy)
     elif remedy and "remedy" in KNOWN[finding.cause]:
         facts["remedy"] = truncate_fact(remedy)
-        finding = replace(finding, takes_back=False)
+        finding = replace(finding, advises_rollback=False)
     cited = [cited for reason in reasons for cited in reason.evidence]
     existing = [*finding.evidence, *(prior_change.evidence if prior_change is not None else ())]
     return replace(finding, summary=summary, evidence=tuple(dict.fromkeys((*cited, *existing))), facts=facts)
@@ -81,7 +81,9 @@ def _get_remedy_from_effects(finding: Finding, effects: Sequence[Finding]) -> st
         return mention.facts.get("remedy", "")
     if finding.cause is Cause.VOLUME_FULL:
         errors = (
-            effect for effect in effects if effect.cause is Cause.APPLICATION_ERROR and effect.about & finding.about
+            effect
+            for effect in effects
+            if effect.cause is Cause.APPLICATION_ERROR and effect.affected & finding.affected
         )
         return next(
             (remedy for effect in errors if Remedy.of(remedy := effect.facts.get("remedy", "")).expands_volume), ""
@@ -102,7 +104,7 @@ def _find_mention(finding: Finding, effects: Sequence[Finding]) -> Finding | Non
     """Return the first effect whose error names the object of a crash-loop or unresponsive-application finding."""
     if finding.cause not in (Cause.APP_NOT_ANSWERING, Cause.CRASH_LOOP):
         return None
-    return next((effect for effect in effects if str(finding.object) in effect.blames), None)
+    return next((effect for effect in effects if str(finding.object) in effect.suspects), None)
 
 
 def _find_prior_change(case: Case, finding: Finding) -> Reason | None:
@@ -130,7 +132,7 @@ def _iter_reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> It
     )
     if reason is not None:
         yield reason
-        if reason.blamed is not None and (change := explain_last_change(case, reason.blamed)) is not None:
+        if reason.suspect is not None and (change := explain_last_change(case, reason.suspect)) is not None:
             yield change
 
 
@@ -141,11 +143,11 @@ def _describe_impact(finding: Finding, others: Sequence[Finding]) -> str:
         match = match_known_error(prefilter_known_errors(message.lower()), message)
         return (
             f"{mention.object} reports: "
-            f"{extract_message(message, _MAX_IMPACT_LENGTH, about=match.said.re if match is not None else None)}"
+            f"{extract_message(message, _MAX_IMPACT_LENGTH, preferred=match.match.re if match is not None else None)}"
         )
-    refs = {str(finding.object)} | {ref for ref in finding.about if ref.startswith("Service/")}
+    refs = {str(finding.object)} | {ref for ref in finding.affected if ref.startswith("Service/")}
     effects = (other for other in others if finding.key in other.explained_by and other.depends_on & refs)
     summary = next(
-        (other.summary for other in effects if other.object != finding.object or other.about - finding.about), ""
+        (other.summary for other in effects if other.object != finding.object or other.affected - finding.affected), ""
     )
     return extract_message(summary.partition(": ")[0], _MAX_IMPACT_LENGTH) if summary else ""

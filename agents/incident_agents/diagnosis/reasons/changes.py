@@ -20,17 +20,17 @@ MAX_CHANGE_AGE = timedelta(days=2)
 
 
 class Change(NamedTuple):
-    """A change to a workload. ``words`` describes it as a clause for a summary."""
+    """A change to a workload. ``description`` describes it as a clause for a summary."""
 
     at: datetime
-    words: str
-    cited: Citation
+    description: str
+    citation: Citation
 
 
 def explain_last_change(case: Case, workload: Workload) -> Reason | None:
     """Return the workload's last recent change as a reason, or None."""
     last = last_change(case, workload)
-    return Reason(last.words, (last.cited,)) if last is not None else None
+    return Reason(last.description, (last.citation,)) if last is not None else None
 
 
 def last_change(case: Case, workload: Workload) -> Change | None:
@@ -48,7 +48,7 @@ def _iter_config_edits(case: Case, workload: Workload) -> Iterator[Change]:
     for source in iter_config_maps(case, workload):
         if (edit := last_alteration(source)) is not None:
             description = (
-                f"{get_tool_name(edit.by)} changed {_format_config_map(source)}, which {workload.short} reads, "
+                f"{get_tool_name(edit.author)} changed {_format_config_map(source)}, which {workload.short_ref} reads, "
                 f"{format_age(case, edit.at)}"
             )
             yield Change(edit.at, description, citing.cite_object(source, edit.path))
@@ -59,7 +59,9 @@ def _iter_rollouts(case: Case, workload: Workload) -> Iterator[Change]:
     if newest is not None and newest.since is not None:
         image = workload.image.rpartition("/")[2]
         subject = (
-            f"the newest revision of {workload.short} ({image})" if len(workload.revisions) > 1 else workload.short
+            f"the newest revision of {workload.short_ref} ({image})"
+            if len(workload.revisions) > 1
+            else workload.short_ref
         )
         citation = citing.cite_object(newest.source, "metadata.creationTimestamp")
         yield Change(newest.since, f"{subject} was deployed {format_age(case, newest.since)}", citation)

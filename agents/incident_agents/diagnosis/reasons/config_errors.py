@@ -36,7 +36,7 @@ def add_config_reaction(case: Case, finding: Finding) -> Finding:
         return finding
     if config_map and finding.cause in (Cause.MEMORY_LIMIT_TOO_LOW, Cause.MEMORY_LEAK):
         return replace(finding, summary=f"{finding.summary}; ConfigMap {config_map} was edited shortly before")
-    errors = (find_config_error(log.lines) for pod in case.sick_of(workload) for log in case.logs(pod))
+    errors = (find_config_error(log.lines) for pod in case.list_unhealthy_pods(workload) for log in case.logs(pod))
     error = next(filter(None, errors), None)
     return replace(finding, facts={**finding.facts, "configError": error}) if error else finding
 
@@ -48,5 +48,5 @@ def find_config_error(lines: Sequence[str]) -> str | None:
         if _ENVIRONMENT_FAILURE.search(line):
             errors.clear()
         elif (match := _REJECTION.search(line)) and not _NOT_AN_ERROR.search(line[: match.start()]):
-            errors.append(extract_message(line, _MAX_ERROR_LENGTH, about=_REJECTION))
+            errors.append(extract_message(line, _MAX_ERROR_LENGTH, preferred=_REJECTION))
     return " | ".join(dict.fromkeys(reversed(errors))) or None

@@ -23,7 +23,7 @@ def explain_dependency_error(case: Case, finding: Finding) -> Reason | None:
     callee = case.by_ref.get(str(finding.object)) if finding.cause is Cause.DEPENDENCY_DOWN else None
     failures = measure_failures(case, callee) if callee is not None and callee.ready else None
     citation = (
-        next((line for line in failures.said if get_level(line.value) >= Level.ERROR), None) if failures else None
+        next((line for line in failures.citations if get_level(line.value) >= Level.ERROR), None) if failures else None
     )
     if callee is None or citation is None:
         return None
@@ -31,8 +31,8 @@ def explain_dependency_error(case: Case, finding: Finding) -> Reason | None:
     jobs = (w for w in case.workloads if w.kind in ("Job", "CronJob") and w.namespace == callee.namespace)
     job = next((w for w in jobs if w.ready and _mentions_job(citation.value, w)), None)
     if job is None:
-        return Reason(summary, (citation,), sure=False)
-    remedy = f"Let {job.short} finish, or stop it if it can be rerun later. It is blocking {callee.name}."
+        return Reason(summary, (citation,), confirmed=False)
+    remedy = f"Let {job.short_ref} finish, or stop it if it can be rerun later. It is blocking {callee.name}."
     return Reason(summary, (citation,), remedy, job)
 
 

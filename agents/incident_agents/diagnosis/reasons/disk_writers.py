@@ -38,7 +38,7 @@ _DIRECTORY_TYPES = ("", "Directory", "DirectoryOrCreate")
 class _Writer(NamedTuple):
     workload: Workload
     path: str
-    cited: Citation
+    citation: Citation
 
 
 def explain_disk_writer(case: Case, finding: Finding) -> Reason | None:
@@ -46,7 +46,7 @@ def explain_disk_writer(case: Case, finding: Finding) -> Reason | None:
     full = finding.cause is Cause.NODE_PRESSURE and finding.facts.get("condition") == "DiskPressure"
     if not (full or finding.cause is Cause.DISK_SATURATED) or _has_known_consumer(finding):
         return None
-    node = next((ref for ref in sorted(finding.about) if ref.startswith("Node/")), "")
+    node = next((ref for ref in sorted(finding.affected) if ref.startswith("Node/")), "")
     recent = [candidate for candidate in _iter_writers(case, node) if last_change(case, candidate.workload) is not None]
     if len(recent) != 1:
         return None
@@ -54,21 +54,22 @@ def explain_disk_writer(case: Case, finding: Finding) -> Reason | None:
     name = node.removeprefix("Node/")
     return Reason(
         f"{writer.workload.ref} writes to the disk of {name} ({writer.path})",
-        (writer.cited,),
+        (writer.citation,),
         Remedy(
-            f"Reduce what {writer.workload.short} writes to {writer.path} on {name}, or move it to another node or a "
+            f"Reduce what {writer.workload.short_ref} writes to {writer.path} on {name}, or move it to another node "
+            "or a "
             "dedicated disk.",
-            target=writer.workload.short,
+            target=writer.workload.short_ref,
         ),
         writer.workload,
-        sure=False,
+        confirmed=False,
     )
 
 
 def _has_known_consumer(finding: Finding) -> bool:
     """Return True if the finding already identifies the pod or container with the highest usage."""
     remedy = finding.facts.get("remedy", "")
-    pod_names = (ref.rpartition("/")[2] for ref in finding.about if ref.startswith("Pod/"))
+    pod_names = (ref.rpartition("/")[2] for ref in finding.affected if ref.startswith("Pod/"))
     return bool(Remedy.of(remedy).target) or any(name in remedy for name in pod_names)
 
 
@@ -77,7 +78,7 @@ def _iter_writers(case: Case, node: str) -> Iterator[_Writer]:
     for ref in sorted(workloads_by_node(case).get(node, ())):
         workload = case.by_ref[ref]
         pod = next(
-            (p for p in workload.living if fields.text(p, "spec", "nodeName") == node.removeprefix("Node/")), None
+            (p for p in workload.active_pods if fields.text(p, "spec", "nodeName") == node.removeprefix("Node/")), None
         )
         if pod is None:
             continue

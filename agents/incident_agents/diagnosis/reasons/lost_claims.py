@@ -29,7 +29,7 @@ def explain_dropped_claim(case: Case, finding: Finding) -> Reason | None:
         name, claim = fields.text(volume, "name"), fields.text(volume, "persistentVolumeClaim", "claimName")
         if claim and name in empty_dirs:
             return Reason(
-                f"the newest revision of {workload.short} changed volume {name} from PVC {claim} to an emptyDir",
+                f"the newest revision of {workload.short_ref} changed volume {name} from PVC {claim} to an emptyDir",
                 (citing.cite_object(workload.object, "spec.template.spec.volumes"),),
                 f"Back up anything written since the rollout, then point volume {name} at PVC {claim} again. Do not "
                 "delete the PVC: it holds the data.",

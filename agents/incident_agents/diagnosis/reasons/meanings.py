@@ -13,12 +13,12 @@ _WORD = re.compile(r"[a-z][\w-]{3,}")
 """A hyphenated name is one word."""
 
 
-def append_explanation(words: str, remedy: str) -> str:
+def append_explanation(summary: str, remedy: str) -> str:
     """Append the remedy's explanation to the summary, unless the summary already has at least half of its words."""
     clause = remedy.explanation.rstrip(".:;") if isinstance(remedy, Remedy) else parse_explanation(remedy)
-    clause_words, summary_words = set(_WORD.findall(clause.lower())), set(_WORD.findall(words.lower()))
+    clause_words, summary_words = set(_WORD.findall(clause.lower())), set(_WORD.findall(summary.lower()))
     if 2 * len(clause_words - summary_words) <= len(clause_words):
-        return words
+        return summary
     if _COMMON_OPENER.match(clause):
         clause = clause[0].lower() + clause[1:]
-    return f"{words.removesuffix('.')}; meaning: {clause}"
+    return f"{summary.removesuffix('.')}; meaning: {clause}"

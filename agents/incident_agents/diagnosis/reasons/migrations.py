@@ -45,7 +45,7 @@ def flag_migration(case: Case, finding: Finding) -> Finding:
         return finding
     excerpt = extract_message(citation.value, _MAX_QUOTE_LENGTH)
     facts = {"migrated": excerpt, **finding.facts, "avoid": _AVOID}
-    if finding.takes_back:
+    if finding.advises_rollback:
         facts["remedy"] = _ROLL_FORWARD_REMEDY
     if "servedRevision" in facts and "remedy" in KNOWN[finding.cause]:
         facts.setdefault("remedy", facts.get("lasting", _ROLL_FORWARD_REMEDY))

@@ -23,5 +23,5 @@ def flag_external_cause(finding: Finding) -> Finding:
     if match is None or "changedSinceStart" in finding.facts or finding.facts.get("remedy") != match.advice["remedy"]:
         return finding
     return replace(
-        finding, facts={"outside": extract_message(line, _MAX_QUOTE_LENGTH, about=match.said.re), **finding.facts}
+        finding, facts={"outside": extract_message(line, _MAX_QUOTE_LENGTH, preferred=match.match.re), **finding.facts}
     )

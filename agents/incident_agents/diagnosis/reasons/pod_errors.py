@@ -37,10 +37,10 @@ def explain_known_pod_error(case: Case, finding: Finding) -> Reason | None:
     stuck = finding.cause is Cause.ROLLOUT_STUCK and "remedy" in finding.facts  # already explained
     if (finding.cause not in _SYMPTOM_CAUSES and not slow_start) or stuck:
         return None
-    refs = dict.fromkeys((*(item.ref for item in finding.evidence), *sorted(finding.about)))
+    refs = dict.fromkeys((*(item.ref for item in finding.evidence), *sorted(finding.affected)))
     candidates = (case.find(kinds.POD, *ref.split("/")[1:3]) for ref in refs if ref.startswith("Pod/"))
     is_node_finding = finding.object is not None and finding.object.kind == "Node"
-    for pod in (pod for pod in candidates if pod is not None and case.unwell(pod)):
+    for pod in (pod for pod in candidates if pod is not None and case.is_unhealthy(pod)):
         if is_node_finding and not fields.flag(pod, "spec", "hostNetwork"):
             continue  # affected by the node fault, not its source
         result = next(_iter_known_errors(case, pod), None)
@@ -54,12 +54,12 @@ def _iter_known_errors(case: Case, pod: Object) -> Iterator[tuple[str, Citation,
     for log in case.logs(pod):
         parsed = case.listen(log)
         for line, match in _iter_recent_errors(parsed):
-            yield extract_message(line, _MAX_QUOTE_LENGTH, about=match.said.re), citing.cite_log(log, line), match
+            yield extract_message(line, _MAX_QUOTE_LENGTH, preferred=match.match.re), citing.cite_log(log, line), match
     for event in case.events(pod):
         message = fields.text(event, "message")
         if (event_match := match_known_error(prefilter_known_errors(message.lower()), message)) is not None:
             yield (
-                extract_message(message, _MAX_QUOTE_LENGTH, about=event_match.said.re),
+                extract_message(message, _MAX_QUOTE_LENGTH, preferred=event_match.match.re),
                 citing.cite_event(event),
                 event_match,
             )
@@ -67,8 +67,8 @@ def _iter_known_errors(case: Case, pod: Object) -> Iterator[tuple[str, Citation,
 
 def _iter_recent_errors(parsed: IndexedLog) -> Iterator[tuple[str, KnownErrorMatch]]:
     """Yield the known errors that the log still reports, newest first."""
-    candidates: list[KnownError] = prefilter_known_errors(parsed.everything)
-    for group in reversed(list(parsed.holding([text for error in candidates for text in error.phrases.texts]))):
+    candidates: list[KnownError] = prefilter_known_errors(parsed.substring_index)
+    for group in reversed(list(parsed.iter_containing([text for error in candidates for text in error.phrases.texts]))):
         match = match_known_error(candidates, group.line) if parsed.recency(group.last) >= RECENCY_CURRENT else None
         if match is not None:
             yield group.line, match

@@ -29,7 +29,7 @@ def explain_poison_message(case: Case, finding: Finding) -> Reason | None:
     workload = case.by_ref.get(str(finding.object)) if finding.cause is Cause.CRASH_LOOP else None
     if workload is None or workload.kind not in ("Deployment", "StatefulSet") or not is_unchanged(workload):
         return None
-    for pod in case.sick_of(workload):
+    for pod in case.list_unhealthy_pods(workload):
         container = pods.container(pod, finding.facts.get("container", ""))
         if container is None or container.init or container.restarts < _MIN_RESTARTS:
             continue
@@ -50,6 +50,9 @@ def explain_poison_message(case: Case, finding: Finding) -> Reason | None:
                 "Then add input validation to the application."
             )
             return Reason(
-                f"{item} is the first item that the worker processes", (citing.cite_log(log, line),), remedy, sure=False
+                f"{item} is the first item that the worker processes",
+                (citing.cite_log(log, line),),
+                remedy,
+                confirmed=False,
             )
     return None

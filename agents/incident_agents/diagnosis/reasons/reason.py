@@ -12,14 +12,14 @@ from incident_commander.api.statement import Citation
 class Reason:
     """An underlying reason for a finding.
 
-    ``words`` describes it. ``remedy`` is empty if the cause's default advice applies. ``blamed`` is the workload to
-    examine next. ``sure`` is False if the reason is only inferred, for example from timing. ``lasting`` marks the
-    remedy as the permanent fix, where a rollback restores service sooner.
+    ``description`` describes it. ``remedy`` is empty if the cause's default advice applies. ``suspect`` is the workload
+    to examine next. ``confirmed`` is False if the reason is only inferred, for example from timing.
+    ``is_permanent_fix`` marks the remedy as the permanent fix, where a rollback restores service sooner.
     """
 
-    words: str
+    description: str
     evidence: tuple[Citation, ...]
     remedy: str = ""
-    blamed: Workload | None = None
-    sure: bool = True
-    lasting: bool = False
+    suspect: Workload | None = None
+    confirmed: bool = True
+    is_permanent_fix: bool = False

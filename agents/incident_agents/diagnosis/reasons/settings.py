@@ -68,15 +68,17 @@ def explain_rejected_config(case: Case, finding: Finding) -> Reason | None:
     if mentioned is None and source.edit is None and finding.cause is Cause.CRASH_AFTER_ROLLOUT:
         return None  # the previous revision ran with the same file
     edit = source.edit
-    edit_note = f", last changed by {get_tool_name(edit.by)} {format_age(case, edit.at)}," if edit is not None else ""
-    tail = f"; {get_tool_name(edit.by)} changed it last." if edit is not None else "."
+    edit_note = (
+        f", last changed by {get_tool_name(edit.author)} {format_age(case, edit.at)}," if edit is not None else ""
+    )
+    tail = f"; {get_tool_name(edit.author)} changed it last." if edit is not None else "."
     return Reason(
         f"{source}{edit_note} is rejected by the application",
         (citing.cite_object(source.object, edit.path),) if edit is not None else (),
         ""
         if finding.facts.get("remedy")
         else Remedy(f"In {source}, fix or remove the setting named in the error{tail}", target=source.name),
-        sure=mentioned is not None,
+        confirmed=mentioned is not None,
     )
 
 

@@ -25,7 +25,7 @@ def explain_unit_typo(case: Case, finding: Finding) -> Reason | None:
     """Return a reason if the workload's request or limit for the affected resource has an implausible unit."""
     if finding.cause not in (*_TOO_LOW_CAUSES, *_TOO_HIGH_CAUSES):
         return None
-    workload = next((case.by_ref[ref] for ref in sorted(finding.about) if ref in case.by_ref), None)
+    workload = next((case.by_ref[ref] for ref in sorted(finding.affected) if ref in case.by_ref), None)
     if workload is None:
         return None
     obj, base = workload.object, "spec.template.spec"
@@ -49,7 +49,7 @@ def explain_unit_typo(case: Case, finding: Finding) -> Reason | None:
                         (citing.cite_object(obj, f"{base}.containers[{n}].resources"),),
                         f"If this is a typo, change {location} from {quantity} to {correction[1]}. Also check the "
                         f"unit of its {'request' if part == 'limits' else 'limit'}.",
-                        lasting=True,
+                        is_permanent_fix=True,
                     )
     return None
 

@@ -41,4 +41,4 @@ def explain_unrecognised_error(case: Case, finding: Finding) -> Reason | None:
     line = citations[0].value
     # Prefer the whole line: a structured record's message may omit the subject.
     excerpt = line if len(line) <= _MAX_QUOTE_LENGTH else extract_message(line, _MAX_QUOTE_LENGTH)
-    return Reason(f"{fields.name(pod)} reports: {excerpt}", (citations[0],), sure=False)
+    return Reason(f"{fields.name(pod)} reports: {excerpt}", (citations[0],), confirmed=False)

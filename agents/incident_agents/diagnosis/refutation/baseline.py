@@ -31,7 +31,9 @@ def check_baseline(case: Case, finding: Finding, rivals: Sequence[Finding]) -> O
         if _is_flat(case, ref, Measure.CPU, Measure.REQUESTS) or _is_flat(case, ref, Measure.LATENCY):
             return False, "the workload's load or latency is the same as before"
     if finding.cause is Cause.DNS_RESOLUTION_FAILURE:
-        failing = {ref for ref, errors in case.complaints.items() if any(error.of_name for error in errors)}
+        failing = {
+            ref for ref, errors in case.connection_errors.items() if any(error.is_dns_failure for error in errors)
+        }
         if failing == {str(finding.object)} and any(
             any(case.listen_to(w)) for w in case.workloads if w.ref not in failing
         ):
@@ -49,16 +51,16 @@ def _find_connectivity_cause(finding: Finding, rivals: Sequence[Finding]) -> Fin
     if not lines or not all(line.ref.endswith(_PROXIES) or CONNECTION_FAILURES.search(line.value) for line in lines):
         return None
     causes = (r for r in rivals if r.cause in _CONNECTIVITY_CAUSES and r.confidence >= CONFIDENCE_THRESHOLD)
-    return next((cause for cause in causes if str(finding.object) in cause.about), None)
+    return next((cause for cause in causes if str(finding.object) in cause.affected), None)
 
 
 def _refute_surge(case: Case, finding: Finding) -> str:
     """Return the reason why more requests do not explain the latency, or an empty string."""
-    latencies = sorted((m for m in list_metric_changes(case) if m.measure is Measure.LATENCY), key=lambda m: m.by)
+    latencies = sorted((m for m in list_metric_changes(case) if m.measure is Measure.LATENCY), key=lambda m: m.increase)
     delays = {
-        m.subject: m.by
+        m.subject: m.increase
         for m in latencies
-        if m.alerted or (m.rose >= _MIN_SLOWDOWN_FACTOR and m.by >= _MIN_SLOWDOWN_MILLISECONDS)
+        if m.alerted or (m.rise_factor >= _MIN_SLOWDOWN_FACTOR and m.increase >= _MIN_SLOWDOWN_MILLISECONDS)
     }
     callers = {
         ref for ref in finding.depends_on if str(finding.object) in build_call_graph(case).get(ref, ())
@@ -77,7 +79,7 @@ def _refute_surge(case: Case, finding: Finding) -> str:
     origin = max(origins, key=lambda ref: delays[ref], default=None)
     if origin is not None and (
         _is_flat(case, origin, Measure.REQUESTS)
-        or finding.about.isdisjoint({origin, *transitive_callees(build_call_graph(case), origin)})
+        or finding.affected.isdisjoint({origin, *transitive_callees(build_call_graph(case), origin)})
     ):
         return "the largest delay starts in a workload that the extra requests do not reach"
     return ""
@@ -86,4 +88,4 @@ def _refute_surge(case: Case, finding: Finding) -> str:
 def _is_flat(case: Case, ref: str, *measures: Measure) -> bool:
     """Return True if the workload has metrics of these kinds and none has risen."""
     metrics = [m for m in list_metric_changes(case) if m.subject == ref and m.measure in measures]
-    return bool(metrics) and all(m.rose < _MIN_RISE_FACTOR and not m.alerted for m in metrics)
+    return bool(metrics) and all(m.rise_factor < _MIN_RISE_FACTOR and not m.alerted for m in metrics)

@@ -76,7 +76,9 @@ def is_event_resolved(case: Case, event: Object) -> bool:
             is_stable = pods.is_ready(obj) and not any(c.restarts for c in pods.containers(obj))
             return is_stable and any(start is not None and start > at for start in starts)
     is_retried = reason == "Unhealthy" or "the object has been modified" in fields.text(event, "message")
-    latest = case.once("latest event", lambda: max(_get_time(case, e) for e in case.evidence.of(kinds.EVENT)))
+    latest = case.memoize(
+        "latest event", lambda: max(_get_time(case, e) for e in case.evidence.list_objects(kinds.EVENT))
+    )
     count = fields.integer(event, "count") or fields.integer(event, "series", "count") or 1
     return is_retried and count <= _MAX_BRIEF_COUNT and max(latest, case.now) - at > _MIN_SILENCE
 
@@ -94,8 +96,8 @@ def _have_containers_recovered(case: Case, finding: Finding) -> bool:
     """Return True if the finding rests on past exits of containers that are stable now."""
     if finding.cause is Cause.MEMORY_LEAK or not any(".lastState." in c.path for c in finding.evidence):
         return False
-    refs = finding.about | {citation.ref for citation in finding.evidence}
-    members = (pod for w in finding.list_workloads(case) for pod in w.living if reference(pod) in refs)
+    refs = finding.affected | {citation.ref for citation in finding.evidence}
+    members = (pod for w in finding.list_workloads(case) for pod in w.active_pods if reference(pod) in refs)
     containers = [c for pod in members for c in pods.containers(pod) if finding.facts.get("container") == c.name]
     is_oom = any(citation.value == "OOMKilled" for citation in finding.evidence)
     limit = _MIN_FLAPPING_OOM_KILLS if is_oom else _MIN_FLAPPING_RESTARTS

@@ -36,7 +36,7 @@ def check_symptom(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Ou
     if finding.cause is Cause.GATEWAY_MISROUTED and str(finding.object) in case.by_ref:
         return _check_route(case, finding, rivals)
     if finding.cause is Cause.DNS_RESOLUTION_FAILURE and not finding.facts.get("host"):
-        if any(error.of_name for w in workloads for error in case.complaints[w.ref]):
+        if any(error.is_dns_failure for w in workloads for error in case.connection_errors[w.ref]):
             return True, "the workload logs failed lookups"
         is_node_resolver = any(citation.value in ("Default", "ClusterFirst") for citation in finding.evidence)
         if is_node_resolver and not any(w.recent_rollout or build_call_graph(case).get(w.ref) for w in workloads):
@@ -44,7 +44,7 @@ def check_symptom(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Ou
         return None
     if any(find_affected_workloads(case, workload) for workload in workloads):
         return True, "a workload that depends on this setting is failing"
-    if workloads and case.sick and case.evidence.pasted:
+    if workloads and case.unhealthy_pods and case.evidence.pasted:
         return False, "the unhealthy workloads do not depend on this setting"
     is_entry_point = finding.object is not None and finding.object.kind in ("Service", "Ingress")
     if finding.cause is Cause.TARGET_GONE or (is_entry_point and finding.confidence >= CONFIDENCE_THRESHOLD):
@@ -57,12 +57,12 @@ def _check_route(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Out
     gateway, route = case.by_ref[str(finding.object)], finding.facts.get("route", "")
     backends = list(parse_config_addresses(finding.facts.get("backend", "")))
     if _is_route_failing(case, route) or any(
-        e.address.host == b.host for e in case.complaints[gateway.ref] for b in backends
+        e.address.host == b.host for e in case.connection_errors[gateway.ref] for b in backends
     ):
         return True, "failing requests use this route"
     others = [rival.facts.get("route", "") for rival in rivals if rival.key == finding.key]
     if not any(case.service_at(backend, gateway.namespace) for backend in backends):
-        others += [entry.said for entries in read_route_entries(case, gateway) for entry in entries]
+        others += [entry.nearby_names for entries in read_route_entries(case, gateway) for entry in entries]
     is_unused = _ROUTE_PATH.search(route) and any(_is_route_failing(case, other) for other in others)
     return (False, "the failing requests use other routes") if is_unused else None
 
@@ -72,7 +72,9 @@ def _is_bystander(case: Case, finding: Finding, rivals: Sequence[Finding]) -> bo
     inspected, workload = find_inspected_workloads(case), case.by_ref.get(str(finding.object))
     if not inspected or workload is None or workload.ref in inspected or workload.namespace == SYSTEM:
         return False
-    if any(rival.depends_on & finding.about for rival in rivals) or any(case.complaints[ref] for ref in inspected):
+    if any(rival.depends_on & finding.affected for rival in rivals) or any(
+        case.connection_errors[ref] for ref in inspected
+    ):
         return False
     newest = max((fields.created(pod) or case.now for pod in workload.pods), default=case.now)
     created = (fields.created(pod) or case.now for ref in inspected for pod in case.by_ref[ref].pods)
@@ -88,5 +90,5 @@ def _is_route_failing(case: Case, route: str) -> bool:
 
 @cached_per_case
 def _join_error_lines(case: Case) -> str:
-    groups = (group for log in case.evidence.logs for group in case.listen(log).holding(_FAILURE_MARKERS))
+    groups = (group for log in case.evidence.logs for group in case.listen(log).iter_containing(_FAILURE_MARKERS))
     return "\n".join(group.low for group in groups if _FAILURE.search(group.low))

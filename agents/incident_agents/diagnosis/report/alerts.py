@@ -21,18 +21,18 @@ class Alerts:
     """Alerts with the same name and object. ``since`` is the earliest start time."""
 
     name: str
-    about: str
+    subject: str
     severity: Severity
     since: datetime
     count: int
 
     def __str__(self) -> str:
         times = f" ({self.count:,} alerts)" if self.count > 1 else ""
-        return f"{self.severity.lower()}: {self.name}, {self.about or 'no object'}{times}"
+        return f"{self.severity.lower()}: {self.name}, {self.subject or 'no object'}{times}"
 
 
-def group_alerts(case: Case, concerned: Collection[str]) -> list[Alerts]:
-    """Group the alerts, sorted by severity, then by whether their object is in ``concerned``, then by age."""
+def group_alerts(case: Case, affected: Collection[str]) -> list[Alerts]:
+    """Group the alerts, sorted by severity, then by whether their object is in ``affected``, then by age."""
     workloads = {id(alert): workload.ref for alert, workload in find_workload_alerts(case)}
     groups: dict[tuple[str, str], list[Alert]] = {}
     for alert in case.evidence.alerts:
@@ -48,7 +48,7 @@ def group_alerts(case: Case, concerned: Collection[str]) -> list[Alerts]:
         for (name, about), members in groups.items()
     ]
     return sorted(
-        summaries, key=lambda a: (_SEVERITY_ORDER.index(a.severity), a.about not in concerned, a.since, -a.count)
+        summaries, key=lambda a: (_SEVERITY_ORDER.index(a.severity), a.subject not in affected, a.since, -a.count)
     )
 
 

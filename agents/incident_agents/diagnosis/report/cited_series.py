@@ -32,7 +32,7 @@ class CitedSeries:
     points: Points
     change: Change | None
     at: float | None
-    words: str
+    description: str
     """A description of the change."""
 
 
@@ -41,7 +41,7 @@ class Order:
     """Series in order of their change points. Series in one group changed at about the same time."""
 
     groups: Sequence[Sequence[str]] = ()
-    began: Sequence[datetime] = ()
+    start_times: Sequence[datetime] = ()
     """The earliest change point of each group."""
 
 
@@ -55,7 +55,9 @@ def find_cited_series(evidence: Evidence, hypothesis: Hypothesis) -> list[CitedS
         if citation.kind is CitationKind.METRIC:
             m = measured.get(citation.ref)
             moved = (
-                [CitedSeries(m.name, m.subject, m.unit, m.points, m.change, m.since, m.words)] if m is not None else []
+                [CitedSeries(m.name, m.subject, m.unit, m.points, m.change, m.since, m.description)]
+                if m is not None
+                else []
             )
             for series in moved or _select_query_series(case, citation, hypothesis, pod_names):
                 by_name.setdefault(f"{series.name} {series.subject}", series)
@@ -68,9 +70,9 @@ def order_by_change_point(evidence: Evidence) -> Order:
     earliest: dict[str, Change] = {}
     for movement in list_metric_changes(Case(evidence, None, evidence.captured_at)):
         if movement.change is not None and (
-            movement.rose >= _MIN_CHANGE_FACTOR or movement.rose <= 1 / _MIN_CHANGE_FACTOR
+            movement.rise_factor >= _MIN_CHANGE_FACTOR or movement.rise_factor <= 1 / _MIN_CHANGE_FACTOR
         ):
-            name = f"{movement.name} of {movement.subject} {'rose' if movement.change.up else 'fell'}"
+            name = f"{movement.name} of {movement.subject} {'rose' if movement.change.increased else 'fell'}"
             if name not in earliest or movement.change.at < earliest[name].at:
                 earliest[name] = movement.change
     groups = order_by_onset(earliest)
@@ -102,6 +104,6 @@ def _select_query_series(
         names = (top.labels.get(key) for key in ("pod", "container", "persistentvolumeclaim"))
         subject = "/".join(name for name in names if name)
         change, query = detect_change(top.points), measured.query
-        description = change.words(query.unit) if change is not None else "no clear change"
+        description = change.describe(query.unit) if change is not None else "no clear change"
         at = change.at if change is not None else None
         yield CitedSeries(query.name, subject, query.unit, top.points, change, at, description)

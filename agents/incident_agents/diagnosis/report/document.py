@@ -238,7 +238,7 @@ class DiagnosisReport(_Part):
 def build_document(report: Report) -> DiagnosisReport:
     """Convert a report to its JSON model."""
     causes = [_convert_root(r) for r in report.roots]
-    lead = report.lead.next_step.words if report.lead is not None else ""
+    lead = report.lead.next_step.text if report.lead is not None else ""
     return DiagnosisReport(
         subject=report.subject,
         captured_at=report.captured_at,
@@ -250,11 +250,11 @@ def build_document(report: Report) -> DiagnosisReport:
         do=causes[0].do if causes else lead,
         avoid=causes[0].avoid if causes else "",
         who=causes[0].who if causes else "",
-        ruled_out=[_convert_check(e) for e in report.ruled_out if e.answered],
-        not_examined=[_convert_check(e) for e in report.ruled_out if not e.answered],
-        gaps=list(report.not_seen),
+        ruled_out=[_convert_check(e) for e in report.ruled_out if e.is_conclusive],
+        not_examined=[_convert_check(e) for e in report.ruled_out if not e.is_conclusive],
+        gaps=list(report.gaps),
         rule_matches=list(report.rule_matches),
-        looked_at=dict(report.looked_at),
+        looked_at=dict(report.evidence_counts),
         timeline=[
             TimelineEntry(time=c.at, type="Symptom" if c.symptom else "Change", object=c.ref, message=c.text)
             for c in report.changes
@@ -262,7 +262,7 @@ def build_document(report: Report) -> DiagnosisReport:
         series=[_convert_series(series) for series in report.series],
         onsets=[
             Onset(time=at, series=list(group))
-            for at, group in zip(report.order.began, report.order.groups, strict=True)
+            for at, group in zip(report.order.start_times, report.order.groups, strict=True)
         ],
     )
 
@@ -278,8 +278,8 @@ def _convert_root(root: Root) -> RootCause:
         for e in root.effects
     ]
     step = root.next_step
-    action = {"do": step.words, "command": step.command} if step is not None else {}
-    guidance = {"avoid": root.avoid, "who": root.who}
+    action = {"do": step.text, "command": step.command} if step is not None else {}
+    guidance = {"avoid": root.avoid, "who": root.owner}
     links = {"explains": effects, "toChange": _convert_to_change(root)}
     return RootCause.model_validate({**_convert_cause(root.cause).to_json(), **links, **action, **guidance})
 
@@ -302,7 +302,10 @@ def _convert_citations(citations: Sequence[Citation]) -> list[Evidence]:
 
 def _convert_check(check: Examined) -> Question:
     return Question(
-        analyser=check.analyser, question=check.question, looked_at=dict(check.looked_at), missing=list(check.missing)
+        analyser=check.analyser,
+        question=check.question,
+        looked_at=dict(check.evidence_counts),
+        missing=list(check.missing),
     )
 
 

@@ -33,7 +33,7 @@ _FIX_SELECTOR = "Make the Service selector match the pod labels: the selector is
 class NextStep:
     """Advice text and an optional command, whose arguments are shell-quoted."""
 
-    words: str
+    text: str
     command: str = ""
     remedy: Remedy | None = field(default=None, compare=False)
     """The typed advice. None for a stored hypothesis, which has only text."""

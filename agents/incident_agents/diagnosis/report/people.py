@@ -45,7 +45,7 @@ def get_avoid_advice(hypothesis: Hypothesis) -> str:
 
 def get_responsible_party(hypothesis: Hypothesis, case: Case) -> str:
     """Return the party responsible for the fix: set by the cause, or the team of the object, its pods or namespace."""
-    by_cause = _try_expand(hypothesis.cause.record.advice.who, build_values(Incident(), hypothesis))
+    by_cause = _try_expand(hypothesis.cause.record.advice.owner, build_values(Incident(), hypothesis))
     ref = hypothesis.object
     if hypothesis.facts.get("resource") in _SYSCTLS:
         return _PLATFORM
@@ -56,7 +56,7 @@ def get_responsible_party(hypothesis: Hypothesis, case: Case) -> str:
 
 def _describe_team(ref: TargetRef, case: Case) -> str:
     namespace = case.find(kinds.NAMESPACE, "", ref.namespace) if ref.namespace else None
-    pods = case.by_ref[str(ref)].living[:1] if str(ref) in case.by_ref else ()
+    pods = case.by_ref[str(ref)].active_pods[:1] if str(ref) in case.by_ref else ()
     team_names = [
         team for obj in (case.object_of(ref), *pods, namespace) if obj is not None for team in list_teams(obj)
     ]

@@ -32,7 +32,7 @@ class Root:
     """The recommended action."""
     avoid: str
     """Actions to avoid."""
-    who: str
+    owner: str
     """The party responsible for the fix."""
     to_change: ToChange | None = None
     """The object to change, if it differs from the cause's object."""
@@ -42,7 +42,7 @@ class Root:
 class Lead:
     """The source of the most relevant error message, and advice for it, when no cause was identified."""
 
-    about: TargetRef | None
+    subject: TargetRef | None
     next_step: NextStep
 
 
@@ -60,9 +60,9 @@ class Report:
     roots: Sequence[Root]
     suspicions: Sequence[Hypothesis]
     ruled_out: Sequence[Examined]
-    looked_at: Mapping[str, int]
+    evidence_counts: Mapping[str, int]
     """Non-zero counts of objects by ``Kind.resource``, and of ``logs``, ``logLines``, ``series`` and ``alerts``."""
-    not_seen: Sequence[str]
+    gaps: Sequence[str]
     changes: Sequence[Change] = ()
     """Changes and symptoms, oldest first."""
     alerts: Sequence[Alerts] = ()
@@ -77,7 +77,7 @@ class Report:
     """The order in which series changed."""
     undecided: Sequence[Examined] = ()
     """Checks that lacked evidence and could change the verdict."""
-    concerned: frozenset[str] = frozenset()
+    affected: frozenset[str] = frozenset()
     """The objects of the first cause and its effects, as ``Kind/namespace/name``."""
     rule_matches: Sequence[RuleMatch] = ()
 
@@ -102,11 +102,11 @@ def report_of(subject: str, workup: Workup) -> Report:
         suspicions=rest,
         ruled_out=ruled_out,
         undecided=filter_inconclusive(ruled_out, roots[0].cause.cause if roots else None),
-        looked_at=_count_evidence(evidence),
-        not_seen=list(evidence.gaps),
+        evidence_counts=_count_evidence(evidence),
+        gaps=list(evidence.gaps),
         changes=[_mark_truncation(change) for change in build_timeline(evidence)],
         alerts=group_alerts(workup.case, concerned),
-        concerned=concerned,
+        affected=concerned,
         rule_matches=workup.diagnosis.rule_matches or (),
         series=find_cited_series(evidence, hypotheses[0]) if hypotheses else (),
         order=order_by_change_point(evidence),

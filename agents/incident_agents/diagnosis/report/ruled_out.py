@@ -24,18 +24,18 @@ _TARGET_ONLY_ANALYSERS = frozenset({"gone"})
 class Examined:
     """An analyser that produced no finding.
 
-    ``looked_at`` counts the objects (by ``Kind.resource``), ``metrics`` series and ``logs`` lines that it read.
+    ``evidence_counts`` counts the objects (by ``Kind.resource``), ``metrics`` series and ``logs`` lines that it read.
     ``missing`` lists required evidence that was unavailable or partial. ``topic`` names the problem for users.
     """
 
     analyser: str
     topic: str
     question: str
-    looked_at: Mapping[str, int]
+    evidence_counts: Mapping[str, int]
     missing: tuple[str, ...]
 
     @property
-    def answered(self) -> bool:
+    def is_conclusive(self) -> bool:
         """Whether the analyser had all the evidence that it needs."""
         return not self.missing
 
@@ -46,7 +46,7 @@ def list_empty_checks(workup: Workup) -> list[Examined]:
     An analyser is not reported as ruled out if another found the same topic or cause, or if logged connection errors
     are consistent with its cause.
     """
-    case, by_analyser = workup.case, workup.found
+    case, by_analyser = workup.case, workup.by_analyser
     causes = {finding.cause for findings in by_analyser.values() for finding in findings} | _find_connection_causes(
         case
     )
@@ -59,41 +59,46 @@ def list_empty_checks(workup: Workup) -> list[Examined]:
     return [
         check
         for check in checks
-        if not check.answered or (check.topic not in topics and causes.isdisjoint(ALL[check.analyser].QUESTION.causes))
+        if not check.is_conclusive
+        or (check.topic not in topics and causes.isdisjoint(ALL[check.analyser].QUESTION.causes))
     ]
 
 
-def filter_inconclusive(examined: Sequence[Examined], found: Cause | None) -> list[Examined]:
+def filter_inconclusive(examined: Sequence[Examined], cause: Cause | None) -> list[Examined]:
     """Return the checks that lacked evidence and could explain the cause found, or all such checks if none was."""
     return [
         check
         for check in examined
-        if not check.answered
-        and (found is None or any(found in c.record.explains.split() for c in ALL[check.analyser].QUESTION.causes))
+        if not check.is_conclusive
+        and (cause is None or any(cause in c.record.explains.split() for c in ALL[check.analyser].QUESTION.causes))
     ]
 
 
 def _find_connection_causes(case: Case) -> set[Cause]:
     """Return the causes that are consistent with the ongoing connection errors."""
-    errors = [complaint for group in case.complaints.values() for complaint in group]
+    errors = [complaint for group in case.connection_errors.values() for complaint in group]
     causes = {Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_ADDRESS_WRONG} if errors else set()
-    return causes | ({Cause.DNS_RESOLUTION_FAILURE} if any(c.of_name for c in errors) else set())
+    return causes | ({Cause.DNS_RESOLUTION_FAILURE} if any(c.is_dns_failure for c in errors) else set())
 
 
 def _describe_check(analyser: str, case: Case) -> Examined:
     question, evidence = ALL[analyser].QUESTION, case.evidence
     needs = question.needs
     needed = (kinds.POD, *((kinds.EVENT,) if needs.events else ()), *needs.kinds)
-    looked_at = {kind.resource: len(evidence.of(kind)) for kind in needed if evidence.asked(kind)}
-    missing = [kind.resource for kind in needed if not evidence.asked(kind)]
-    missing += [f"all {kind.resource}" for kind in needed if evidence.asked(kind) and kind.resource in evidence.partial]
+    looked_at = {kind.resource: len(evidence.list_objects(kind)) for kind in needed if evidence.was_collected(kind)}
+    missing = [kind.resource for kind in needed if not evidence.was_collected(kind)]
+    missing += [
+        f"all {kind.resource}" for kind in needed if evidence.was_collected(kind) and kind.resource in evidence.partial
+    ]
     if needs.measures or needs.queries:
         looked_at["metrics"] = _count_series(case, needs)
-        unmeasured = _find_missing_measures(case, needs) if looked_at["metrics"] and needs.each else needs.measures
-        if not looked_at["metrics"] or (needs.each and unmeasured):
+        unmeasured = (
+            _find_missing_measures(case, needs) if looked_at["metrics"] and needs.all_measures else needs.measures
+        )
+        if not looked_at["metrics"] or (needs.all_measures and unmeasured):
             missing.append(_describe_missing_metrics(evidence, replace(needs, measures=unmeasured)))
     if needs.logs:
-        looked_at["logs"] = case.once("searched", lambda: sum(case.listen(log).searched for log in evidence.logs))
+        looked_at["logs"] = case.memoize("searched", lambda: sum(case.listen(log).searched for log in evidence.logs))
         missing += ["logs"] if not evidence.logs else describe_missing_logs(case)
     counts = {name: amount for name, amount in looked_at.items() if amount or name not in ("metrics", "logs")}
     return Examined(analyser, question.topic, _get_description(analyser), counts, tuple(missing))

@@ -56,11 +56,11 @@ def to_change(case: Case, cause: Hypothesis, step: NextStep | None) -> ToChange 
     """
     if step is None:
         return None
-    remedies = [step.remedy] if step.remedy is not None else parse_targets(step.words, cause.summary)
+    remedies = [step.remedy] if step.remedy is not None else parse_targets(step.text, cause.summary)
     if remedies is None:
         return None
     result = _select_unique(_resolve_target(case, cause, remedies))
-    if result is None and "kubectl rollout" not in f"{step.words} {step.command}":
+    if result is None and "kubectl rollout" not in f"{step.text} {step.command}":
         secrets = _find_secrets(case, cause) if any(remedy.target == WORKLOAD_SECRET for remedy in remedies) else ()
         result = (
             _select_unique(_find_address_sources(case, cause))
@@ -70,18 +70,18 @@ def to_change(case: Case, cause: Hypothesis, step: NextStep | None) -> ToChange 
     return result if result is not None and str(result.object) != str(cause.object) else None
 
 
-def add_location(step: NextStep | None, found: ToChange | None) -> NextStep | None:
+def add_location(step: NextStep | None, to_change: ToChange | None) -> NextStep | None:
     """Prefix the advice with the object to change, unless the advice already names it."""
     if (
         step is None
-        or found is None
-        or re.search(rf"{found.object.kind}[ /]\S*{re.escape(found.object.name)}", step.words)
+        or to_change is None
+        or re.search(rf"{to_change.object.kind}[ /]\S*{re.escape(to_change.object.name)}", step.text)
     ):
         return step
-    key = f", key {found.key}" if found.key else ""
-    alias = f" (read as {found.read_as})" if found.read_as not in ("", found.key) else ""
-    location = f"The setting is in {found.object.kind} {found.object.name}{key}{alias}"
-    return replace(step, words=f"{location}. {step.words}")
+    key = f", key {to_change.key}" if to_change.key else ""
+    alias = f" (read as {to_change.read_as})" if to_change.read_as not in ("", to_change.key) else ""
+    location = f"The setting is in {to_change.object.kind} {to_change.object.name}{key}{alias}"
+    return replace(step, text=f"{location}. {step.text}")
 
 
 def _select_unique(candidates: Iterable[ToChange]) -> ToChange | None:
@@ -169,7 +169,7 @@ def _find_secrets(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
         )
     text = " ".join((cause.summary, *(citation.value for citation in cause.evidence)))
     tokens = _WORD.findall(text) if cause.cause is Cause.VOLUME_MOUNT_FAILED else ()
-    for volume in (obj for obj in case.evidence.of(kinds.PERSISTENT_VOLUME) if fields.name(obj) in tokens):
+    for volume in (obj for obj in case.evidence.list_objects(kinds.PERSISTENT_VOLUME) if fields.name(obj) in tokens):
         for field in ("nodeStageSecretRef", "nodePublishSecretRef"):
             if ref := fields.strings(volume, "spec", "csi", field):
                 yield ToChange(_build_ref(kinds.SECRET, ref.get("namespace", ""), ref.get("name", "")))

@@ -41,7 +41,7 @@ def find_workload_alerts(case: Case) -> Iterator[tuple[Alert, Workload]]:
     subjects = get_subject_resolver(case)
     for alert in case.alerts:
         workload = _find_workload(case, subjects, alert) if is_firing(case, alert) else None
-        if workload is not None and case.asked_about(workload.ref, workload.namespace):
+        if workload is not None and case.is_in_scope(workload.ref, workload.namespace):
             yield alert, workload
 
 
@@ -82,7 +82,7 @@ def _find_workload(case: Case, subjects: Subjects, alert: Alert) -> Workload | N
             return owner
     app_labels = {label: alert.labels[label] for label in _APPLICATION_LABELS if label in alert.labels}
     workload_ref, namespace = (
-        subjects.of(app_labels),
+        subjects.resolve(app_labels),
         alert.labels.get("exported_namespace") or alert.labels.get("namespace"),
     )
     workload = case.by_ref.get(workload_ref)

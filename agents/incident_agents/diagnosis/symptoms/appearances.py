@@ -15,7 +15,7 @@ _MAX_REASONS = 3
 
 def describe_leftover_pods(case: Case) -> list[str]:
     """Describe the Failed pods that remain from workloads that are now healthy."""
-    healthy = (w for w in case.workloads if case.asked_about(w.ref, w.namespace) and w.health.healthy)
+    healthy = (w for w in case.workloads if case.is_in_scope(w.ref, w.namespace) and w.health.healthy)
     failed = [pod for w in healthy for pod in w.pods if pods.phase(pod) == "Failed"]
     if not failed:
         return []
@@ -37,11 +37,13 @@ def describe_idle_objects(case: Case) -> list[str]:
 
     https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
     """
-    used = {(fields.namespace(pod), claim) for pod in case.evidence.of(kinds.POD) for claim in list_claims(pod)}
+    used = {
+        (fields.namespace(pod), claim) for pod in case.evidence.list_objects(kinds.POD) for claim in list_claims(pod)
+    }
     claims = [
         f"PVC {fields.name(claim)} is Pending by design until a pod that uses it is scheduled (WaitForFirstConsumer)"
-        for claim in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM)
-        if case.asked_about(reference(claim), fields.namespace(claim))
+        for claim in case.evidence.list_objects(kinds.PERSISTENT_VOLUME_CLAIM)
+        if case.is_in_scope(reference(claim), fields.namespace(claim))
         and fields.text(claim, "status", "phase") == "Pending"
         and (fields.namespace(claim), fields.name(claim)) not in used
         and case.events(claim, "WaitForFirstConsumer")
@@ -49,7 +51,7 @@ def describe_idle_objects(case: Case) -> list[str]:
     idle = [
         f"{w.ref} is intentionally scaled to zero by {fields.text(scaler, 'kind')} {fields.name(scaler)}"
         for w in case.workloads
-        if case.asked_about(w.ref, w.namespace)
+        if case.is_in_scope(w.ref, w.namespace)
         and fields.integer(w.object, "spec", "replicas") == 0
         and (scaler := find_replica_controllers(case).get(w.ref)) is not None
     ]

@@ -50,7 +50,7 @@ def changed_callees(case: Case) -> Iterator[ChangedCallee]:
         changed = transitive_callees(build_call_graph(case), caller.ref).intersection(changes)
         if (
             not changed
-            and not case.sick_of(caller)
+            and not case.list_unhealthy_pods(caller)
             and len(producers := find_data_producers(case, caller) & changes.keys()) == 1
         ):
             changed = frozenset(producers)
@@ -81,21 +81,21 @@ def is_affected_since(case: Case, caller: Workload, at: datetime) -> bool:
 
     Errors may start just before a revision is recorded, because ``Recreate`` stops the old pods first.
     """
-    if case.sick_of(caller):
+    if case.list_unhealthy_pods(caller):
         return (since := unready_since(case, caller)) is not None and at <= since <= at + MAX_ALERT_LAG
     return fails_since(case, caller, at - SAME_CHANGE_WINDOW, MAX_ALERT_LAG)
 
 
 def _reads_changed_secret(caller: Workload, change: Change) -> bool:
     """Return True if the caller also reads the changed Secret, in which case the caller is the outdated side."""
-    sources = {source for pod in caller.living for source in read_by(fields.mapping(pod, "spec"))}
+    sources = {source for pod in caller.active_pods for source in read_by(fields.mapping(pod, "spec"))}
     return change.secret is not None and (kinds.SECRET, fields.name(change.secret[0])) in sources
 
 
 @cached_per_case
 def unchanged_callees(case: Case, caller: Workload) -> Iterator[Workload]:
     """Yield the stateless, unchanged and healthy dependencies of an unchanged caller that has no ready pods."""
-    if not caller.ready and case.sick_of(caller) and is_unchanged(caller):
+    if not caller.ready and case.list_unhealthy_pods(caller) and is_unchanged(caller):
         for callee in _filter_healthy(case, build_call_graph(case)[caller.ref]):
             stateless = callee.kind == "Deployment" and not detect_datastore(callee) and not has_claims(callee.object)
             downstream = transitive_callees(build_call_graph(case), callee.ref) - {caller.ref}
@@ -122,7 +122,11 @@ def _find_last_change(workload: Workload) -> Change | None:
 
 
 def _filter_healthy(case: Case, refs: frozenset[str]) -> list[Workload]:
-    return [workload for ref in sorted(refs) if (workload := case.by_ref[ref]).ready and not case.sick_of(workload)]
+    return [
+        workload
+        for ref in sorted(refs)
+        if (workload := case.by_ref[ref]).ready and not case.list_unhealthy_pods(workload)
+    ]
 
 
 def is_unchanged(workload: Workload) -> bool:

@@ -27,20 +27,23 @@ _MAX_CLOCK_SKEW = timedelta(minutes=1)
 
 @dataclass(frozen=True, slots=True)
 class ConfigEdit:
-    """A ConfigMap edit. ``place`` is its index in ``managedFields``; ``keys`` differ from the last applied data."""
+    """A ConfigMap edit.
+
+    ``entry_index`` is its index in ``managedFields``; ``keys`` differ from the last applied data.
+    """
 
     config_map: Object
-    by: str
+    author: str
     at: datetime
-    place: int
+    entry_index: int
     keys: tuple[str, ...]
-    at_start: bool
+    read_at_startup: bool
     """Whether pods read it only when they start."""
 
     @property
     def facts(self) -> dict[str, str]:
         """The author and the changed keys, as facts for a finding."""
-        return {"changedBy": get_tool_name(self.by), "changedKeys": ", ".join(self.keys)}
+        return {"changedBy": get_tool_name(self.author), "changedKeys": ", ".join(self.keys)}
 
 
 def find_config_edit(workload: Workload) -> ConfigEdit | None:
@@ -54,7 +57,7 @@ def find_config_edit(workload: Workload) -> ConfigEdit | None:
         for edit in _iter_edits(workload)
         if (since is None or since < edit.at)
         and -_MAX_CLOCK_SKEW <= began - edit.at <= RECENT_ROLLOUT
-        and (not edit.at_start or any(_has_start_attempt_since(pod, edit.at) for pod in workload.living))
+        and (not edit.read_at_startup or any(_has_start_attempt_since(pod, edit.at) for pod in workload.active_pods))
     ]
     return max(edits, key=lambda edit: edit.at, default=None)
 
@@ -76,7 +79,10 @@ def describe_helm_upgrade(workload: Workload) -> dict[str, str]:
 def find_secret_edit(workload: Workload) -> tuple[Object, Edit] | None:
     """Return the most recently edited Secret that the workload's pods have loaded, with the edit."""
     names = {
-        name for pod in workload.living for kind, name in read_by(fields.mapping(pod, "spec")) if kind == kinds.SECRET
+        name
+        for pod in workload.active_pods
+        for kind, name in read_by(fields.mapping(pod, "spec"))
+        if kind == kinds.SECRET
     }
     edits = [
         (secret, edit)
@@ -84,7 +90,7 @@ def find_secret_edit(workload: Workload) -> tuple[Object, Edit] | None:
         if (secret := workload.evidence.find(kinds.SECRET, workload.namespace, name)) is not None
         and (edit := last_alteration(secret)) is not None
         and (workload.symptom_at or workload.now) - edit.at <= RECENT_ROLLOUT
-        and any(_has_start_attempt_since(pod, edit.at) for pod in workload.living)
+        and any(_has_start_attempt_since(pod, edit.at) for pod in workload.active_pods)
     ]
     return max(edits, key=lambda pair: pair[1].at, default=None)
 
@@ -96,10 +102,10 @@ def needs_start(workload: Workload, edit: ConfigEdit) -> bool:
     """
     creation_times = [
         fields.created(pod)
-        for pod in workload.living
+        for pod in workload.active_pods
         if all(c.running and not c.restarts for c in _iter_app_containers(pod))
     ]
-    return edit.at_start or any(at is not None and at >= edit.at for at in creation_times)
+    return edit.read_at_startup or any(at is not None and at >= edit.at for at in creation_times)
 
 
 def _iter_app_containers(pod: Object) -> Iterator[pods.Container]:
@@ -128,12 +134,12 @@ def find_stale_config(workload: Workload) -> str:
 
     Environment variables are read only at container start. Most applications treat certificates the same way.
     """
-    containers = [container for pod in workload.living for container in _iter_app_containers(pod)]
+    containers = [container for pod in workload.active_pods for container in _iter_app_containers(pod)]
     starts = [fields.moment(container.status, "state", "running", "startedAt") for container in containers]
     latest = max((start for start in starts if start is not None), default=None)
     if latest is None or None in starts:
         return ""
-    sources = {source for pod in workload.living for source in read_by(fields.mapping(pod, "spec")).items()}
+    sources = {source for pod in workload.active_pods for source in read_by(fields.mapping(pod, "spec")).items()}
     changed = [
         (at, f"{kind.kind}/{name}")
         for (kind, name), at_start in sources

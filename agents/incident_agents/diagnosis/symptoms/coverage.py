@@ -37,7 +37,7 @@ def _describe_unread(case: Case, workloads: list[Workload], needed: Sequence[Kin
     if partial := [kind.resource for kind in needed if kind.resource in case.evidence.partial]:
         return f"{', '.join(partial)} could not all be read"
     incomplete = [(w, len(w.pods), expected) for w in workloads if len(w.pods) < (expected := _get_pod_count(w))]
-    if not incomplete or not case.evidence.asked(kinds.POD):
+    if not incomplete or not case.evidence.was_collected(kinds.POD):
         return ""
     workload, read, expected = incomplete[0]
     more = f", and {len(incomplete) - 1} more workloads are incomplete" if len(incomplete) > 1 else ""
@@ -56,10 +56,10 @@ def describe_missing_logs(case: Case) -> list[str]:
     for workload in case.workloads:
         if case.evidence.target is not None and workload.ref not in relevant:
             continue
-        started = [p for p in workload.living if any(c.running or c.termination() for c in pods.containers(p))]
+        started = [p for p in workload.active_pods if any(c.running or c.termination() for c in pods.containers(p))]
         without_logs = [p for p in started if not any(True for _ in case.logs(p))]
         is_system = workload.namespace == SYSTEM != case.evidence.namespace
-        if any(case.unwell(p) for p in without_logs) or (
+        if any(case.is_unhealthy(p) for p in without_logs) or (
             started and len(without_logs) == len(started) and not is_system
         ):
             missing.append(workload.ref)

@@ -49,38 +49,38 @@ _HEADING_SUFFIX = "---"
 
 @dataclass(frozen=True, slots=True)
 class ExitReason:
-    """Why a container exited. ``said`` is a log excerpt; ``known`` is None if no known error matches."""
+    """Why a container exited. ``excerpt`` is a log excerpt; ``known_error`` is None if no known error matches."""
 
-    cited: Citation
-    said: str
-    known: KnownErrorMatch | None = None
+    citation: Citation
+    excerpt: str
+    known_error: KnownErrorMatch | None = None
 
     @property
     def error(self) -> KnownError | None:
         """The matching known error, if any."""
-        return self.known.error if self.known is not None else None
+        return self.known_error.error if self.known_error is not None else None
 
     @property
-    def named(self) -> str:
+    def captured_name(self) -> str:
         """The setting, option or library that the message names."""
-        return self.known.named if self.known is not None else ""
+        return self.known_error.captured_name if self.known_error is not None else ""
 
     @property
     def advice(self) -> dict[str, str]:
         """The ``remedy`` and ``avoid`` facts of the known error."""
-        return self.known.advice if self.known is not None else {}
+        return self.known_error.advice if self.known_error is not None else {}
 
     @property
     def meaning(self) -> str:
         """The known error's explanation in parentheses, or an empty string."""
-        return self.known.meaning if self.known is not None else ""
+        return self.known_error.meaning if self.known_error is not None else ""
 
     @property
     def settled(self) -> bool:
         """Whether the error is known and local to the container, rather than caused by a dependency."""
         if self.error is None or not self.error.everyday:
             return self.error is not None
-        failure = match_failure(self.cited.value)
+        failure = match_failure(self.citation.value)
         return failure is None or not failure.kind.remote
 
 
@@ -104,7 +104,7 @@ def exit_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReas
     """Return the log line that best explains the container's exit, with an excerpt of up to ``limit`` characters."""
     for log in case.logs(pod, container):
         if (match := _find_known_error(log)) is not None:
-            matched_text = match.result.said.string
+            matched_text = match.result.match.string
             text = match.line.text if matched_text in match.line.text else matched_text
             return _build_reason(log, match.line.text, text, match.result, limit)
     errors = rank_log_lines(case, pod, container, at_least=COMPLAINT)
@@ -120,7 +120,7 @@ def _is_recoverable(text: str, level: Level) -> bool:
 
 def _build_reason(log: Log, line: str, text: str, match: KnownErrorMatch | None, limit: int) -> ExitReason:
     return ExitReason(
-        citing.cite_log(log, line), extract_message(text, limit, about=match.said.re if match else None), match
+        citing.cite_log(log, line), extract_message(text, limit, preferred=match.match.re if match else None), match
     )
 
 
@@ -167,7 +167,7 @@ def _find_known_error(log: Log) -> _LineMatch | None:
     same_error = [match for match in matches if recent and match.result.error is recent[-1].result.error]
     return min(
         reversed(same_error),
-        key=lambda match: (is_wrapper_error(match.line.text), match.result.error.place(match.result.said)),
+        key=lambda match: (is_wrapper_error(match.line.text), match.result.error.get_pattern_index(match.result.match)),
         default=None,
     )
 
@@ -180,7 +180,7 @@ def _match_line(candidates: list[KnownError], line: _Line) -> _LineMatch | None:
     match = match_known_error(candidates, line.text)
     if match is None and line.before:
         match = match_known_error(candidates, f"{line.before} {line.text}")
-        if match is not None and not match.said.start() < len(line.before) < match.said.end():
+        if match is not None and not match.match.start() < len(line.before) < match.match.end():
             return None
     return _LineMatch(line, match) if match is not None else None
 

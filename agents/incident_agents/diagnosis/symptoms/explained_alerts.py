@@ -47,20 +47,20 @@ _CONTROLLER_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kin
 
 @dataclass(frozen=True, slots=True)
 class Explanation:
-    """Why an alert is benign. ``words`` follows "is firing"; ``lasts`` means that no recheck is needed."""
+    """Why an alert is benign. ``description`` follows "is firing"; ``is_final`` means that no recheck is needed."""
 
-    words: str
-    lasts: bool = True
+    description: str
+    is_final: bool = True
     subject: str = ""
-    """The alert's object as ``Kind name``. If set, ``words`` is a relative clause about that object."""
+    """The alert's object as ``Kind name``. If set, ``description`` is a relative clause about that object."""
 
 
 def list_explanations(case: Case) -> list[str]:
     """Return one sentence per benign reason, listing its alerts and their objects."""
     by_reason: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
-    for alert in case.told:
+    for alert in case.source_alerts:
         if is_firing(case, alert, any_severity=True) and (why := find_explanation(case, alert)) is not None:
-            names, objects = by_reason.setdefault(why.words, ({}, {}))
+            names, objects = by_reason.setdefault(why.description, ({}, {}))
             names[alert.name] = None
             if why.subject:
                 objects[why.subject] = None
@@ -75,8 +75,10 @@ def list_explanations(case: Case) -> list[str]:
 
 def all_explained(case: Case) -> bool:
     """Return True if alerts are firing and each has a permanent benign explanation."""
-    firing = [find_explanation(case, alert) for alert in case.told if is_firing(case, alert, any_severity=True)]
-    return bool(firing) and all(reason is not None and reason.lasts for reason in firing)
+    firing = [
+        find_explanation(case, alert) for alert in case.source_alerts if is_firing(case, alert, any_severity=True)
+    ]
+    return bool(firing) and all(reason is not None and reason.is_final for reason in firing)
 
 
 @cached_per_case
@@ -87,7 +89,7 @@ def find_unexplained_alerts(case: Case) -> Iterator[Alert]:
     for alert in case.alerts:
         in_scope = has_no_target and namespace in (None, alert.labels.get("namespace", namespace))
         if (
-            (case.called or in_scope or alert in attributed)
+            (case.is_alert_triggered or in_scope or alert in attributed)
             and is_firing(case, alert)
             and not is_status_or_scrape_alert(alert)
         ):
@@ -108,7 +110,7 @@ def is_namespace_gone(case: Case, namespace: str | None) -> bool:
 
 def find_explanation(case: Case, alert: Alert) -> Explanation | None:
     """Return why the alert is benign, or None if there is no such explanation."""
-    return case.once(("explanation", id(alert)), lambda: next(_iter_explanations(case, alert), None))
+    return case.memoize(("explanation", id(alert)), lambda: next(_iter_explanations(case, alert), None))
 
 
 def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
@@ -131,7 +133,9 @@ def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
     if _FAILED_PODS.search(alert.name) and not objects.refs and objects.namespace:
         yield from _explain_failed_pods(case, alert, objects.namespace)
     if "overcommit" in alert.name.lower() and not objects.refs:
-        yield Explanation("as a capacity warning in case a node fails: all pods are currently scheduled", lasts=False)
+        yield Explanation(
+            "as a capacity warning in case a node fails: all pods are currently scheduled", is_final=False
+        )
 
 
 _FAILED_PODS = re.compile(r"(?i)pods?.{0,12}(?:failed|evicted)|(?:failed|evicted).{0,12}pod")
@@ -139,7 +143,7 @@ _FAILED_PODS = re.compile(r"(?i)pods?.{0,12}(?:failed|evicted)|(?:failed|evicted
 
 def _explain_failed_pods(case: Case, alert: Alert, namespace: str) -> Iterator[Explanation]:
     """Explain an alert on a namespace's failed pods if all of them are old and were replaced."""
-    in_namespace = (pod for pod in case.evidence.of(kinds.POD) if fields.namespace(pod) == namespace)
+    in_namespace = (pod for pod in case.evidence.list_objects(kinds.POD) if fields.namespace(pod) == namespace)
     failed_pods = [pod for pod in in_namespace if pods.phase(pod) == "Failed"]
     reasons = [
         reason for pod in failed_pods if not case.fresh(ended_at(pod)) for reason in _explain_pod(case, alert, pod)
@@ -166,7 +170,7 @@ def _explain_object(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explan
         if (kind == kinds.NODE or (kind in _TRANSIENT_KINDS and is_status_alert(alert))) and _is_list_complete(
             case, kind, ref.namespace
         ):
-            yield Explanation(subject=f"{ref.kind} {ref.name}", words="which no longer exists")
+            yield Explanation(subject=f"{ref.kind} {ref.name}", description="which no longer exists")
         return
     if kind == kinds.POD:
         yield from _explain_pod(case, alert, obj)
@@ -177,27 +181,29 @@ def _explain_object(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explan
         if minimum is not None and minimum == maximum and "max" in alert.name.lower():
             yield Explanation(
                 subject=f"HPA {ref.name}",
-                words=f"whose minimum and maximum are both {maximum}: it is always at its maximum",
+                description=f"whose minimum and maximum are both {maximum}: it is always at its maximum",
             )
         elif "max" in alert.name.lower() and fields.condition(obj, "ScalingLimited").get("status") == "False":
-            yield Explanation(subject=f"HPA {ref.name}", words="whose metrics require no more replicas", lasts=False)
+            yield Explanation(
+                subject=f"HPA {ref.name}", description="whose metrics require no more replicas", is_final=False
+            )
     elif is_status_alert(alert) and kind in _CONTROLLER_KINDS:
         workload = case.workload_of(obj)
         if workload is not None and workload.health.healthy:
             state = "whose pods are all ready" if workload.ready else "which is scaled to zero"
-            yield Explanation(subject=f"{ref.kind} {ref.name}", words=state, lasts=False)
+            yield Explanation(subject=f"{ref.kind} {ref.name}", description=state, is_final=False)
     elif kind == kinds.NODE and is_status_alert(alert) and fields.condition(obj, "Ready").get("status") == "True":
         yield Explanation(
             subject=f"Node {ref.name}",
-            words=f"which is ready{_format_since(case, fields.condition(obj, 'Ready'))}",
-            lasts=False,
+            description=f"which is ready{_format_since(case, fields.condition(obj, 'Ready'))}",
+            is_final=False,
         )
 
 
 def _explain_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]:
     name, namespace = fields.name(pod), fields.namespace(pod)
     if pods.phase(pod) == "Succeeded":
-        yield Explanation(subject=f"Pod {name}", words="which has completed")
+        yield Explanation(subject=f"Pod {name}", description="which has completed")
     elif pods.phase(pod) == "Failed":
         reason = fields.text(pod, "status", "reason") or fields.text(
             fields.condition(pod, "DisruptionTarget"), "reason"
@@ -210,21 +216,21 @@ def _explain_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]
                 f"for pods that {outcome}{_format_ago(case, ended_at(pod))} and were replaced; delete them: {command}"
             )
     elif pods.is_terminating(pod) and not pods.is_stuck_terminating(pod, case.now):
-        yield Explanation(subject=f"Pod {name}", words="which is being deleted")
+        yield Explanation(subject=f"Pod {name}", description="which is being deleted")
     elif _may_count_page_cache(alert):
         yield from _explain_page_cache(case, pod, alert.labels.get("container", ""))
-    elif is_status_alert(alert) and pods.is_ready(pod) and not case.unwell(pod):
+    elif is_status_alert(alert) and pods.is_ready(pod) and not case.is_unhealthy(pod):
         restart_note = f"; {restart}" if (restart := last_restart(case, [pod])) else ""
         yield Explanation(
             subject=f"Pod {name}",
-            words=f"which is ready{_format_since(case, fields.condition(pod, 'Ready'))}{restart_note}",
-            lasts=False,
+            description=f"which is ready{_format_since(case, fields.condition(pod, 'Ready'))}{restart_note}",
+            is_final=False,
         )
 
 
-def last_restart(case: Case, own: Iterable[Object]) -> str:
+def last_restart(case: Case, workload_pods: Iterable[Object]) -> str:
     """Describe the last container restart among the pods, or return an empty string if there was none."""
-    statuses = (container.status for pod in own for container in pods.containers(pod))
+    statuses = (container.status for pod in workload_pods for container in pods.containers(pod))
     last = max(
         filter(None, (fields.moment(status, "lastState", "terminated", "finishedAt") for status in statuses)),
         default=None,
@@ -263,55 +269,61 @@ def _explain_page_cache(case: Case, pod: Object, name: str) -> Iterator[Explanat
         if ratio <= _MAX_WORKING_SET_RATIO:
             yield Explanation(
                 subject=f"Pod {fields.name(pod)}",
-                words=f"whose working set stays at {ratio:.0%} of its limit or below: a rule "
+                description=f"whose working set stays at {ratio:.0%} of its limit or below: a rule "
                 "on container_memory_usage_bytes counts the page cache too, which the kernel can reclaim",
-                lasts=False,
+                is_final=False,
             )
 
 
 def _explain_job(case: Case, job: Object) -> Iterator[Explanation]:
     name = fields.name(job)
     if fields.flag(job, "spec", "suspend"):
-        yield Explanation(subject=f"Job {name}", words="which is suspended")
+        yield Explanation(subject=f"Job {name}", description="which is suspended")
     elif fields.condition(job, "Complete").get("status") == "True":
-        yield Explanation(subject=f"Job {name}", words="which has completed")
+        yield Explanation(subject=f"Job {name}", description="which has completed")
     elif has_job_failed(job):
         when, later = _format_ago(case, finished_at(job)), find_later_success(case, job)
         delete = f"delete it: kubectl delete job {name} -n {fields.namespace(job)}"
         if later is not None:
             yield Explanation(
                 subject=f"Job {name}",
-                words=f"which failed{when}; {fields.name(later)} has completed since, so {delete}",
+                description=f"which failed{when}; {fields.name(later)} has completed since, so {delete}",
             )
         elif is_obsolete_job(case, job):
-            yield Explanation(subject=f"Job {name}", words=f"which failed{when}; unless it needs a rerun, {delete}")
+            yield Explanation(
+                subject=f"Job {name}", description=f"which failed{when}; unless it needs a rerun, {delete}"
+            )
 
 
 def _explain_scrape_failure(case: Case, alert: Alert, refs: tuple[TargetRef, ...]) -> Iterator[Explanation]:
     """Explain a scrape alert, using other evidence that the target is working."""
     prefix = "because Prometheus cannot scrape the component, which is common on managed clusters"
     for component, reason in _ACTIVITY_EVENTS.items():
-        event_times = [event_time(e) for e in case.evidence.of(kinds.EVENT) if fields.text(e, "reason") == reason]
+        event_times = [
+            event_time(e) for e in case.evidence.list_objects(kinds.EVENT) if fields.text(e, "reason") == reason
+        ]
         at = fields.parse_moment(max(event_times, default="")) if component in alert.name.lower() else None
         if at is not None and case.fresh(at) and at > alert.starts_at:
             yield Explanation(
                 f"{prefix}; it is working: its last {reason} event was {_format_duration(case.now - at)} ago"
             )
     if not refs and not get_candidates(alert.labels).namespace:
-        yield Explanation(f"{prefix}; there is no evidence that it is down", lasts=False)
+        yield Explanation(f"{prefix}; there is no evidence that it is down", is_final=False)
     for ref in refs:
         obj = case.object_of(ref)
         workload = find_service_backend(case, obj) if obj is not None and ref.kind == "Service" else None
         workload = workload or (case.workload_of(obj) if obj is not None else None)
         if workload is not None and workload.health.healthy:
             state = "whose pods are ready" if workload.ready else "which runs no pods"
-            yield Explanation(f"because Prometheus gets no metrics from {workload.ref}, {state}", lasts=False)
+            yield Explanation(f"because Prometheus gets no metrics from {workload.ref}, {state}", is_final=False)
 
 
 def _is_list_complete(case: Case, kind: Kind, namespace: str | None) -> bool:
     """Return True if the kind was fully listed, so that a missing object does not exist."""
     # Every cluster has nodes, so an empty node list means that the request failed.
-    return is_fully_listed(case.evidence, kind, namespace) and (kind != kinds.NODE or bool(case.evidence.of(kind)))
+    return is_fully_listed(case.evidence, kind, namespace) and (
+        kind != kinds.NODE or bool(case.evidence.list_objects(kind))
+    )
 
 
 def ended_at(pod: Object) -> datetime | None:

@@ -43,21 +43,25 @@ _MIN_RECENCY = 0.95
 class Failing:
     """Failures in a workload's logs.
 
-    ``share`` is the ratio of failed records, ``hourly`` the rate in the worst log, and ``said`` cites the most frequent
-    errors.
+    ``ratio`` is the ratio of failed records, ``hourly`` the rate in the worst log, and ``citations`` cites the most
+    frequent errors.
     """
 
-    share: float
+    ratio: float
     hourly: float
-    said: tuple[Citation, ...]
-    began: datetime | None
+    citations: tuple[Citation, ...]
+    started_at: datetime | None
     """The start of the current run of errors. Errors before a long pause are excluded."""
-    heard: datetime | None
+    log_started_at: datetime | None
     """The start of the log that contains the errors."""
 
     def began_after(self, at: datetime, within: timedelta) -> bool:
         """Return True if the log starts before ``at`` and the errors began no more than ``within`` after it."""
-        return self.heard is not None and self.began is not None and self.heard < at <= self.began <= at + within
+        return (
+            self.log_started_at is not None
+            and self.started_at is not None
+            and self.log_started_at < at <= self.started_at <= at + within
+        )
 
 
 @cached_per_case
@@ -72,7 +76,7 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
         log_rate, probe_noise = 0.0, find_probe_noise(case, parsed)
         successes, failures = 0, set[int]()
         for group in parsed.remarks:
-            if probe_noise is not None and probe_noise.times.issuperset(map(parsed.told_at, group.places)):
+            if probe_noise is not None and probe_noise.times.issuperset(map(parsed.get_timestamp, group.indexes)):
                 continue
             level = get_level(group.line)
             request = _REQUEST.search(group.line) if any(verb in group.line for verb in _REQUEST_MARKERS) else None
@@ -85,9 +89,9 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
             if status.startswith("5") or (level >= Level.ERROR and not status.startswith("4")):
                 failed += group.count
                 latest = max(latest, parsed.recency(group.last))
-                log_rate += max(parsed.pace(group.places))
+                log_rate += max(parsed.compute_hourly_rates(group.indexes))
                 errors.append((group, parsed))
-                failures.update(group.places)
+                failures.update(group.indexes)
             else:
                 successes += group.count
         hourly = max(hourly, log_rate)
@@ -101,7 +105,7 @@ def measure_failures(case: Case, workload: Workload) -> Failing | None:
     # An access log line shows that a request failed; an error line shows why.
     ordered = [errors[0], *sorted(errors[1:], key=lambda entry: get_level(entry[0].line) < Level.ERROR)]
     citations = tuple(citing.cite_log(parsed.log, group.line) for group, parsed in ordered[:2])
-    return Failing(failed / total, hourly, citations, _find_onset(top_group, top_log), top_log.begins)
+    return Failing(failed / total, hourly, citations, _find_onset(top_group, top_log), top_log.started_at)
 
 
 def _ends_in_failures(parsed: IndexedLog, successes: int, failures: set[int]) -> bool:
@@ -119,7 +123,7 @@ def fails_since(case: Case, workload: Workload, at: datetime, within: timedelta)
 
 
 def _find_onset(group: LineGroup, parsed: IndexedLog) -> datetime | None:
-    times = [at for index in group.places if (at := parsed.told_at(index)) is not None]
+    times = [at for index in group.indexes if (at := parsed.get_timestamp(index)) is not None]
     pauses = [later - earlier for earlier, later in pairwise(times)]
     if not pauses:
         return next(iter(times), None)
@@ -129,7 +133,7 @@ def _find_onset(group: LineGroup, parsed: IndexedLog) -> datetime | None:
 
 def _is_at_log_end(group: LineGroup, parsed: IndexedLog) -> bool:
     """Return True if the error occurred in the log's last seconds. Relative recency is too strict for short logs."""
-    last, log_end = parsed.told_at(group.last), parsed.told_at(len(parsed.log.lines) - 1)
+    last, log_end = parsed.get_timestamp(group.last), parsed.get_timestamp(len(parsed.log.lines) - 1)
     return last is not None and log_end is not None and log_end - last <= _PAUSE and parsed.recency(group.last) > 0
 
 
@@ -141,13 +145,13 @@ def find_failure_path(case: Case) -> frozenset[str]:
     """
     call_graph = build_call_graph(case)
     pending = [w for w in case.workloads if w.ref in case.target_refs]
-    is_alerting = case.called and any(
+    is_alerting = case.is_alert_triggered and any(
         is_firing(case, alert) and not is_status_or_scrape_alert(alert) for alert in case.alerts
     )
     suspects = {
         ref
         for w in pending
-        if is_alerting and w.living and not case.sick_of(w)
+        if is_alerting and w.active_pods and not case.list_unhealthy_pods(w)
         for ref in transitive_callees(call_graph, w.ref)
     }
     while pending:
@@ -169,19 +173,19 @@ def find_failure_origin(case: Case) -> tuple[Workload, Failing] | None:
     )
     propagating = frozenset[str]().union(*(failing_callees.get(ref, frozenset()) for ref in by_ref))
     origins = [entry for ref, entry in by_ref.items() if ref in propagating and not failing_callees.get(ref)]
-    return max(origins, key=lambda entry: entry[1].share, default=None)
+    return max(origins, key=lambda entry: entry[1].ratio, default=None)
 
 
 class Failure(NamedTuple):
     """An error that a workload logged."""
 
     workload: Workload
-    cited: Citation
+    citation: Citation
 
     def after(self, subject: Workload, length: int) -> str:
         """Format the error as a suffix for a sentence about ``subject``, naming the workload if it is another."""
-        source = "" if subject.ref == self.workload.ref else f", and {self.workload.short} reports"
-        return f"{source}: {extract_message(self.cited.value, length)}"
+        source = "" if subject.ref == self.workload.ref else f", and {self.workload.short_ref} reports"
+        return f"{source}: {extract_message(self.citation.value, length)}"
 
 
 def deepest_failure(case: Case, workloads: Iterable[Workload]) -> Failure | None:
@@ -191,7 +195,7 @@ def deepest_failure(case: Case, workloads: Iterable[Workload]) -> Failure | None
         workloads, key=lambda workload: (len(transitive_callees(call_graph, workload.ref)), workload.ref)
     ):
         if (failures := measure_failures(case, workload)) is not None:
-            return Failure(workload, max(failures.said, key=lambda citation: get_level(citation.value)))
+            return Failure(workload, max(failures.citations, key=lambda citation: get_level(citation.value)))
     return None
 
 

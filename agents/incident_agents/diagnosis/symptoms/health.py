@@ -45,11 +45,11 @@ def assess_health(case: Case) -> WorkloadHealth | None:
 
 def _assess_all(case: Case) -> WorkloadHealth | None:
     """Return the combined health of the workloads in scope, or None if none can be assessed."""
-    if not case.evidence.asked(kinds.POD):
+    if not case.evidence.was_collected(kinds.POD):
         return None
     namespace = case.evidence.namespace
     workloads = [w for w in case.workloads if namespace is None or w.namespace == namespace]
-    workloads = [w for w in workloads if not any(map(pods.is_overprovisioning_placeholder, w.living))]
+    workloads = [w for w in workloads if not any(map(pods.is_overprovisioning_placeholder, w.active_pods))]
     workloads.sort(key=lambda w: w.ref not in find_inspected_workloads(case))
     states = [_assess(case, w.target, w) for w in workloads if not _is_leftover(case, w.object)]
     assessed = [state for state in states if state.healthy is not None]
@@ -88,7 +88,7 @@ def is_starting(case: Case) -> bool:
 
 def _assess(case: Case, target: TargetRef, workload: Workload | None) -> WorkloadHealth:
     since = case.now - _STABLE_PERIOD
-    objects = workload.own if workload is not None and workload.ref == str(target) else case.evidence.objects
+    objects = workload.objects if workload is not None and workload.ref == str(target) else case.evidence.objects
     state = assess_workload_health(target, objects, since=since)
     if (
         state.healthy
@@ -99,11 +99,11 @@ def _assess(case: Case, target: TargetRef, workload: Workload | None) -> Workloa
         return replace(state, healthy=False, reason="PodEnded", message=lost)
     if state.healthy is not False or state.failed or workload is None or target.kind not in _POD_CONTROLLERS:
         return state
-    unready = [p for p in workload.living if not pods.is_ready(p)]
-    complete = len(workload.living) >= (state.desired or 0)
+    unready = [p for p in workload.active_pods if not pods.is_ready(p)]
+    complete = len(workload.active_pods) >= (state.desired or 0)
     if not unready or not complete or not all(_is_pod_starting(case, p) for p in unready):
         return state
-    if any(pods.count_restarts_since(p, since) for p in workload.living):
+    if any(pods.count_restarts_since(p, since) for p in workload.active_pods):
         return state
     # New replicas of a revision with ready pods are assumed healthy. For a new revision it is too early to know.
     ready_owners = {_get_owner_name(p) for p in workload.ready}
@@ -158,5 +158,5 @@ def _is_leftover(case: Case, obj: Object) -> bool:
         return has_job_failed(obj) and (has_successful_successor(case, obj) or is_obsolete_job(case, obj))
     if fields.text(obj, "kind") != "Pod" or pods.phase(obj) != "Failed" or not (owner := _get_owner_name(obj)):
         return False
-    others = (p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == fields.namespace(obj))
+    others = (p for p in case.evidence.list_objects(kinds.POD) if fields.namespace(p) == fields.namespace(obj))
     return any(_get_owner_name(p) == owner and pods.is_ready(p) for p in others)

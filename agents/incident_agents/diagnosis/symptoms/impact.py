@@ -14,7 +14,7 @@ from incident_commander.evidence import fields
 
 def is_affected(case: Case, workload: Workload) -> bool:
     """Return True if the workload is unhealthy or has a firing alert."""
-    healthy = workload.health.healthy is not False and not case.sick_of(workload)
+    healthy = workload.health.healthy is not False and not case.list_unhealthy_pods(workload)
     return not healthy or any(subject is workload for _, subject in find_workload_alerts(case))
 
 
@@ -29,7 +29,7 @@ def find_affected_workloads(case: Case, workload: Workload) -> tuple[Workload, .
 
 def unready_since(case: Case, workload: Workload) -> datetime | None:
     """Return when the first of the workload's pods became unready."""
-    conditions = (fields.condition(pod, "Ready") for pod in case.sick_of(workload))
+    conditions = (fields.condition(pod, "Ready") for pod in case.list_unhealthy_pods(workload))
     times = (
         fields.moment(condition, "lastTransitionTime") for condition in conditions if condition.get("status") == "False"
     )
@@ -41,7 +41,7 @@ def find_inspected_workloads(case: Case) -> frozenset[str]:
     """Return the unhealthy workloads of a paste that the user described or read the logs or events of."""
     return frozenset(
         w.ref
-        for w, pod in (case.sick if case.evidence.pasted else ())
+        for w, pod in (case.unhealthy_pods if case.evidence.pasted else ())
         if w.image
         or fields.items(w.object, "spec", "template", "spec", "containers")
         or any(case.logs(pod))

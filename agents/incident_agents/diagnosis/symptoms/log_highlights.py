@@ -60,10 +60,10 @@ def is_fatal_line(line: str) -> bool:
 
 
 def quote(
-    case: Case, pod: Object, container: str | None = None, *, most: int = 2, at_least: int = WARNING
+    case: Case, pod: Object, container: str | None = None, *, limit: int = 2, at_least: int = WARNING
 ) -> list[Citation]:
     """Cite the highest-scoring lines of a pod's logs."""
-    return [citing.cite_log(log, line) for log, line in rank_log_lines(case, pod, container, at_least=at_least)[:most]]
+    return [citing.cite_log(log, line) for log, line in rank_log_lines(case, pod, container, at_least=at_least)[:limit]]
 
 
 def rank_log_lines(
@@ -76,7 +76,7 @@ def rank_log_lines(
     scored = [
         entry
         for log in case.logs(pod, container)
-        for entry in case.once(
+        for entry in case.memoize(
             ("scored lines", id(log)),
             lambda log=log: list(_score_lines(log, _get_baseline(case, pod, log))),  # type: ignore[misc]
         )
@@ -210,5 +210,5 @@ def _get_baseline(case: Case, pod: Object, log: Log) -> LogSummary | None:
             continue
         for other in case.logs(sibling, log.container):
             if not other.previous and other.lines:
-                return case.once(("summary", id(other)), partial(summarise, other.lines))
+                return case.memoize(("summary", id(other)), partial(summarise, other.lines))
     return None

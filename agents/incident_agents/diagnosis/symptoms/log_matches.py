@@ -17,15 +17,15 @@ MIN_MATCHES = 2
 
 
 def find_recent_matches(
-    case: Case, workload: Workload, words: Phrases, *, often: int = MIN_MATCHES
+    case: Case, workload: Workload, patterns: Phrases, *, min_matches: int = MIN_MATCHES
 ) -> list[tuple[Log, str]]:
-    """Return the last two matches of each log that has at least ``often`` matches, including one in its second
+    """Return the last two matches of each log that has at least ``min_matches`` matches, including one in its second
     half.
     """
     matches = []
     for parsed in case.listen_to(workload):
-        hits = sorted(index for group in parsed.heard(words) for index in group.places)
-        if len(hits) >= often and parsed.recency(hits[-1]) >= RECENCY_RECENT:
+        hits = sorted(index for group in parsed.find_matching_groups(patterns) for index in group.indexes)
+        if len(hits) >= min_matches and parsed.recency(hits[-1]) >= RECENCY_RECENT:
             matches += [(parsed.log, parsed.log.lines[index]) for index in hits[-2:]]
     return matches
 
@@ -33,23 +33,25 @@ def find_recent_matches(
 _MIN_RATE_INCREASE = 2.0
 
 
-def is_background_noise(case: Case, workload: Workload, before: float, lately: float) -> bool:
+def is_background_noise(case: Case, workload: Workload, before: float, recent: float) -> bool:
     """Return True if the error rate has not doubled and no alert is firing for the workload.
 
-    ``before`` and ``lately`` are occurrences per hour.
+    ``before`` and ``recent`` are occurrences per hour.
     """
-    return lately < _MIN_RATE_INCREASE * before and all(w is not workload for _, w in find_workload_alerts(case))
+    return recent < _MIN_RATE_INCREASE * before and all(w is not workload for _, w in find_workload_alerts(case))
 
 
 def find_last_match(
-    case: Case, pod: Object, container: str | None, words: Phrases, *, unless: re.Pattern[str] | None = None
+    case: Case, pod: Object, container: str | None, patterns: Phrases, *, unless: re.Pattern[str] | None = None
 ) -> tuple[Log, str] | None:
     """Return the last matching line in a pod's logs, regardless of age. The previous container is searched first.
 
     Lines that also match ``unless`` are ignored.
     """
     for log in case.logs(pod, container):
-        matches = [r for r in case.listen(log).heard(words) if unless is None or not unless.search(r.line)]
+        matches = [
+            r for r in case.listen(log).find_matching_groups(patterns) if unless is None or not unless.search(r.line)
+        ]
         if matches:
             return log, matches[-1].line
     return None
@@ -60,4 +62,4 @@ def has_worker_timeouts(case: Case, workload: Workload) -> bool:
 
     https://docs.gunicorn.org/en/stable/settings.html#timeout
     """
-    return any(any(parsed.holding(("worker timeout",))) for parsed in case.listen_to(workload))
+    return any(any(parsed.iter_containing(("worker timeout",))) for parsed in case.listen_to(workload))

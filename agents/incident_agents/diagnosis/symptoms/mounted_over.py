@@ -22,7 +22,7 @@ _MAX_EMPTY_CLAIM_AGE = timedelta(days=1)
 class ShadowingMount(NamedTuple):
     """A summary suffix and a remedy for a mount that hides files. Both are empty if nothing is hidden."""
 
-    words: str = ""
+    description: str = ""
     remedy: str = ""
 
     def advice(self, *, now: bool) -> dict[str, str]:
@@ -31,15 +31,15 @@ class ShadowingMount(NamedTuple):
 
 
 def find_shadowing_mount(
-    case: Case, pod: Object, container: pods.Container, told: str, said: str, *, new: bool
+    case: Case, pod: Object, container: pods.Container, kubelet_message: str, log_line: str, *, new: bool
 ) -> ShadowingMount:
     """Find the volume mount that hides a file reported as missing.
 
-    ``told`` is the kubelet's message and ``said`` the container's last log line. Unless the mount is ``new`` or hides
-    the executable, the volume must have started empty.
+    ``kubelet_message`` is the kubelet's message and ``log_line`` the container's last log line. Unless the mount is
+    ``new`` or hides the executable, the volume must have started empty.
     """
-    executable = _MISSING_EXECUTABLE.search(told)
-    match = executable or _ERROR_THEN_PATH.search(said) or (None if new else _PATH_THEN_ERROR.search(said))
+    executable = _MISSING_EXECUTABLE.search(kubelet_message)
+    match = executable or _ERROR_THEN_PATH.search(log_line) or (None if new else _PATH_THEN_ERROR.search(log_line))
     for mount in fields.items(container.spec, "volumeMounts") if match is not None else ():
         mount_path, volume = fields.text(mount, "mountPath").rstrip("/"), fields.text(mount, "name")
         if (

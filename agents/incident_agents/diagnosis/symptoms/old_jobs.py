@@ -29,7 +29,7 @@ def find_later_success(case: Case, job: Object) -> Object | None:
     owner, failed_at = find_controller(job), finished_at(job) or fields.created(job)
     later = [
         (finished, other)
-        for other in (case.evidence.of(kinds.JOB) if owner is not None and failed_at is not None else ())
+        for other in (case.evidence.list_objects(kinds.JOB) if owner is not None and failed_at is not None else ())
         if find_controller(other) == owner
         and fields.namespace(other) == fields.namespace(job)
         and not has_job_failed(other)

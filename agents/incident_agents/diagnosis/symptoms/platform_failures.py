@@ -19,22 +19,22 @@ from incident_commander.evidence.logs.matcher import Phrases
 class Failure:
     """A failure mode. ``reason`` is its lexicon key and the value of the ``reason`` or ``problem`` fact.
 
-    ``words`` follows the failing object's name in the summary. ``remedy`` is empty if the cause's default advice
+    ``description`` follows the failing object's name in the summary. ``remedy`` is empty if the cause's default advice
     applies. Both may have placeholders, such as ``{node}``.
     """
 
     reason: str
-    words: str
+    description: str
     remedy: str = ""
 
 
 _F = TypeVar("_F", bound=Failure)
 
 
-def match_failure_mode(said: str, failures: Iterable[_F]) -> tuple[_F, dict[str, str]] | None:
+def match_failure_mode(message: str, failures: Iterable[_F]) -> tuple[_F, dict[str, str]] | None:
     """Return the first failure mode that matches the message, with the captured values, such as a driver name."""
     for failure in failures:
-        if (match := _get_patterns(failure.reason).search(said)) is not None:
+        if (match := _get_patterns(failure.reason).search(message)) is not None:
             return failure, {name: value for name, value in match.groupdict().items() if value}
     return None
 

@@ -15,9 +15,9 @@ _MAX_UNREADY_DELAY = timedelta(minutes=3)
 """Allows for the consecutive probe failures that it takes to mark a pod unready."""
 
 
-def presumed_callers(case: Case, place: str, cut_at: datetime | None) -> list[Workload]:
+def presumed_callers(case: Case, namespace: str, cut_at: datetime | None) -> list[Workload]:
     """Return the unchanged target if it became unready just after a Service outage. Applies only without logs."""
-    return [] if case.evidence.logs else _find_unready_targets(case, place, cut_at)
+    return [] if case.evidence.logs else _find_unready_targets(case, namespace, cut_at)
 
 
 def find_callers_by_log(case: Case, callee: Workload, cut_at: datetime | None) -> list[Workload]:
@@ -30,7 +30,7 @@ def find_callers_by_log(case: Case, callee: Workload, cut_at: datetime | None) -
         for workload in _find_unready_targets(case, callee.namespace, cut_at)
         if any(
             pattern.search(citation.value)
-            for pod in workload.living
+            for pod in workload.active_pods
             for citation in quote(case, pod, at_least=COMPLAINT)
         )
     ]

@@ -38,20 +38,20 @@ class ProbeNoise:
     times: frozenset[datetime]
 
 
-def find_probe_noise(case: Case, listened: IndexedLog) -> ProbeNoise | None:
+def find_probe_noise(case: Case, log: IndexedLog) -> ProbeNoise | None:
     """Return the probe noise in a ready container's log: aborted handshakes that recur at a TCP probe's period."""
-    pod = case.find(kinds.POD, listened.log.namespace, listened.log.pod)
-    container = pods.container(pod, listened.log.container) if pod is not None else None
+    pod = case.find(kinds.POD, log.log.namespace, log.log.pod)
+    container = pods.container(pod, log.log.container) if pod is not None else None
     if container is None or not container.ready:
         return None
     specs = {probe: fields.mapping(container.spec, f"{probe}Probe") for probe in ("readiness", "liveness")}
     periods = {
         probe: fields.integer(spec, "periodSeconds") or 10 for probe, spec in specs.items() if "tcpSocket" in spec
     }
-    for group in listened.holding(_HANDSHAKE_KEYWORDS) if periods else ():
+    for group in log.iter_containing(_HANDSHAKE_KEYWORDS) if periods else ():
         if group.count < _MIN_OCCURRENCES or _REAL_CONNECTION_ERROR.search(group.low):
             continue
-        times = frozenset(at for index in group.places if (at := listened.told_at(index)) is not None)
+        times = frozenset(at for index in group.indexes if (at := log.get_timestamp(index)) is not None)
         if _matches_probe_period({round(at.timestamp()) for at in times}, group.count, periods.values()):
             return ProbeNoise(*next(iter(periods.items())), times)
     return None

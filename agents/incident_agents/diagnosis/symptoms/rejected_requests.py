@@ -34,17 +34,17 @@ _BODY_SIZE = "nginx.ingress.kubernetes.io/proxy-body-size"
 
 @dataclass(frozen=True, slots=True)
 class RejectedRequests:
-    """Rejected requests on one route. ``by`` is the Ingress named in the log, or else the pod that wrote it."""
+    """Rejected requests on one route. ``source`` is the Ingress named in the log, or else the pod that wrote it."""
 
-    by: TargetRef
+    source: TargetRef
     count: int
-    words: str
-    said: tuple[Citation, ...]
+    description: str
+    citations: tuple[Citation, ...]
 
 
 def find_rejected_requests(case: Case) -> RejectedRequests | None:
     """Return the route with the most rejections. Routes that always failed are ignored, except for size limits."""
-    return case.once(
+    return case.memoize(
         "refusing", lambda: max(_iter_rejections(case), key=lambda rejection: rejection.count, default=None)
     )
 
@@ -58,7 +58,7 @@ def _iter_rejections(case: Case) -> Iterator[RejectedRequests]:
             line = log.lines[indices[-1]]
             ingress = _find_ingress(case, line)
             source = build_target_ref(ingress or pod)
-            if case.asked_about(str(source), source.namespace):
+            if case.is_in_scope(str(source), source.namespace):
                 detail = (
                     f" ({_SIZE_LIMIT_STATUSES[status]}{_describe_body_limit(ingress, status, line)})"
                     if status in _SIZE_LIMIT_STATUSES
@@ -72,10 +72,10 @@ def _iter_rejected_routes(case: Case, log: Log) -> Iterator[tuple[str, str, list
     """Yield the route (method and first path segment), status and line indices of each ongoing rejection."""
     parsed = case.listen(log)
     routes: dict[str, list[tuple[int, str]]] = {}
-    for group in parsed.holding(('" 4', '" 2', '" 3')):
+    for group in parsed.iter_containing(('" 4', '" 2', '" 3')):
         if (request := _REQUEST.search(group.line)) is not None:
             route = f"{request['method']} /{request['path']}"
-            routes.setdefault(route, []).extend((index, request["status"]) for index in group.places)
+            routes.setdefault(route, []).extend((index, request["status"]) for index in group.indexes)
     for route, responses in routes.items():
         responses.sort()
         for status, count in Counter(status for _, status in responses if status.startswith("4")).most_common(1):

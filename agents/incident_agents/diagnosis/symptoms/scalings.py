@@ -21,7 +21,7 @@ _SCALED = re.compile(
 class Scaling(NamedTuple):
     """A ReplicaSet scaling event. ``before`` is 0 if the event omits it."""
 
-    up: bool
+    is_scale_up: bool
     replica_set: str
     before: int
     after: int
@@ -38,5 +38,7 @@ def list_scalings(case: Case, deployment: Object) -> list[Scaling]:
 
 def list_scale_ups(case: Case, workload: Workload) -> list[Scaling]:
     """Return the latest consecutive scale-ups from a non-zero size, newest first. Empty after a recent rollout."""
-    scale_ups = takewhile(lambda scaling: scaling.up and scaling.before > 0, list_scalings(case, workload.object))
+    scale_ups = takewhile(
+        lambda scaling: scaling.is_scale_up and scaling.before > 0, list_scalings(case, workload.object)
+    )
     return [] if workload.recent_rollout else list(scale_ups)

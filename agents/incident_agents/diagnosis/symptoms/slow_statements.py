@@ -32,14 +32,15 @@ _COMMIT = re.compile(r": (?:COMMIT|END)\b", re.IGNORECASE)
 
 @dataclass(frozen=True, slots=True)
 class Statements:
-    """Slow statements. ``slowest`` is in milliseconds; ``said`` holds the last two lines of each log.
+    """Slow statements. ``slowest`` is in milliseconds; ``lines`` holds the last two lines of each log.
 
-    ``one`` means that nearly all differ only in numbers, so one query is slow rather than the whole database.
+    ``is_single_query`` means that nearly all differ only in numbers, so one query is slow rather than the whole
+    database.
     """
 
     slowest: int = 0
-    said: tuple[tuple[Log, str], ...] = ()
-    one: bool = False
+    lines: tuple[tuple[Log, str], ...] = ()
+    is_single_query: bool = False
 
 
 @cached_per_case
@@ -48,10 +49,10 @@ def slow_statements(case: Case, workload: Workload) -> Statements:
     slowest, lines, counts = 0, list[tuple[Log, str]](), list[int]()
     for parsed in case.listen_to(workload):
         log, slow_indices = parsed.log, list[int]()
-        for group in parsed.holding(_DURATION_KEYWORDS):
+        for group in parsed.iter_containing(_DURATION_KEYWORDS):
             indices = [
                 p
-                for p in group.places[-_MAX_LINES_PER_PATTERN:]
+                for p in group.indexes[-_MAX_LINES_PER_PATTERN:]
                 if _parse_milliseconds(log.lines[p]) >= _MIN_SLOW_MILLISECONDS
             ]
             slow_indices += indices

@@ -26,17 +26,17 @@ _EMPTY_DIR_REMEDY = (
 )
 
 
-def likely_advice(case: Case, pod: Object, told: KnownErrorMatch | None) -> dict[str, str]:
+def likely_advice(case: Case, pod: Object, known_error: KnownErrorMatch | None) -> dict[str, str]:
     """Return ``remedy`` and ``avoid`` facts inferred from the path and the type of pod, or an empty dict."""
     mounts = any(fields.items(container, "volumeMounts") for container in fields.items(pod, "spec", "containers"))
-    if told is None or not case.evidence.pasted or mounts or fields.items(pod, "spec", "volumes"):
+    if known_error is None or not case.evidence.pasted or mounts or fields.items(pod, "spec", "volumes"):
         return {}
-    paths = _PATH.findall(told.said.string[:2000])
+    paths = _PATH.findall(known_error.match.string[:2000])
     scratch = any(map(_SCRATCH.match, paths))
     is_persistent = not scratch and (_is_stateful(pod) or any(map(_DATA.match, paths)))
-    if told.error.name == "DiskFull" and is_persistent:
+    if known_error.error.name == "DiskFull" and is_persistent:
         return {"remedy": _EXPAND_REMEDY, "avoid": _AVOID_DELETING}
-    if told.error.name == "FileSystemReadOnly" and scratch:
+    if known_error.error.name == "FileSystemReadOnly" and scratch:
         return {"remedy": _EMPTY_DIR_REMEDY}
     return {}
 

@@ -32,11 +32,11 @@ def _names(obj: Object) -> set[str]:
     return {fields.name(obj), *generated, fields.text(obj, "spec", "user")} - {""}
 
 
-def advise_grant(account: Object, named: str) -> str:
-    """Return advice for granting the account access to ``named``."""
+def advise_grant(account: Object, resource: str) -> str:
+    """Return advice for granting the account access to ``resource``."""
     kind, group = fields.text(account, "kind"), fields.text(account, "apiVersion").partition("/")[0]
     where = f"{fields.name(account)} -n {fields.namespace(account)}"
     return (
-        f"Allow {named or 'the operation'} in {kind} {fields.name(account)}: kubectl edit {kind.lower()}.{group} "
+        f"Allow {resource or 'the operation'} in {kind} {fields.name(account)}: kubectl edit {kind.lower()}.{group} "
         f"{where}"
     )

@@ -18,19 +18,19 @@ GENERIC_ADDRESS_WORDS = frozenset(
 
 
 @cached_per_case
-def hosts_by_word(case: Case, place: str) -> dict[str, set[str]]:
+def hosts_by_word(case: Case, namespace: str) -> dict[str, set[str]]:
     """Map each word in a namespace's address setting names to the hosts in those settings."""
     index: dict[str, set[str]] = {}
     for caller, keywords, host in _list_named_hosts(case):
-        for word in keywords if caller.namespace == place else ():
+        for word in keywords if caller.namespace == namespace else ():
             index.setdefault(word, set()).add(host)
     return index
 
 
-def get_alias(case: Case, said: frozenset[str], unless: Workload) -> str:
-    """Return the short hostname that other workloads configure under any keyword in ``said``, if it is unique."""
+def get_alias(case: Case, search_terms: frozenset[str], unless: Workload) -> str:
+    """Return the short hostname that other workloads configure under any of ``search_terms``, if it is unique."""
     matches = [
-        (keywords & said - GENERIC_ADDRESS_WORDS, host.split(".")[0])
+        (keywords & search_terms - GENERIC_ADDRESS_WORDS, host.split(".")[0])
         for caller, keywords, host in _list_named_hosts(case)
         if caller != unless
     ]
@@ -42,5 +42,5 @@ def get_alias(case: Case, said: frozenset[str], unless: Workload) -> str:
 def _list_named_hosts(case: Case) -> Iterator[tuple[Workload, frozenset[str], str]]:
     for workload in case.workloads:
         for setting in list_address_settings(case, workload):
-            if setting.sure:
+            if setting.is_certain:
                 yield workload, name_keywords(setting.name), setting.address.host

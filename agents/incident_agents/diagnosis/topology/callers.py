@@ -15,18 +15,18 @@ from incident_commander.ports import Object
 
 def find_client_errors(case: Case, service: Object) -> list[tuple[Workload, Citation]]:
     """Return the clients that log connection errors for a Service, with citations. Its own pods are excluded."""
-    errors = case.complaints_about.get(reference(service), ())
+    errors = case.connection_errors_by_service.get(reference(service), ())
     return [(workload, citing.cite_log(error.log, error.line)) for workload, error in errors]
 
 
-def requested_port(said: LoggedConnectionError) -> int | None:
+def requested_port(error: LoggedConnectionError) -> int | None:
     """Return the Service port in a connection error; None for an IP address, where it may be a pod's port."""
-    return None if is_ip(said.address.host) else said.address.port
+    return None if is_ip(error.address.host) else error.address.port
 
 
 def known_services(case: Case, workload: Workload) -> dict[str, Object]:
     """Return the Services in a workload's configuration or logs, keyed by reference."""
-    logged = (case.service_at(error.address, workload.namespace) for error in case.complaints[workload.ref])
+    logged = (case.service_at(error.address, workload.namespace) for error in case.connection_errors[workload.ref])
     return find_configured_services(case, workload) | {
         reference(service): service for service in logged if service is not None
     }

@@ -33,7 +33,7 @@ def build_call_graph(case: Case) -> dict[str, frozenset[str]]:
 
 def _list_graph_calls(case: Case) -> Iterator[tuple[str, str]]:
     """Yield (caller, callee) for each call edge in the evidence graph."""
-    by_ref = {reference(s): s for s in case.evidence.of(kinds.SERVICE)}
+    by_ref = {reference(s): s for s in case.evidence.list_objects(kinds.SERVICE)}
     for edge in graph.iter_calls(case.evidence, case.topology):
         if (backend := find_service_backend(case, by_ref.get(edge.target))) is not None:
             yield edge.source, backend.ref
@@ -54,21 +54,21 @@ def _parse_noted_calls(case: Case) -> list[tuple[str, str]]:
     return pairs
 
 
-def transitive_callers(called: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
+def transitive_callers(call_graph: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
     """Return the direct and transitive callers of a workload."""
-    return find_reachable(ref, lambda node: {caller for caller, others in called.items() if node in others})
+    return find_reachable(ref, lambda node: {caller for caller, others in call_graph.items() if node in others})
 
 
-def transitive_callees(called: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
+def transitive_callees(call_graph: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
     """Return the direct and transitive dependencies of a workload."""
-    return find_reachable(ref, lambda node: called.get(node, frozenset()))
+    return find_reachable(ref, lambda node: call_graph.get(node, frozenset()))
 
 
-def find_reachable(start: _T, next_to: Callable[[_T], Iterable[_T]]) -> frozenset[_T]:
+def find_reachable(start: _T, get_neighbours: Callable[[_T], Iterable[_T]]) -> frozenset[_T]:
     """Return all graph nodes reachable from ``start``, excluding ``start``."""
     visited, todo = {start}, [start]
     while todo:
-        fresh = {*next_to(todo.pop())} - visited
+        fresh = {*get_neighbours(todo.pop())} - visited
         visited |= fresh
         todo += fresh
     return frozenset(visited - {start})

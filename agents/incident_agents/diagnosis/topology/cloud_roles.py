@@ -22,11 +22,11 @@ _INJECTED_VARIABLES = {
 
 @dataclass(frozen=True, slots=True)
 class WithoutRole:
-    """A missing cloud identity. ``words`` is a clause to append to a summary."""
+    """A missing cloud identity. ``description`` is a clause to append to a summary."""
 
-    words: str
+    description: str
     remedy: str
-    cited: Citation
+    citation: Citation
 
 
 def without_role(case: Case, workload: Workload, pod: Object) -> WithoutRole | None:
@@ -37,9 +37,10 @@ def without_role(case: Case, workload: Workload, pod: Object) -> WithoutRole | N
     for annotation, (variables, webhook) in _INJECTED_VARIABLES.items():
         if account is None or annotation not in metadata or _has_any_variable(pod, variables):
             continue
-        lacking = sum(not _has_any_variable(member, variables) for member in workload.living)
+        lacking = sum(not _has_any_variable(member, variables) for member in workload.active_pods)
         return WithoutRole(
-            f"{lacking} of {len(workload.living)} pods were created without the role of ServiceAccount {name}, which "
+            f"{lacking} of {len(workload.active_pods)} pods were created without the role of ServiceAccount {name}, "
+            "which "
             f"{webhook} should have injected",
             f"Check why {webhook} is not responding (API server log; its caBundle after a CA rotation), then: "
             f"kubectl rollout restart {workload.kind}/{workload.name} -n {namespace}",

@@ -40,14 +40,14 @@ _MAX_VALUE_LENGTH = 600
 class Setting:
     """An address in a workload's configuration. ``name`` is the variable, file key or flag.
 
-    ``sure`` is True if the value is certainly an address: it has a port, a scheme or a host-like name.
+    ``is_certain`` is True if the value is certainly an address: it has a port, a scheme or a host-like name.
     """
 
     name: str
     address: Address
     cite: Callable[[], Citation]
     """Builds the citation lazily, since most settings are never reported."""
-    sure: bool
+    is_certain: bool
     scheme: str = ""
 
     @property
@@ -86,9 +86,11 @@ def list_address_settings(case: Case, workload: Workload) -> list[Setting]:
 
 
 @cached_per_case
-def settings_by_host(case: Case, place: str) -> Mapping[str, Sequence[tuple[Workload, Setting]]]:
+def settings_by_host(case: Case, namespace: str) -> Mapping[str, Sequence[tuple[Workload, Setting]]]:
     """Group a namespace's (workload, setting) pairs by the first label of the configured host."""
-    pairs = ((w, setting) for w in case.workloads if w.namespace == place for setting in list_address_settings(case, w))
+    pairs = (
+        (w, setting) for w in case.workloads if w.namespace == namespace for setting in list_address_settings(case, w)
+    )
     return group_by(pairs, lambda pair: pair[1].address.host.split(".")[0])
 
 
@@ -109,8 +111,8 @@ def _index_client_ports(case: Case) -> dict[str, list[tuple[Workload, int]]]:
 
 
 def _locate_pod_spec(workload: Workload) -> tuple[Object | None, tuple[str, ...]]:
-    if workload.living:
-        return workload.living[0], ("spec",)
+    if workload.active_pods:
+        return workload.active_pods[0], ("spec",)
     for base in (("spec", "template", "spec"), ("spec", "jobTemplate", "spec", "template", "spec")):
         if fields.mapping(workload.object, *base):
             return workload.object, base
@@ -154,7 +156,7 @@ def iter_config_maps(case: Case, workload: Workload) -> Iterator[Object]:
 def secret_holders(case: Case, name: str) -> list[str]:
     """Return the namespaces that contain a Secret with this name."""
     return sorted(
-        {fields.namespace(secret) for secret in case.evidence.of(kinds.SECRET) if fields.name(secret) == name}
+        {fields.namespace(secret) for secret in case.evidence.list_objects(kinds.SECRET) if fields.name(secret) == name}
     )
 
 
@@ -173,7 +175,9 @@ def _read_file_settings(case: Case, workload: Workload) -> Iterator[Setting]:
     A workload may not use every address in a shared file, so only those in its connection errors are included.
     """
     overrides = {variable_of(name) for name in get_variables(case, workload)}
-    failing = {part for c in case.complaints[workload.ref] for part in (c.address.host.split(".")[0], c.address.port)}
+    failing = {
+        part for c in case.connection_errors[workload.ref] for part in (c.address.host.split(".")[0], c.address.port)
+    }
     for name in dict.fromkeys(_mounted_config_maps(workload)):
         config_map = case.find(kinds.CONFIG_MAP, workload.namespace, name)
         if config_map is None:
@@ -284,4 +288,4 @@ def _attach_ports(hosts: list[Setting], variables: Mapping[str, str]) -> list[Se
 def _attach_port(setting: Setting, ports: dict[str, int]) -> Setting:
     match = _HOST_NAME.fullmatch(setting.name) if setting.address.port is None else None
     port = ports.get(match["stem"].lower()) if match is not None else None
-    return setting if port is None else replace(setting, address=Address(setting.address.host, port), sure=True)
+    return setting if port is None else replace(setting, address=Address(setting.address.host, port), is_certain=True)

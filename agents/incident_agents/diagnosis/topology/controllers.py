@@ -118,7 +118,7 @@ def advise_on_missing_metrics(case: Case, message: str) -> tuple[str, list[Workl
     if _METRICS_UNAVAILABLE.search(message) is None:
         return "", []
     servers = find_controllers(case, METRICS)
-    unhealthy = [w for w in servers if case.sick_of(w) or not w.ready]
+    unhealthy = [w for w in servers if case.list_unhealthy_pods(w) or not w.ready]
     if unhealthy:
         return f"Fix {unhealthy[0].ref}: it serves the metrics API and is unhealthy.", unhealthy
     if not servers:

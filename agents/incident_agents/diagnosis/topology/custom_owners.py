@@ -35,18 +35,18 @@ _TROUBLESHOOTING_ADVICE: Mapping[tuple[str, str], str] = {
 """Troubleshooting advice for a resource that reports a failure."""
 
 
-def advise_owner_rollback(maker: Object) -> str:
+def advise_owner_rollback(owner: Object) -> str:
     """Return advice for rolling back a custom resource."""
-    return _format_advice(_ROLLBACK_ADVICE, maker) or f"Revert the last change to {_format_edit_command(maker)}"
+    return _format_advice(_ROLLBACK_ADVICE, owner) or f"Revert the last change to {_format_edit_command(owner)}"
 
 
-def advise_owner_fix(maker: Object, cause: Cause | None = None) -> str:
+def advise_owner_fix(owner: Object, cause: Cause | None = None) -> str:
     """Return advice for fixing the cause in the custom resource rather than in the objects that it manages."""
     steps = cause.record.next_steps if cause is not None else ()
     plain = next((step for step in reversed(steps) if "${" not in step), "")
     if plain:
-        return f"{plain} That is set in {_format_edit_command(maker)}"
-    return _format_advice(_TROUBLESHOOTING_ADVICE, maker) or f"Correct {_format_edit_command(maker)}"
+        return f"{plain} That is set in {_format_edit_command(owner)}"
+    return _format_advice(_TROUBLESHOOTING_ADVICE, owner) or f"Correct {_format_edit_command(owner)}"
 
 
 def _format_advice(table: Mapping[tuple[str, str], str], owner: Object) -> str:
@@ -60,10 +60,10 @@ def _format_edit_command(owner: Object) -> str:
     return f"{kind} {fields.name(owner)}: kubectl edit {kind.lower()}.{group} {fields.name(owner)}{where}"
 
 
-def describe_reverted_edit(maker: Object, workload: Object) -> str:
+def describe_reverted_edit(owner: Object, workload: Object) -> str:
     """Describe the edit to avoid because the owning custom resource would revert it."""
-    managed = "its ReplicaSets and pods" if maker is workload else reference(workload)
-    return f"editing {managed}: {fields.text(maker, 'kind')} {fields.name(maker)} reverts the change"
+    managed = "its ReplicaSets and pods" if owner is workload else reference(workload)
+    return f"editing {managed}: {fields.text(owner, 'kind')} {fields.name(owner)} reverts the change"
 
 
 def iter_custom_resources(case: Case) -> Iterator[Object]:

@@ -52,5 +52,6 @@ def _index_slices(case: Case) -> dict[tuple[str, str], list[Object]]:
     """Group EndpointSlices by their Service's namespace and name."""
     label = ("metadata", "labels", "kubernetes.io/service-name")
     return group_by(
-        case.evidence.of(kinds.ENDPOINT_SLICE), lambda part: (fields.namespace(part), fields.text(part, *label))
+        case.evidence.list_objects(kinds.ENDPOINT_SLICE),
+        lambda part: (fields.namespace(part), fields.text(part, *label)),
     )

@@ -104,7 +104,7 @@ _SUCCESS_STATUS = re.compile(r"(?<![\w.:/-])20[0-6](?![\w.:/-]| ?ms\b)")
 def find_successful_call(case: Case, host: str) -> tuple[Log, str] | None:
     """Return a recent log line that shows a successful response from the host, or None."""
     for indexed in (log for workload in case.workloads for log in case.listen_to(workload)):
-        for group in indexed.holding((host,)):
+        for group in indexed.iter_containing((host,)):
             if indexed.recency(group.last) >= RECENCY_RECENT and _SUCCESS_STATUS.search(group.line):
                 return indexed.log, group.line
     return None
@@ -141,16 +141,16 @@ _PUBLIC_HOST_VARIABLE = re.compile(
 @cached_per_case
 def _internal_names(case: Case) -> frozenset[str]:
     """Return the cluster's own names: nodes, namespaces and public ingress hosts."""
-    names = {fields.name(n) for kind in (kinds.NODE, kinds.NAMESPACE) for n in case.evidence.of(kind)}
-    names |= {fields.namespace(s) for s in case.evidence.of(kinds.SERVICE)}
-    for ingress in case.evidence.of(kinds.INGRESS):
+    names = {fields.name(n) for kind in (kinds.NODE, kinds.NAMESPACE) for n in case.evidence.list_objects(kind)}
+    names |= {fields.namespace(s) for s in case.evidence.list_objects(kinds.SERVICE)}
+    for ingress in case.evidence.list_objects(kinds.INGRESS):
         names |= {fields.text(rule, "host").lower() for rule in fields.items(ingress, "spec", "rules")}
-    for route in case.evidence.of(kinds.HTTP_ROUTE):
+    for route in case.evidence.list_objects(kinds.HTTP_ROUTE):
         names |= {host.lower() for host in fields.get_strings(route, "spec", "hostnames")}
     for workload in case.workloads:
         names |= {
             s.address.host for s in list_address_settings(case, workload) if _PUBLIC_HOST_VARIABLE.fullmatch(s.name)
         }
-    for node in case.evidence.of(kinds.NODE):
+    for node in case.evidence.list_objects(kinds.NODE):
         names |= {fields.text(a, "address").lower() for a in fields.items(node, "status", "addresses")}
     return frozenset(names - {""})

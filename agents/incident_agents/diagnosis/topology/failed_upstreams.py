@@ -66,7 +66,7 @@ def _scan_failures(case: Case) -> Iterator[tuple[Log | Note, str, str]]:
         for line in source.lines:
             if any(status in line for status in _STATUSES) and _FAILED.search(line):
                 yield from ((source, line, peer) for peer in _PEER.findall(line))
-    for errors in case.complaints.values():
+    for errors in case.connection_errors.values():
         for error in errors:
             if error.address.port and is_ip(error.address.host):
                 yield error.log, error.line, f"{error.address.host}:{error.address.port}"

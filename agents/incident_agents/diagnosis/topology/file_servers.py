@@ -31,7 +31,7 @@ def server_of_volume(bound: Object | None) -> str:
 
 def file_servers(case: Case, workload: Workload) -> Iterator[Object]:
     """Yield the Services that the workload's volumes are mounted from."""
-    for pod in workload.living[:1]:
+    for pod in workload.active_pods[:1]:
         for volume in fields.items(pod, "spec", "volumes"):
             if server := find_server(case, pod, volume):
                 service = case.service_at(Address(server, None), workload.namespace)

@@ -21,7 +21,7 @@ def iter_backends(ingress: Object) -> Iterator[tuple[str, dict[str, Any]]]:
 
 def find_ingresses_for(case: Case, service: Object) -> Iterator[Object]:
     """Yield the Ingresses that route to a Service."""
-    for ingress in case.evidence.of(kinds.INGRESS):
+    for ingress in case.evidence.list_objects(kinds.INGRESS):
         named = {fields.text(backend, "name") for _, backend in iter_backends(ingress)}
         if fields.namespace(ingress) == fields.namespace(service) and fields.name(service) in named:
             yield ingress
@@ -31,7 +31,7 @@ def find_ingresses_for(case: Case, service: Object) -> Iterator[Object]:
 def get_upstreams(case: Case) -> dict[str, Object]:
     """Map ingress-nginx upstream names (``NAMESPACE-SERVICE-PORT``) to their Ingress."""
     index: dict[str, Object] = {}
-    for ingress in case.evidence.of(kinds.INGRESS):
+    for ingress in case.evidence.list_objects(kinds.INGRESS):
         for _, service in iter_backends(ingress):
             port = fields.integer(service, "port", "number") or fields.text(service, "port", "name")
             index.setdefault(f"{fields.namespace(ingress)}-{fields.text(service, 'name')}-{port}", ingress)

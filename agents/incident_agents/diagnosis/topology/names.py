@@ -30,22 +30,22 @@ def _singular(word: str) -> str:
 
 
 @cached_per_case
-def get_services(case: Case, place: str) -> dict[str, tuple[Object, frozenset[str]]]:
+def get_services(case: Case, namespace: str) -> dict[str, tuple[Object, frozenset[str]]]:
     """Return a namespace's Services and their keywords by name, omitting keywords that most of them share."""
-    by_name = {fields.name(s): s for s in case.services(place)}
+    by_name = {fields.name(s): s for s in case.services(namespace)}
     counted = Counter(word for name in by_name for word in name_keywords(name))
     common = {word for word, n in counted.items() if n > max(2, len(by_name) / 2)}
     return {name: (service, name_keywords(name) - common) for name, service in by_name.items()}
 
 
-def match_services(case: Case, place: str, said: frozenset[str]) -> list[str]:
-    """Return the namespace's Services whose keywords are all in ``said``, most specific first."""
-    return match_keywords(get_services(case, place), said)
+def match_services(case: Case, namespace: str, search_terms: frozenset[str]) -> list[str]:
+    """Return the namespace's Services whose keywords are all in ``search_terms``, most specific first."""
+    return match_keywords(get_services(case, namespace), search_terms)
 
 
-def match_keywords(known: Mapping[str, tuple[Object, frozenset[str]]], said: frozenset[str]) -> list[str]:
-    """Return the names in ``known`` whose keywords are all in ``said``, most specific first."""
-    matches = [(len(keywords), name) for name, (_, keywords) in known.items() if keywords and keywords <= said]
+def match_keywords(known: Mapping[str, tuple[Object, frozenset[str]]], search_terms: frozenset[str]) -> list[str]:
+    """Return the names in ``known`` whose keywords are all in ``search_terms``, most specific first."""
+    matches = [(len(keywords), name) for name, (_, keywords) in known.items() if keywords and keywords <= search_terms]
     return [name for _, name in sorted(matches, reverse=True)]
 
 
@@ -71,10 +71,10 @@ def _similarity(name: str, other: str) -> float:
     return SequenceMatcher(None, name, other).ratio()
 
 
-def is_cluster_host(host: str, place: str) -> bool:
-    """Return True if the host is a short name or is qualified with the namespace ``place``."""
+def is_cluster_host(host: str, namespace: str) -> bool:
+    """Return True if the host is a short name or is qualified with the namespace ``namespace``."""
     labels = host.split(".")
-    return len(labels) == 1 or (labels[1] == place and (len(labels) == 2 or labels[2] == "svc"))
+    return len(labels) == 1 or (labels[1] == namespace and (len(labels) == 2 or labels[2] == "svc"))
 
 
 _GATEWAYS = (

@@ -13,9 +13,9 @@ from incident_commander.ports import Object
 
 def list_nodes(case: Case) -> list[Object]:
     """Return the nodes or, if they were not read (as with namespaced RBAC), stubs from pods' node names."""
-    if case.evidence.asked(kinds.NODE):
-        return list(case.evidence.of(kinds.NODE))
-    names = {fields.text(p, "spec", "nodeName") for p in case.evidence.of(kinds.POD)} - {""}
+    if case.evidence.was_collected(kinds.NODE):
+        return list(case.evidence.list_objects(kinds.NODE))
+    names = {fields.text(p, "spec", "nodeName") for p in case.evidence.list_objects(kinds.POD)} - {""}
     return [{"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}} for name in sorted(names)]
 
 
@@ -41,7 +41,7 @@ def find_pods_blocked_on_volumes(case: Case, node: Object) -> list[tuple[Object,
     if not _is_down(node):
         return []
     blocked = []
-    for pod in case.evidence.of(kinds.POD):
+    for pod in case.evidence.list_objects(kinds.POD):
         for event in case.events(pod, "FailedAttachVolume")[:1]:
             match = _MULTI_ATTACH.search(fields.text(event, "message"))
             if match is not None and _has_volume(case, node, match["volume"], fields.text(pod, "spec", "nodeName")):
@@ -57,10 +57,10 @@ def _has_volume(case: Case, node: Object, volume: str, target_node: str) -> bool
     """Return True if the volume is attached to the node. Without VolumeAttachments, assume the only down node."""
     attached = {
         fields.text(a, "spec", "nodeName")
-        for a in case.evidence.of(kinds.VOLUME_ATTACHMENT)
+        for a in case.evidence.list_objects(kinds.VOLUME_ATTACHMENT)
         if fields.text(a, "spec", "source", "persistentVolumeName") == volume
     } - {target_node}
-    down = {fields.name(n) for n in case.evidence.of(kinds.NODE) if _is_down(n)} - {target_node}
+    down = {fields.name(n) for n in case.evidence.list_objects(kinds.NODE) if _is_down(n)} - {target_node}
     return fields.name(node) in attached or (not attached and down == {fields.name(node)})
 
 
@@ -80,7 +80,7 @@ def workloads_by_node(case: Case) -> dict[str, set[str]]:
     """Map each node's reference to the workloads with pods on it."""
     index: dict[str, set[str]] = {}
     for workload in case.workloads:
-        for pod in workload.living:
+        for pod in workload.active_pods:
             index.setdefault(f"Node/{fields.text(pod, 'spec', 'nodeName')}", set()).add(workload.ref)
     return index
 

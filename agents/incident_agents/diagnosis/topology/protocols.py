@@ -26,15 +26,15 @@ class Protocol(StrEnum):
 class PortProtocol:
     """The protocol served on a pod's ``port``.
 
-    ``shown`` is False if it was inferred only from a name. ``complains`` is True if the server logs errors about plain
-    HTTP requests.
+    ``confirmed`` is False if it was inferred only from a name. ``logs_protocol_errors`` is True if the server logs
+    errors about plain HTTP requests.
     """
 
     protocol: Protocol
     port: int
-    cited: Citation
-    shown: bool = True
-    complains: bool = False
+    citation: Citation
+    confirmed: bool = True
+    logs_protocol_errors: bool = False
 
 
 _LISTENS = re.compile(
@@ -46,10 +46,10 @@ _NAMES = {"https": Protocol.HTTPS, "grpc": Protocol.GRPC}
 """``http`` is omitted because ports often have that name regardless of protocol."""
 
 
-def detect_protocol(case: Case, service: Object, asked: int | str | None, pod: Object) -> PortProtocol | None:
-    """Return the protocol that a ready pod serves on Service port ``asked`` (number or name), or None."""
+def detect_protocol(case: Case, service: Object, service_port: int | str | None, pod: Object) -> PortProtocol | None:
+    """Return the protocol that a ready pod serves on Service port ``service_port`` (number or name), or None."""
     for n, port in enumerate(fields.items(service, "spec", "ports")):
-        if asked is None or asked not in (port.get("port"), port.get("name")):
+        if service_port is None or service_port not in (port.get("port"), port.get("name")):
             continue
         target = port.get("targetPort") or port.get("port")
         numbers = (_resolve_port(container, target) for container in pods.containers(pod))
@@ -60,7 +60,7 @@ def detect_protocol(case: Case, service: Object, asked: int | str | None, pod: O
         cited = citing.cite_object(service, f"spec.ports[{n}]")
         return next(
             _observe_protocols(case, pod, number),
-            PortProtocol(declared, number, cited, shown=False) if declared else None,
+            PortProtocol(declared, number, cited, confirmed=False) if declared else None,
         )
     return None
 
@@ -75,13 +75,18 @@ def _resolve_port(container: pods.Container, port: object) -> int | None:
 def _observe_protocols(case: Case, pod: Object, port: int) -> Iterator[PortProtocol]:
     observed = list(_infer_from_probes(pod, port))
     for log in (log for log in case.logs(pod) if not log.previous):
-        lines = (group.line for group in case.listen(log).holding(("https://",)))
+        lines = (group.line for group in case.listen(log).iter_containing(("https://",)))
         listening = (line for line in lines if str(port) in _LISTENS.findall(line[:500]))
         observed += [PortProtocol(Protocol.HTTPS, port, citing.cite_log(log, line)) for line in listening]
     for result in observed:
-        tls_errors = (case.listen(log).heard(_PLAIN) for log in case.logs(pod) if result.protocol is Protocol.HTTPS)
+        tls_errors = (
+            case.listen(log).find_matching_groups(_PLAIN) for log in case.logs(pod) if result.protocol is Protocol.HTTPS
+        )
         yield PortProtocol(
-            result.protocol, port, result.cited, complains=sum(r.count for groups in tls_errors for r in groups) > 1
+            result.protocol,
+            port,
+            result.citation,
+            logs_protocol_errors=sum(r.count for groups in tls_errors for r in groups) > 1,
         )
 
 

@@ -36,7 +36,7 @@ def find_registry_workloads(case: Case, image: str) -> frozenset[str]:
 
 
 def _find_backends(case: Case, host: str) -> Iterator[str]:
-    for ingress in case.evidence.of(kinds.INGRESS):
+    for ingress in case.evidence.list_objects(kinds.INGRESS):
         for ref in (backend for rule_host, backend in iter_backends(ingress) if rule_host == host):
             service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(ref, "name"))
             if service is not None and (workload := find_service_backend(case, service)) is not None:

@@ -25,13 +25,13 @@ from incident_commander.ports import Object
 class Entry:
     """An upstream address (``to``) in a configuration.
 
-    ``said`` holds the nearby route names and paths; ``named`` holds only those that belong to this address.
+    ``nearby_names`` holds the nearby route names and paths; ``own_names`` holds only those that belong to this address.
     """
 
-    said: str
+    nearby_names: str
     to: str
     cite: Callable[[], Citation]
-    named: str = ""
+    own_names: str = ""
 
     @property
     def citation(self) -> Citation:
@@ -46,9 +46,9 @@ class Entry:
 
 @dataclass(frozen=True, slots=True)
 class Route:
-    """A route to the address ``to`` and its ``service``. ``said`` is the route's path, name or variable."""
+    """A route to the address ``to`` and its ``service``. ``label`` is the route's path, name or variable."""
 
-    said: str
+    label: str
     to: str
     service: Object | None
     cite: Callable[[], Citation]
@@ -66,7 +66,7 @@ def list_routes(case: Case, workload: Workload) -> Iterator[Route]:
     for entry in (entry for entries in read_route_entries(case, workload) for entry in entries):
         address = next(iter(parse_config_addresses(entry.to)), None)
         service = case.service_at(address, namespace) if address is not None else None
-        yield Route(entry.said, entry.to, service, entry.cite)
+        yield Route(entry.nearby_names, entry.to, service, entry.cite)
     for setting in list_address_settings(case, workload):
         to = format_address(setting.address.host, setting.address.port)
         yield Route(setting.name, to, case.service_at(setting.address, namespace), setting.cite)
@@ -77,7 +77,7 @@ def is_gateway(case: Case, workload: Workload) -> bool:
     """Return True if the workload has a gateway's name or image, or routes paths to several hosts."""
     if names.has_gateway_name(workload):
         return True
-    with_paths = {e.host for entries in read_route_entries(case, workload) for e in entries if "/" in e.named}
+    with_paths = {e.host for entries in read_route_entries(case, workload) for e in entries if "/" in e.own_names}
     return len(with_paths - {""}) > 1
 
 
@@ -129,10 +129,12 @@ def _parse_entries(lines: list[str], environment: dict[str, str], cite: Callable
             to = expand_placeholders(value, environment)
             entries.append(Entry(" ".join(v for _, v in before[-3:]), to, partial(cite, value), named))
             after_address = True
-        elif word == "path" and after_address and "/" not in entries[-1].said:
+        elif word == "path" and after_address and "/" not in entries[-1].nearby_names:
             # Spring: the path comes after the address
             last = entries[-1]
-            entries[-1] = replace(last, said=f"{last.said} {value}", named=f"{last.named} {value}")
+            entries[-1] = replace(
+                last, nearby_names=f"{last.nearby_names} {value}", own_names=f"{last.own_names} {value}"
+            )
         else:
             before = [(word, value)] if after_address else [*before, (word, value)]
             after_address = False

@@ -56,18 +56,18 @@ _FAILURES = (
 )
 
 
-def classify_sandbox_failure(said: str, node: str) -> Failure | None:
+def classify_sandbox_failure(message: str, node: str) -> Failure | None:
     """Classify a sandbox error message and return its description and advice for the node, or None if unknown."""
-    match, signature = match_failure_mode(said, _FAILURES), match_product_error(said)
+    match, signature = match_failure_mode(message, _FAILURES), match_product_error(message)
     if match is None:
         return (
-            Failure("", f"node {node or '?'} reports: {extract_message(said)}", signature.advice["remedy"])
+            Failure("", f"node {node or '?'} reports: {extract_message(message)}", signature.advice["remedy"])
             if signature is not None
             else None
         )
     failure, captures = match
     values = {"node": node, **captures}
-    summary, remedy = (text.format_map(values) for text in (failure.words, failure.remedy))
+    summary, remedy = (text.format_map(values) for text in (failure.description, failure.remedy))
     if not node:  # a pasted Event may not name the node
         summary, remedy = (
             re.sub(r"node (?=[ ,.]|$)", "its node", text).removesuffix(" --field-selector spec.nodeName=")

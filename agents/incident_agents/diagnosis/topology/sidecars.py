@@ -24,19 +24,19 @@ def has_istio_sidecar(workload: Workload) -> bool:
     """Return True if the workload's pod has an Istio sidecar, as a regular or native sidecar container."""
     return any(
         fields.text(container, "name") == SIDECAR
-        for pod in workload.living[:1]
+        for pod in workload.active_pods[:1]
         for part in ("containers", "initContainers")
         for container in fields.items(pod, "spec", part)
     )
 
 
-def find_undeclared_protocol(behind: Workload, service: Object, number: int | None) -> tuple[int, str] | None:
+def find_undeclared_protocol(backend: Workload, service: Object, number: int | None) -> tuple[int, str] | None:
     """Return (port, protocol to declare) if a server-first Service port declares no protocol.
 
     Istio detects the protocol from the client's first bytes, so the connection hangs if the server must send first:
     https://istio.io/latest/docs/ops/configuration/traffic-management/protocol-selection/
     """
-    kind = next((kind for kind, pattern in _SERVER_FIRST.items() if pattern.search(behind.image)), "")
+    kind = next((kind for kind, pattern in _SERVER_FIRST.items() if pattern.search(backend.image)), "")
     ports = fields.items(service, "spec", "ports")
     for port in ports if kind else ():
         port_number = fields.integer(port, "port")

@@ -77,12 +77,12 @@ def is_datastore_name(name: str) -> bool:
     return _DATASTORE_WORDS.search(name) is not None or any(pattern.search(name) for _, pattern, _ in _KINDS)
 
 
-def exclude_own_services(case: Case, workload: Workload, place: str, names: list[str]) -> list[str]:
+def exclude_own_services(case: Case, workload: Workload, namespace: str, names: list[str]) -> list[str]:
     """Filter out the names of Services whose backend is the workload itself."""
     return [
         n
         for n in names
-        if (s := case.find(kinds.SERVICE, place, n)) is None or find_service_backend(case, s) is not workload
+        if (s := case.find(kinds.SERVICE, namespace, n)) is None or find_service_backend(case, s) is not workload
     ]
 
 
@@ -90,12 +90,12 @@ Callers = dict[str, tuple[Workload, list[LoggedConnectionError]]]
 """Client workloads and their connection errors, keyed by reference."""
 
 
-def group_errors_by_service(case: Case, words: Phrases) -> dict[str, tuple[Object, Callers]]:
-    """Group the connection errors that match ``words`` by Service reference and client, excluding DNS failures."""
+def group_errors_by_service(case: Case, patterns: Phrases) -> dict[str, tuple[Object, Callers]]:
+    """Group the connection errors that match ``patterns`` by Service reference and client, excluding DNS failures."""
     by_service: dict[str, tuple[Object, Callers]] = {}
     for workload in case.workloads:
-        for error in case.complaints[workload.ref]:
-            if error.of_name or words.search(error.line) is None:
+        for error in case.connection_errors[workload.ref]:
+            if error.is_dns_failure or patterns.search(error.line) is None:
                 continue
             service = case.service_at(error.address, workload.namespace)
             if service is not None and find_service_backend(case, service) is not workload:

@@ -174,9 +174,9 @@ class Bundle:
             return None
 
     @property
-    def cut_off(self) -> tuple[str, ...]:
+    def incomplete_kinds(self) -> tuple[str, ...]:
         """The kinds that may be incomplete, because their file is truncated or the manifest marks them partial."""
-        return (*self._objects.cut_off, *self._list_partial_resources())
+        return (*self._objects.truncated_kinds, *self._list_partial_resources())
 
     def _list_partial_resources(self) -> list[str]:
         """Return the manifest's ``partial``. Older bundles name incomplete lists only in their gaps."""
@@ -188,7 +188,7 @@ class Bundle:
         named = {resource for resource, _, namespace in sources if namespace in namespaces}
         return [kind.resource for kind in kinds.ALL if kind.resource in named]
 
-    def asked(self, kind: Kind) -> bool:
+    def was_collected(self, kind: Kind) -> bool:
         """Return True if the kind was captured, even with no objects."""
         return kind.resource in self._objects.resources
 
@@ -199,12 +199,12 @@ class Bundle:
 
     def objects(self, kind: Kind) -> list[Object]:
         """Return all objects of a kind. Raises ``BundleFileError``."""
-        return self._objects.of(kind)
+        return self._objects.list_objects(kind)
 
     @contextmanager
-    def log(self, place: LogRef) -> Iterator[BinaryIO]:
+    def log(self, ref: LogRef) -> Iterator[BinaryIO]:
         """Open a container's whole log as a seekable UTF-8 stream. Raises ``LogsUnavailable``."""
-        path = log_path(place)
+        path = log_path(ref)
         try:
             file = self._folder.open(path)
         except BundleFileError as error:
@@ -220,9 +220,9 @@ class Bundle:
             file.seek(0)
             yield file
 
-    def log_end(self, place: LogRef, limit_bytes: int) -> str:
+    def log_end(self, ref: LogRef, limit_bytes: int) -> str:
         """Return the tail of a log, starting at a line boundary. Raises ``BundleFileError``."""
-        content, size = self._folder.tail(log_path(place), limit_bytes)
+        content, size = self._folder.tail(log_path(ref), limit_bytes)
         text = decode_text(content)
         return text if len(content) == size else text.split("\n", 1)[-1]
 
@@ -330,10 +330,10 @@ class Bundle:
         gaps = [f"{prefix}{gap}" for gap in fields.get_strings(self._manifest, "gaps")]
         return [*gaps, *self._findings, *self._folder.refused]
 
-    def _files(self, under: str, suffix: str) -> list[str]:
+    def _files(self, directory: str, suffix: str) -> list[str]:
         """Return the paths in a bundle directory that end in ``suffix``, and report the others as unread."""
         paths = []
-        for path in self._folder.files(under):
+        for path in self._folder.files(directory):
             if path.endswith(suffix):
                 paths.append(path)
             elif (finding := f"{path}: not read, it does not end in {suffix}") not in self._findings:

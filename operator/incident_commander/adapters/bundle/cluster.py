@@ -50,7 +50,7 @@ class BundleCluster(ReadOnly):
 
     def _load_objects(self, kind: Kind) -> Objects:
         """Return the bundle's objects of a kind with inferred owners. Raises ``NotRecorded`` or ``Invalid``."""
-        if not self._bundle.asked(kind):
+        if not self._bundle.was_collected(kind):
             raise NotRecorded(NOT_IN_BUNDLE)
         try:
             objects = self._bundle.objects(kind)
@@ -66,7 +66,7 @@ class BundleCluster(ReadOnly):
     def _load_if_valid(self, kind: Kind) -> Objects:
         """Return the bundle's objects of a kind, or an empty list if their file is missing or corrupt."""
         try:
-            return self._bundle.objects(kind) if self._bundle.asked(kind) else []
+            return self._bundle.objects(kind) if self._bundle.was_collected(kind) else []
         except BundleFileError:
             return []
 
@@ -90,7 +90,7 @@ class BundleCluster(ReadOnly):
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:
         """Return True if the kind was captured. Subresources never are."""
-        return subresource is None and self._bundle.asked(kind)
+        return subresource is None and self._bundle.was_collected(kind)
 
     async def custom_kinds(self) -> Sequence[Kind]:
         """Return the custom resource kinds in the bundle."""

@@ -123,14 +123,14 @@ class Folder:
             raise BundleFileError(f"{path}: not read, the bundle has more than {self._bounds.total_bytes} bytes")
         return self._take(path, min(most, left), from_end=True)
 
-    def _take(self, path: str, most: int, *, from_end: bool) -> tuple[bytes, int]:
-        """Return up to ``most`` bytes from the start or end of a file, and its total size."""
+    def _take(self, path: str, max_bytes: int, *, from_end: bool) -> tuple[bytes, int]:
+        """Return up to ``max_bytes`` bytes from the start or end of a file, and its total size."""
         with self.open(path) as file:
             try:
                 size = os.fstat(file.fileno()).st_size
-                if from_end and size > most:
-                    file.seek(-most, os.SEEK_END)
-                content = file.read(max(0, most))
+                if from_end and size > max_bytes:
+                    file.seek(-max_bytes, os.SEEK_END)
+                content = file.read(max(0, max_bytes))
             except OSError as error:
                 raise BundleFileError(f"{path}: cannot be read: {error.strerror}") from error
         self._bytes += len(content)

@@ -24,10 +24,10 @@ def objects_path(kind: Kind) -> str:
     return f"{OBJECTS}/{kind.resource}.json"
 
 
-def log_path(place: LogRef) -> str:
+def log_path(ref: LogRef) -> str:
     """Return the path of a container's log."""
-    suffix = PREVIOUS if place.previous else ".log"
-    return f"{LOGS}/{place.namespace}/{place.pod}/{place.container}{suffix}"
+    suffix = PREVIOUS if ref.previous else ".log"
+    return f"{LOGS}/{ref.namespace}/{ref.pod}/{ref.container}{suffix}"
 
 
 def describe_nesting(root: Path) -> str:

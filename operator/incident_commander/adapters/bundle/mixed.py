@@ -33,10 +33,10 @@ ObjectLoader.yaml_implicit_resolvers = {
 class Saved:
     """The objects in a file, with Lists flattened."""
 
-    of_kinds: dict[Kind, list[Object]]
-    strange: list[str]
+    by_kind: dict[Kind, list[Object]]
+    unsupported_kinds: list[str]
     """Names of unsupported kinds."""
-    cut_off: bool
+    truncated: bool
     """Whether the file appears truncated."""
 
 

@@ -31,12 +31,12 @@ class Objects:
         return tuple(dict.fromkeys([*named, *(kind.resource for kind in self.mixed)]))
 
     @property
-    def cut_off(self) -> tuple[str, ...]:
+    def truncated_kinds(self) -> tuple[str, ...]:
         """The names of kinds whose files are truncated."""
         _ = self.mixed
         return tuple(self._cut_off)
 
-    def of(self, kind: Kind) -> list[Object]:
+    def list_objects(self, kind: Kind) -> list[Object]:
         """Return all objects of a kind. Raises ``BundleFileError``."""
         if kind.resource not in self._cache:
             path = objects_path(kind)
@@ -52,7 +52,7 @@ class Objects:
         by_resource = {kind.resource: kind for kind in (*self.mixed, *KNOWN.values())}
         for resource in self.resources:
             try:
-                objects = self.of(by_resource[resource])
+                objects = self.list_objects(by_resource[resource])
             except BundleFileError:
                 continue
             yield from (o for o in objects if isinstance(o, dict))
@@ -81,7 +81,7 @@ class Objects:
         except BundleFileError as error:
             self._findings.append(str(error))
             return {}
-        of_kinds, unsupported = saved.of_kinds, saved.strange
+        of_kinds, unsupported = saved.by_kind, saved.unsupported_kinds
         if not of_kinds and not unsupported:  # an empty list: the kind was captured and has no objects
             if get_stem(path) in KNOWN:
                 of_kinds = {KNOWN[get_stem(path)]: []}
@@ -89,7 +89,7 @@ class Objects:
                 unsupported = [get_stem(path)]
         if unsupported:
             self._findings.append(f"{path}: unsupported kinds: {', '.join(unsupported[:12])}")
-        if saved.cut_off:
+        if saved.truncated:
             self._cut_off |= dict.fromkeys(kind.resource for kind in of_kinds)
             count = sum(map(len, of_kinds.values()))
             self._findings.append(

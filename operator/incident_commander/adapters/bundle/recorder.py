@@ -23,7 +23,7 @@ class RecordingCluster(ReadOnly):
         self._objects: dict[Kind, dict[tuple[str, str], Object]] = {}
         self.logs_read: dict[LogRef, str] = {}
 
-    def answers(self) -> Iterator[tuple[Kind, Objects]]:
+    def iter_responses(self) -> Iterator[tuple[Kind, Objects]]:
         """Yield each listed kind with its recorded objects."""
         for kind, objects in self._objects.items():
             yield kind, list(objects.values())
@@ -77,7 +77,7 @@ class RecordingMetrics:
 
     def __init__(self, metrics: Metrics) -> None:
         self._metrics = metrics
-        self.answers: dict[str, list[Series]] = {}
+        self.responses: dict[str, list[Series]] = {}
 
     async def query(self, query: Query, at: datetime) -> list[Series]:
         """Run and record an instant query."""
@@ -89,6 +89,6 @@ class RecordingMetrics:
 
     def _record(self, query: Query, series: list[Series]) -> list[Series]:
         """Store a query's series for the bundle, skipping label sets already stored, and return them all."""
-        recorded = self.answers.setdefault(query.name, [])
+        recorded = self.responses.setdefault(query.name, [])
         recorded += [item for item in series if all(item.labels != other.labels for other in recorded)]
         return series

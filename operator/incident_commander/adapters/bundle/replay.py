@@ -46,7 +46,7 @@ def read_evidence(
             limits=limits,
             recording=bundle,
         )
-        partial = tuple(dict.fromkeys((*evidence.partial, *bundle.cut_off)))
+        partial = tuple(dict.fromkeys((*evidence.partial, *bundle.incomplete_kinds)))
         evidence = replace(evidence, coverage=bundle.coverage)
         results.append(replace(evidence, partial=partial, namespace=namespace or _get_sole_namespace(bundle, evidence)))
 
@@ -61,7 +61,7 @@ def _get_sole_namespace(bundle: Bundle, evidence: Evidence) -> str | None:
 
     Return None if there are several, or if it has pods outside that namespace and kube-system.
     """
-    namespaces = {fields.namespace(pod) for pod in evidence.of(kinds.POD)} - {SYSTEM}
+    namespaces = {fields.namespace(pod) for pod in evidence.list_objects(kinds.POD)} - {SYSTEM}
     captured = bundle.captured_namespaces
     return next(iter(captured)) if len(captured) == 1 and namespaces <= captured else None
 

@@ -58,9 +58,9 @@ class Record:
 def build_record(cluster: RecordingCluster, metrics: RecordingMetrics | None, **about: Any) -> Record:
     """Build a Record from the recorders. ``about`` supplies the remaining fields."""
     return Record(
-        objects=dict(cluster.answers()),
+        objects=dict(cluster.iter_responses()),
         logs=cluster.logs_read,
-        series=metrics.answers if metrics is not None else {},
+        series=metrics.responses if metrics is not None else {},
         **about,
     )
 

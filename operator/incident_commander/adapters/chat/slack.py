@@ -75,7 +75,7 @@ class SlackButtons:
             await client.close()
 
     async def _handle_envelope(
-        self, client: SocketModeClient, web: AsyncWebClient, request: SocketModeRequest, answer: PressHandler
+        self, client: SocketModeClient, web: AsyncWebClient, request: SocketModeRequest, handler: PressHandler
     ) -> None:
         """Acknowledge an envelope before handling its clicks, because Slack allows only three seconds."""
         from slack_sdk.socket_mode.response import SocketModeResponse
@@ -85,7 +85,7 @@ class SlackButtons:
             return
         async with self._slots:
             for press in iter_presses(request.payload):
-                await _send_reply(web, request.payload, await answer(press))
+                await _send_reply(web, request.payload, await handler(press))
 
 
 def iter_presses(payload: Mapping[str, Any]) -> Iterator[Press]:

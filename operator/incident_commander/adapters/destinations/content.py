@@ -85,26 +85,26 @@ class Content:
     verdict: str
     message: str
     """The cause or result, in a sentence or two."""
-    wanted: str
+    next_step: str
     """The next step for on-call or for the operator; may be empty."""
     facts: tuple[tuple[str, str], ...]
     """Pairs of label and text. A digest lists its Incidents without labels."""
-    about: str
+    footer: str
     """The footer: severity, impact, Incident and alert."""
     commands: tuple[str, ...]
     links: tuple[tuple[str, str], ...]
 
-    def text(self, most: int = 20_000, inert: Callable[[str], str] = str) -> str:
-        """Render the text. Above ``most`` characters, drop the links and then facts, last first.
+    def text(self, max_length: int = 20_000, inert: Callable[[str], str] = str) -> str:
+        """Render the text. Above ``max_length`` characters, drop the links and then facts, last first.
 
         ``inert`` escapes the destination's markup. It is not applied to URLs.
         """
         facts = [inert(f"{name}: {line}" if name else line) for name, line in self.facts]
         optional_lines = [*facts, " · ".join(f"{name}: {address}" for name, address in self.links)]
-        before, after = (self.verdict, self.message, self.wanted), (self.about, *self.commands)
+        before, after = (self.verdict, self.message, self.next_step), (self.footer, *self.commands)
         while True:
             rendered = "\n".join(filter(None, [*map(inert, before), *optional_lines, *map(inert, after)]))
-            if len(rendered) <= most or not optional_lines:
+            if len(rendered) <= max_length or not optional_lines:
                 return rendered
             optional_lines.pop()
 
@@ -140,11 +140,11 @@ def build_content(notice: Notice, *, buttons: bool = False) -> Content:
         tone=_select_tone(stage, notice.severity),
         verdict=sanitise_line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
         message=message,
-        wanted=next_step,
+        next_step=next_step,
         facts=_trim_facts(
             facts, MAX_LINES - 1 - sum(map(bool, (message, next_step, links, footer))) - len(command_lines)
         ),
-        about=sanitise_line(" · ".join(filter(None, footer))),
+        footer=sanitise_line(" · ".join(filter(None, footer))),
         commands=command_lines,
         links=tuple(links),
     )
@@ -164,10 +164,10 @@ def list_commands(notice: Notice) -> list[str]:
     return [f"kubectl incident {decision.lower()} {arguments}" for decision in ("Show", *decisions, *report)]
 
 
-def sanitise_line(text: str, most: int = MAX_LINE_LENGTH) -> str:
+def sanitise_line(text: str, max_length: int = MAX_LINE_LENGTH) -> str:
     """Reduce text to one printable line, which prevents header injection and bidirectional overrides."""
     plain = "".join(character for character in " ".join(text.split()) if character.isprintable())
-    return plain if len(plain) <= most else f"{plain[: most - 1].rstrip()}…"
+    return plain if len(plain) <= max_length else f"{plain[: max_length - 1].rstrip()}…"
 
 
 def _select_tone(stage: Stage, severity: str) -> Tone:

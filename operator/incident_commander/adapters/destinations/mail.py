@@ -106,7 +106,7 @@ def _build_policy() -> EmailPolicy[EmailMessage]:
 
 
 def _render_html(notification: Content) -> str:
-    lines = [escape(notification.message), f"<b>{escape(notification.wanted)}</b>" if notification.wanted else ""]
+    lines = [escape(notification.message), f"<b>{escape(notification.next_step)}</b>" if notification.next_step else ""]
     for name, text in notification.facts:
         markup = f"<code>{escape(text)}</code>" if name == "Change" else escape(text)
         lines.append(f"<b>{escape(name)}:</b> {markup}" if name else markup)
@@ -122,7 +122,7 @@ def _render_html(notification: Content) -> str:
 <h1 style="{title}">{escape(notification.verdict)}</h1>
 {paragraphs}
 {command_block}<p>{links}</p>
-<p style="color: #6b7280; font-size: 13px">{escape(notification.about)}</p>
+<p style="color: #6b7280; font-size: 13px">{escape(notification.footer)}</p>
 </body></html>
 """
 

@@ -61,11 +61,11 @@ def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[R
 
 def _build_details(notification: Content) -> dict[str, str]:
     """Build ``custom_details``, which PagerDuty shows as a table on the alert's page."""
-    details = {"Verdict": notification.message, "Wanted": notification.wanted}
+    details = {"Verdict": notification.message, "Wanted": notification.next_step}
     for name, text in notification.facts:
         kind = name or "Incidents"
         details[kind] = "\n".join(filter(None, [details.get(kind), text]))
-    details |= {"Incident": notification.about, "Commands": "\n".join(notification.commands)}
+    details |= {"Incident": notification.footer, "Commands": "\n".join(notification.commands)}
     return {name: text for name, text in details.items() if text}
 
 

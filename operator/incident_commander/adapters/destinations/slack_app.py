@@ -188,21 +188,21 @@ def _build_message(notice: Notice, with_buttons: bool) -> dict[str, Any]:
         },
         {"type": "rich_text", "elements": _build_elements(notification)},
     ]
-    if notification.about:
-        blocks.append({"type": "context", "elements": [_build_plain_text(notification.about)]})
+    if notification.footer:
+        blocks.append({"type": "context", "elements": [_build_plain_text(notification.footer)]})
     if decisions:
         value = f"{notice.namespace}/{notice.name}/{notice.plan_digest}"
         # Slack returns the block's ID with each press. Names repeat across clusters; UIDs do not.
         origin = f"incident:{notice.uid}:{notice.cluster}"[:_MAX_BLOCK_ID_LENGTH]
         buttons = [_build_button(decision, value) for decision in decisions]
         blocks.append({"type": "actions", "block_id": origin, "elements": buttons})
-    return {"text": _escape_markup(f"{notification.verdict} {notification.wanted}"), "blocks": blocks}
+    return {"text": _escape_markup(f"{notification.verdict} {notification.next_step}"), "blocks": blocks}
 
 
 def _build_reply(notice: Notice) -> dict[str, Any]:
     """Build the thread reply for one update."""
     notification = build_content(notice)
-    rest = "".join(f"\n{text}" for text in (notification.message, notification.wanted) if text)
+    rest = "".join(f"\n{text}" for text in (notification.message, notification.next_step) if text)
     section = {
         "type": "rich_text_section",
         "elements": [_build_text(notification.verdict, bold=True), *([_build_text(rest)] if rest else [])],
@@ -214,8 +214,8 @@ def _build_reply(notice: Notice) -> dict[str, Any]:
 def _build_elements(notification: Content) -> list[dict[str, Any]]:
     """Build rich-text elements. Slack does not parse mentions or links in them, so untrusted text is safe."""
     lines: list[list[dict[str, Any]]] = [[_build_text(notification.message)]] if notification.message else []
-    if notification.wanted:
-        lines.append([_build_text(notification.wanted, bold=True)])
+    if notification.next_step:
+        lines.append([_build_text(notification.next_step, bold=True)])
     for name, text in notification.facts:
         element = _build_text(text, code=True) if name == "Change" else _build_text(text)
         lines.append([_build_text(f"{name}: ", bold=True), element] if name else [element])

@@ -48,7 +48,11 @@ def _build_card(notice: Notice) -> dict[str, Any]:
     body = [
         {"type": "Container", "style": _STYLES[notification.tone], "bleed": True, "items": [verdict]},
         *_build_fact_blocks(notification),
-        *([_build_block([_build_run(notification.about, isSubtle=True, size="Small")])] if notification.about else []),
+        *(
+            [_build_block([_build_run(notification.footer, isSubtle=True, size="Small")])]
+            if notification.footer
+            else []
+        ),
         *(
             _build_block([_build_run(command, fontType="Monospace", size="Small")], spacing="Small")
             for command in notification.commands
@@ -61,8 +65,8 @@ def _build_card(notice: Notice) -> dict[str, Any]:
 def _build_fact_blocks(notification: Content) -> Iterator[dict[str, Any]]:
     if notification.message:
         yield _build_block([_build_run(notification.message)])
-    if notification.wanted:
-        yield _build_block([_build_run(notification.wanted, weight="Bolder")], spacing="Small")
+    if notification.next_step:
+        yield _build_block([_build_run(notification.next_step, weight="Bolder")], spacing="Small")
     for name, text in notification.facts:
         font = {"fontType": "Monospace"} if name == "Change" else {}
         yield _build_block(

@@ -26,18 +26,18 @@ async def call(
     region: str,
     operation: str,
     *,
-    answers: frozenset[str] = frozenset(),
+    ignored_codes: frozenset[str] = frozenset(),
     read: aws.Read = dict,
     **arguments: Any,
 ) -> dict[str, Any] | None:
-    """Send a request and return the response, or None if the error code is in ``answers``.
+    """Send a request and return the response, or None if the error code is in ``ignored_codes``.
 
     Raises ``NotDelivered``. For ``read``, see ``aws.request``.
     """
     try:
         return await aws.request(options, service, region, operation, arguments, seconds=_TIMEOUT_SECONDS, read=read)
     except aws.ServiceError as error:
-        if error.code in answers:
+        if error.code in ignored_codes:
             return None
         raise NotDelivered(str(error), final=error.code in _PERMANENT_ERROR_CODES) from error
 

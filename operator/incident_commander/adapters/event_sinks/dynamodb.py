@@ -65,7 +65,13 @@ class Table:
         """Call a DynamoDB operation on the audit table. Return None if the item to write already exists."""
         table, region = _parse_table_arn(self._options)
         return await amazon.call(
-            self._options, "dynamodb", region, operation, answers=_ALREADY_EXISTS_CODES, TableName=table, **arguments
+            self._options,
+            "dynamodb",
+            region,
+            operation,
+            ignored_codes=_ALREADY_EXISTS_CODES,
+            TableName=table,
+            **arguments,
         )
 
 

@@ -37,7 +37,7 @@ class Bucket:
         for _ in range(_MAX_ATTEMPTS):
             response = await self._call(
                 "put_object",
-                answers=_ALREADY_EXISTS_CODES | _CONFLICT_CODES,
+                ignored_codes=_ALREADY_EXISTS_CODES | _CONFLICT_CODES,
                 Key=key,
                 Body=event.text.encode(),
                 ContentType="application/cloudevents+json",
@@ -47,7 +47,7 @@ class Bucket:
             )
             if response is not None:
                 return event.digest
-            existing = await self._call("head_object", answers=frozenset({"404"}), Key=key)
+            existing = await self._call("head_object", ignored_codes=frozenset({"404"}), Key=key)
             if existing is not None:
                 return str(existing.get("Metadata", {}).get("digest", ""))
         raise NotDelivered(f"{key} is being written by another client")
@@ -81,11 +81,13 @@ class Bucket:
         return {"ObjectLockMode": "COMPLIANCE", "ObjectLockRetainUntilDate": until} if days else {}
 
     async def _call(
-        self, operation: str, *, answers: frozenset[str] = frozenset(), **arguments: Any
+        self, operation: str, *, ignored_codes: frozenset[str] = frozenset(), **arguments: Any
     ) -> dict[str, Any] | None:
-        """Call an S3 operation on the audit bucket. Return None if the error code is in ``answers``."""
+        """Call an S3 operation on the audit bucket. Return None if the error code is in ``ignored_codes``."""
         region, bucket = require_option(self._options, "region"), require_option(self._options, "bucket")
-        return await amazon.call(self._options, "s3", region, operation, answers=answers, Bucket=bucket, **arguments)
+        return await amazon.call(
+            self._options, "s3", region, operation, ignored_codes=ignored_codes, Bucket=bucket, **arguments
+        )
 
 
 def _check(options: Options) -> None:

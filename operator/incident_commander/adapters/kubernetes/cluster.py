@@ -55,7 +55,7 @@ class KubernetesCluster:
         transport = await Transport.connect(kubeconfig, context)
         return cls(transport, Identity(user_agent=user_agent, impersonate=impersonate))
 
-    def seen_as(
+    def with_identity(
         self,
         user_agent: str,
         *,
@@ -71,7 +71,7 @@ class KubernetesCluster:
             identity = replace(identity, observe=observe)
         return KubernetesCluster(self._transport, identity)
 
-    def remembering(self, seconds: float, kinds: Collection[Kind] | None = None) -> KubernetesCluster:
+    def with_list_cache(self, seconds: float, kinds: Collection[Kind] | None = None) -> KubernetesCluster:
         """Return a client that caches lists for ``seconds`` and invalidates them on its own writes.
 
         It also reuses the Incident from the latest watch event. See ``RecentLists`` and ``one_look``.
@@ -84,7 +84,7 @@ class KubernetesCluster:
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
         """Get an object."""
-        if self._recent is not None and (cached := self._recent.told(kind, namespace, name)) is not None:
+        if self._recent is not None and (cached := self._recent.pop_incident(kind, namespace, name)) is not None:
             return cached
         path = kind.path(namespace, name)
         return decode(f"GET {path}", await self._transport.read(self._identity, path))
@@ -186,7 +186,7 @@ class KubernetesCluster:
         content = await self._write(kind, "PATCH", path, query, body, patch_type.value)
         stored = decode(f"PATCH {path}", content)
         if self._recent is not None:
-            self._recent.wrote(kind, stored)
+            self._recent.record_write(kind, stored)
         return stored
 
     async def delete(

@@ -38,7 +38,7 @@ class WatchEventType(enum.StrEnum):
 class WatchEvent(NamedTuple):
     """A list or watch event and its objects."""
 
-    what: WatchEventType
+    type: WatchEventType
     objects: Sequence[Object] = ()
 
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class ServiceResponse:
-    """An HTTP response. ``through`` is ``directly`` or ``through the API server``."""
+    """An HTTP response. ``route`` is ``directly`` or ``through the API server``."""
 
     status: int
     body: bytes
-    through: str
+    route: str

@@ -25,9 +25,9 @@ _ADVICE = "Set KUBECONFIG or --kubeconfig to a file that kubectl accepts, or run
 Settings = dict[str, Any]
 
 
-def find_kubeconfig(named: str | None, context: str | None) -> str | None:
+def find_kubeconfig(explicit_path: str | None, context: str | None) -> str | None:
     """Return the kubeconfig path list in ``$KUBECONFIG`` format, or None to use the pod's ServiceAccount."""
-    paths = named or os.environ.get("KUBECONFIG")
+    paths = explicit_path or os.environ.get("KUBECONFIG")
     if not paths and context is None and os.environ.get("KUBERNETES_SERVICE_HOST"):
         return None
     return paths or str(Path.home() / ".kube" / "config")
@@ -37,19 +37,19 @@ def find_kubeconfig(named: str | None, context: str | None) -> str | None:
 class Kubeconfig:
     """Merged kubeconfig files. Invalid content raises a ``ConfigurationError`` that names the file."""
 
-    where: str
+    paths: str
     current_context: str
     clusters: Mapping[str, Settings]
     contexts: Mapping[str, Settings]
     users: Mapping[str, Settings]
 
     @classmethod
-    def read(cls, where: str) -> Kubeconfig:
+    def read(cls, path_list: str) -> Kubeconfig:
         """Load and merge the files in a ``$KUBECONFIG``-style path list."""
-        paths = [Path(path).expanduser() for path in where.split(os.pathsep) if path]
+        paths = [Path(path).expanduser() for path in path_list.split(os.pathsep) if path]
         files = [(path, content) for path in paths if (content := _load(path)) is not None]
         if not files:
-            raise ConfigurationError(f"no API server: there is no kubeconfig {where}. {_ADVICE}")
+            raise ConfigurationError(f"no API server: there is no kubeconfig {path_list}. {_ADVICE}")
         merged: dict[str, dict[str, Settings]] = {section: {} for section in _SECTIONS}
         for path, content in files:
             for section, known in merged.items():
@@ -57,20 +57,20 @@ class Kubeconfig:
                     name: entry for name, entry in _parse_section(path, content, section).items() if name not in known
                 }
         current = next((str(c["current-context"]) for _, c in files if c.get("current-context")), "")
-        return cls(where, current, **merged)
+        return cls(path_list, current, **merged)
 
-    def context_name(self, named: str | None) -> str:
+    def context_name(self, requested: str | None) -> str:
         """Return the requested context's name, defaulting to the current context."""
-        name = named or self.current_context
+        name = requested or self.current_context
         if name not in self.contexts:
             problem = f"has no context {name!r}" if name else "names no current-context"
             raise ConfigurationError(
-                f"no API server: kubeconfig {self.where} {problem}. "
+                f"no API server: kubeconfig {self.paths} {problem}. "
                 f"Select one with --context; available: {', '.join(self.contexts) or 'none'}"
             )
         return name
 
-    def only(self, context: str) -> Settings:
+    def extract_context(self, context: str) -> Settings:
         """Return a single-context kubeconfig with absolute paths for the client library."""
         settings = self.contexts[self.context_name(context)]
         cluster, user = settings.get("cluster"), settings.get("user")
@@ -96,7 +96,7 @@ class Kubeconfig:
         }
 
     def _unusable_error(self, reason: str) -> ConfigurationError:
-        return ConfigurationError(f"no API server: kubeconfig {self.where} cannot be used: {reason}")
+        return ConfigurationError(f"no API server: kubeconfig {self.paths} cannot be used: {reason}")
 
 
 def _load(path: Path) -> Settings | None:

@@ -7,13 +7,13 @@ from collections import deque
 
 
 class SoftConcurrencyLimit:
-    """A context manager that delays a request by up to ``seconds`` while ``at_once`` requests are in flight.
+    """A context manager that delays a request by up to ``seconds`` while ``max_concurrent`` requests are in flight.
 
     The delay is bounded so that hung requests cannot block Lease renewal.
     """
 
-    def __init__(self, at_once: int, seconds: float) -> None:
-        self._limit = at_once
+    def __init__(self, max_concurrent: int, seconds: float) -> None:
+        self._limit = max_concurrent
         self._seconds = seconds
         self._in_flight = 0
         self._waiting: deque[asyncio.Future[None]] = deque()

@@ -24,7 +24,7 @@ class Readiness:
         self._lock = asyncio.Lock()
         self._cached: tuple[datetime, str] | None = None
 
-    async def trouble(self) -> str:
+    async def find_problem(self) -> str:
         """Return why the process is not ready, or an empty string if it is."""
         async with self._lock:
             now = self._clock.now()

@@ -54,13 +54,13 @@ class _Snapshot:
 _snapshot: ContextVar[_Snapshot | None] = ContextVar("look", default=None)
 
 
-def start_read_snapshot(told: Object | None = None) -> None:
+def start_read_snapshot(incident: Object | None = None) -> None:
     """Start a snapshot in which the current task and its children read each list only once.
 
-    Otherwise a reconcile slowed by CPU pressure would outlive the cache and add load. ``told`` is the Incident from the
-    watch event; it serves only the first read.
+    Otherwise a reconcile slowed by CPU pressure would outlive the cache and add load. ``incident`` is the Incident from
+    the watch event; it serves only the first read.
     """
-    snapshot = _Snapshot(told)
+    snapshot = _Snapshot(incident)
     _snapshot.set(snapshot)
     with suppress(RuntimeError):  # no event loop, so no list is read
         if (task := asyncio.current_task()) is not None:
@@ -87,17 +87,17 @@ class RecentLists:
         self._written: OrderedDict[tuple[str | None, str], float] = OrderedDict()
         """The resourceVersion of this client's last write to each Incident."""
 
-    async def get(self, key: _Key, ask: Callable[[], Coroutine[Any, Any, _Objects]]) -> _Objects:
-        """Return the cached list, or fetch it with ``ask``. Errors are not cached."""
+    async def get(self, key: _Key, fetch: Callable[[], Coroutine[Any, Any, _Objects]]) -> _Objects:
+        """Return the cached list, or fetch it with ``fetch``. Errors are not cached."""
         if self._kinds is not None and key[0] not in self._kinds:
-            return await ask()
+            return await fetch()
         snapshot = self._get_snapshot_lists()
         kind, namespace, labels, fields = key
         if (labels or fields) and (unfiltered := self._if_usable(kind, snapshot.get((kind, namespace, None, None)))):
             requirements, terms = parse_labels(labels or ""), parse_fields(kind, fields) if fields else []
             objects = await asyncio.shield(unfiltered.task)
             return [obj for obj in objects if matches_labels(obj, requirements) and matches_fields(obj, terms)]
-        request = snapshot[key] = self._if_usable(kind, snapshot.get(key)) or await self._join_or_start(key, ask)
+        request = snapshot[key] = self._if_usable(kind, snapshot.get(key)) or await self._join_or_start(key, fetch)
         return list(await asyncio.shield(request.task))
 
     async def _join_or_start(self, key: _Key, ask: Callable[[], Coroutine[Any, Any, _Objects]]) -> _Request:
@@ -123,7 +123,7 @@ class RecentLists:
         if (request := self._requests.get(key)) is not None and request.task is task:
             self._requests.put(key, request, self._now() + ttl)
 
-    def told(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
+    def pop_incident(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
         """Return the snapshot's Incident once, unless it predates this client's last write."""
         snapshot = _snapshot.get()
         if snapshot is None or snapshot.incident is None or kind != INCIDENT:
@@ -142,7 +142,7 @@ class RecentLists:
             while len(self._written) > _MAX_TRACKED_WRITES:
                 self._written.popitem(last=False)
 
-    def wrote(self, kind: Kind, stored: Object) -> None:
+    def record_write(self, kind: Kind, stored: Object) -> None:
         """Record the resourceVersion of a completed Incident write."""
         if kind == INCIDENT:
             meta = stored["metadata"]

@@ -53,7 +53,7 @@ class ServiceClient:
             raise errors.Unavailable(f"{url}: {direct}", reason=NOT_FROM_HERE)
         others = {name: value for name, value in headers.items() if name.lower() != "authorization"}
         try:
-            status, body = await self._transport.ask(self._identity, path, others)
+            status, body = await self._transport.get_proxied(self._identity, path, others)
         except errors.ClusterError as error:
             raise errors.Unavailable(
                 f"{url}: directly: {direct}; through the API server: {error}",

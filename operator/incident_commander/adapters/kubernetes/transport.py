@@ -133,7 +133,7 @@ class Transport:
         name = Kubeconfig.read(where).context_name(context)
 
         async def load() -> None:
-            config = Kubeconfig.read(where).only(name)
+            config = Kubeconfig.read(where).extract_context(name)
             await load_kube_config_from_dict(config, client_configuration=configuration)
             plugin = config["users"][0]["user"].get("exec")
             if plugin and not configuration.api_key and not configuration.cert_file:
@@ -225,7 +225,7 @@ class Transport:
             raise error_from_response(f"{method} {path}", status, headers, content, guarded=guarded)
         return content
 
-    async def ask(self, identity: Identity, path: str, headers: Mapping[str, str]) -> tuple[int, bytes]:
+    async def get_proxied(self, identity: Identity, path: str, headers: Mapping[str, str]) -> tuple[int, bytes]:
         """GET a proxied path and return the backend's status and body.
 
         Raises ``ClusterError`` if the API server rejects the request or cannot reach the backend.
@@ -347,7 +347,7 @@ def _tls(configuration: Configuration) -> ClientTls:
     if configuration.cert_file:
         context.load_cert_chain(configuration.cert_file, configuration.key_file)
     if not configuration.verify_ssl:
-        context.believe_anybody()
+        context.disable_verification()
     return context
 
 

@@ -23,7 +23,7 @@ class ModelAvailability:
     """A model's lifecycle status. ``obstacles`` lists the reasons why the account cannot use it."""
 
     legacy: bool
-    ends: datetime | None
+    end_of_life: datetime | None
     obstacles: tuple[str, ...]
 
 

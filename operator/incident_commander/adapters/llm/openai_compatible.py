@@ -50,8 +50,8 @@ _Count = Annotated[int, Field(ge=0, le=100_000_000)]
 class Refused(NotAnswered):
     """The server returned an error status."""
 
-    def __init__(self, host: str | None, status: int, said: str) -> None:
-        super().__init__(f"{host} returned {status}: {said}")
+    def __init__(self, host: str | None, status: int, message: str) -> None:
+        super().__init__(f"{host} returned {status}: {message}")
         self.status = status
 
 

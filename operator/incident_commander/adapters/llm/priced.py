@@ -30,7 +30,7 @@ class ProviderResponse:
 
     text: str
     read: int | None = None
-    wrote: int | None = None
+    output_tokens: int | None = None
     sources: tuple[str, ...] = ()
     incomplete: str = ""
 
@@ -76,7 +76,7 @@ class PricedModel(abc.ABC):
             message = f"{self.model} returned a malformed response: {type(error).__name__} {error}"
             raise NotAnswered(message, charged=True) from error
         input_tokens = question.input_tokens if response.read is None else response.read
-        output_tokens = question.max_tokens if response.wrote is None else response.wrote
+        output_tokens = question.max_tokens if response.output_tokens is None else response.output_tokens
         return Reply(
             text=response.text,
             model=self.model,

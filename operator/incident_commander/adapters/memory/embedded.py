@@ -51,17 +51,19 @@ class EmbeddedStore:
         )
         return sorted(matches, key=lambda match: match.share, reverse=True)[:most]
 
-    def _search_index(self, index: NearTexts, text: str, most: int) -> list[Similar]:
+    def _search_index(self, index: NearTexts, text: str, limit: int) -> list[Similar]:
         """Rescore the top index hits, and any further hits whose upper bound could outrank them."""
         search = index.search(text)
 
         def rescore(numbers: Sequence[int]) -> list[Similar]:
-            return [*search.among((item, Counter(extract_terms(item.text))) for item in self._file.patterns(numbers))]
+            return [
+                *search.iter_matches((item, Counter(extract_terms(item.text))) for item in self._file.patterns(numbers))
+            ]
 
-        nearest = index.nearest(search, most + _EXTRA_HITS)
-        matches = rescore([number for number, _ in nearest[:most]])
-        threshold = min(item.share for item in matches) if len(matches) == most else MIN_TEXT_SIMILARITY
-        return matches + rescore([number for number, share in nearest[most:] if share > threshold + _ROUNDING])
+        nearest = index.nearest(search, limit + _EXTRA_HITS)
+        matches = rescore([number for number, _ in nearest[:limit]])
+        threshold = min(item.share for item in matches) if len(matches) == limit else MIN_TEXT_SIMILARITY
+        return matches + rescore([number for number, share in nearest[limit:] if share > threshold + _ROUNDING])
 
     async def listed(self) -> Sequence[Pattern]:
         """Return all past incidents in the store."""

@@ -114,8 +114,8 @@ class PatternFile:
         self._db.execute("COMMIT")
 
     @contextlib.contextmanager
-    def _wrap_errors(self, done: str) -> Iterator[None]:
+    def _wrap_errors(self, operation: str) -> Iterator[None]:
         try:
             yield
         except (sqlite3.Error, OSError) as error:
-            raise StoreError(f"{self._path} cannot be {done}: {error}") from error
+            raise StoreError(f"{self._path} cannot be {operation}: {error}") from error

@@ -11,14 +11,14 @@ BM25 = 15.0
 """Results above this score had 90 % precision in 158 post-mortem queries."""
 
 
-def parse_min_score(options: Options, usual: float = 0.5, most: float = 1.0) -> float:
+def parse_min_score(options: Options, default: float = 0.5, maximum: float = 1.0) -> float:
     """Return the minimum score option. Raises ``ConfigurationError``."""
     try:
-        score = float(options.get("least", usual))
+        score = float(options.get("least", default))
     except ValueError:
         score = -1.0
-    if not 0 <= score <= most:
-        raise ConfigurationError(f"least is {options['least']!r}; it must be a number from 0 to {most:g}")
+    if not 0 <= score <= maximum:
+        raise ConfigurationError(f"least is {options['least']!r}; it must be a number from 0 to {maximum:g}")
     return score
 
 
@@ -27,6 +27,6 @@ def parse_min_bm25_score(options: Options) -> float:
     return parse_min_score(options, BM25, 1000.0)
 
 
-def normalise_bm25(score: float, least_: float) -> float:
+def normalise_bm25(score: float, min_score: float) -> float:
     """Normalise a BM25 score to between 0 and 1, mapping the minimum score to 0.5."""
-    return score / (score + least_) if score > 0 else 0.0
+    return score / (score + min_score) if score > 0 else 0.0

@@ -36,20 +36,22 @@ class NearTexts:
         weights = {term: compute_idf(term, texts, self._searcher.doc_freq("text", term)) for term in query_terms}
         return Search(query_terms, weights, self._terms / texts)
 
-    def nearest(self, search: Search, most: int) -> list[tuple[int, float]]:
+    def nearest(self, search: Search, limit: int) -> list[tuple[int, float]]:
         """Return pattern numbers and scores, best first.
 
         Scores are upper bounds, because tantivy rounds lengths down (``fieldnorm/code.rs``).
         """
-        total = sum(search.counts.values())
-        significant = {term: count for term, count in search.counts.items() if count > _MIN_TERM_WEIGHT * total}
+        total = sum(search.weights.values())
+        significant = {term: count for term, count in search.weights.items() if count > _MIN_TERM_WEIGHT * total}
         skipped_weight = 1 - sum(significant.values()) / total if total else 0.0
         clauses = [(tantivy.Occur.Should, self._build_term_query(term, count)) for term, count in significant.items()]
-        hits = self._searcher.search(tantivy.Query.boolean_query(clauses), most, count=False).hits
+        hits = self._searcher.search(tantivy.Query.boolean_query(clauses), limit, count=False).hits
         numbers = self._searcher.fast_field_values("number", [address for _, address in hits])
         pairs = zip(numbers, hits, strict=True)
         return [
-            (number, points / search.whole + skipped_weight) for number, (points, _) in pairs if isinstance(number, int)
+            (number, points / search.max_score + skipped_weight)
+            for number, (points, _) in pairs
+            if isinstance(number, int)
         ]
 
     def _build_term_query(self, term: str, weight: float) -> tantivy.Query:

@@ -18,14 +18,14 @@ _QUERY_WARNING_PREFIX = "PromQL "
 """Prefix of warnings about the expression (``util/annotations``). Other warnings indicate failed stores."""
 
 
-def explain_partial_response(answer: Mapping[str, Any]) -> str:
+def explain_partial_response(response: Mapping[str, Any]) -> str:
     """Return why a successful response is partial, or an empty string if it is complete.
 
     VictoriaMetrics sets ``isPartial``. Thanos and Prometheus remote read return warnings.
     """
-    warnings = [str(warning) for warning in answer.get("warnings") or []]
+    warnings = [str(warning) for warning in response.get("warnings") or []]
     gaps = [warning for warning in warnings if not warning.startswith(_QUERY_WARNING_PREFIX)]
-    return "; ".join(gaps[:3]) or ("a storage node did not respond (isPartial)" if answer.get("isPartial") else "")
+    return "; ".join(gaps[:3]) or ("a storage node did not respond (isPartial)" if response.get("isPartial") else "")
 
 
 def parse_response(base: str, name: str, status: int, body: bytes) -> dict[str, Any]:

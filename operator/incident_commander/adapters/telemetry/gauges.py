@@ -17,7 +17,7 @@ class PhaseStats:
     """The number of open Incidents in a phase, and the longest time spent in it."""
 
     count: int = 0
-    longest_seconds: float = 0.0
+    max_seconds: float = 0.0
 
 
 class IncidentGauges:
@@ -33,7 +33,7 @@ class IncidentGauges:
         for phase in OPEN_PHASES:
             standing = phases.get(phase, PhaseStats())
             self._open.labels(phase).set(standing.count)
-            self._age.labels(phase).set(standing.longest_seconds)
+            self._age.labels(phase).set(standing.max_seconds)
         self._storms.set(storms)
 
 
@@ -55,7 +55,7 @@ class Council:
 
     agents: Sequence[AgentState]
     members: int
-    able: int
+    available: int
     quorum: int
 
 
@@ -80,7 +80,7 @@ class AgentGauges:
             self._suspicion.labels(agent.name, agent.role).set(agent.suspicion)
             self._quarantined.labels(agent.name, agent.role).set(agent.quarantined)
             self._key_expiry.labels(agent.name, agent.role).set(_unix(agent.key_expiry))
-        for state, count in (("Counting", council.members), ("Able", council.able), ("Needed", council.quorum)):
+        for state, count in (("Counting", council.members), ("Able", council.available), ("Needed", council.quorum)):
             self._council.labels(state).set(count)
 
 

@@ -18,7 +18,7 @@ _EVENT_METRICS = tuple(
     metric
     for chapter in (incidents, consensus, models)
     for metric in list_instruments(chapter)
-    if metric.made is not Gauge
+    if metric.metric_type is not Gauge
 )
 """Counters and histograms. Current state is exported by ``gauges``."""
 _PROCESS_METRICS = tuple(metric for metric in list_instruments(process) if metric is not process.BUILD_INFO)
@@ -46,7 +46,7 @@ def _counter_method(instrument: Instrument[Counter]) -> Callable[..., None]:
     """Build a method that increments the counter, taking label values as arguments."""
 
     def count(telemetry: PrometheusTelemetry, *labels: str) -> None:
-        counter = telemetry.of(instrument)
+        counter = telemetry.get_collector(instrument)
         (counter.labels(*labels) if labels else counter).inc()
 
     return count
@@ -57,7 +57,7 @@ def _histogram_method(instrument: Instrument[Histogram]) -> Callable[..., None]:
 
     def measure(telemetry: PrometheusTelemetry, *arguments: Any) -> None:
         *labels, seconds = arguments
-        telemetry.of(instrument).labels(*labels).observe(seconds)
+        telemetry.get_collector(instrument).labels(*labels).observe(seconds)
 
     return measure
 
@@ -96,14 +96,14 @@ class PrometheusTelemetry(Telemetry):
             metric.name: metric.make(registry)
             for metric in (*_EVENT_METRICS, *_PROCESS_METRICS, *list_instruments(changes), *list_instruments(audit))
         }
-        process.PROMETHEUS_LATENCY.begin(self.of(process.PROMETHEUS_LATENCY))
+        process.PROMETHEUS_LATENCY.begin(self.get_collector(process.PROMETHEUS_LATENCY))
 
-    def of(self, instrument: Instrument[_Metric]) -> _Metric:
+    def get_collector(self, instrument: Instrument[_Metric]) -> _Metric:
         """Return the collector for an instrument."""
         collector: _Metric = self._collectors[instrument.name]
         return collector
 
-    def built(self, version: str) -> None:
+    def export_build_info(self, version: str) -> None:
         """Export the build information."""
         process.BUILD_INFO.make(self.registry).labels(version, platform.python_version()).set(1)
 
@@ -111,84 +111,84 @@ class PrometheusTelemetry(Telemetry):
         """Initialise the coordinator's counters to 0 so that increase() sees the first event."""
         for metric in _EVENT_METRICS:
             if metric.source is Source.COORDINATOR and metric.name not in _HIGH_CARDINALITY:
-                metric.begin(self.of(metric))
+                metric.begin(self.get_collector(metric))
 
-    def works(self, component: str, queue: Queue) -> None:
+    def register_queue(self, component: str, queue: Queue) -> None:
         """Register a component's queue gauges, which are evaluated on each scrape."""
-        self.of(process.QUEUE_DEPTH).labels(component).set_function(queue.depth)
-        self.of(process.QUEUE_OLDEST).labels(component).set_function(queue.oldest_seconds)
-        self.of(process.QUEUE_LONGEST_RUNNING).labels(component).set_function(queue.busiest_seconds)
+        self.get_collector(process.QUEUE_DEPTH).labels(component).set_function(queue.depth)
+        self.get_collector(process.QUEUE_OLDEST).labels(component).set_function(queue.oldest_seconds)
+        self.get_collector(process.QUEUE_LONGEST_RUNNING).labels(component).set_function(queue.busiest_seconds)
 
-    def remembers(self, role: str, *, stored: int, dropped: int, objects: int, size: int) -> None:
+    def record_journal_stats(self, role: str, *, stored: int, dropped: int, objects: int, size: int) -> None:
         """Record change journal statistics. ``stored`` and ``dropped`` are increments since the last call."""
-        self.of(changes.CHANGES_STORED).labels(role).inc(stored)
-        self.of(changes.CHANGES_DROPPED).labels(role).inc(dropped)
-        self.of(changes.CHANGES_WATCHED).labels(role).set(objects)
-        self.of(changes.CHANGES_BYTES).labels(role).set(size)
+        self.get_collector(changes.CHANGES_STORED).labels(role).inc(stored)
+        self.get_collector(changes.CHANGES_DROPPED).labels(role).inc(dropped)
+        self.get_collector(changes.CHANGES_WATCHED).labels(role).set(objects)
+        self.get_collector(changes.CHANGES_BYTES).labels(role).set(size)
 
     def records(self, sink: str, waiting_seconds: Callable[[], float]) -> None:
         """Register an audit sink's metrics. ``waiting_seconds`` is called on each scrape."""
-        self.of(audit.AUDIT_WAITING).labels(sink).set_function(waiting_seconds)
+        self.get_collector(audit.AUDIT_WAITING).labels(sink).set_function(waiting_seconds)
         for result in ("Taken", "Failed", "Lost"):
             self.audited(sink, result, 0)
 
     def audited(self, sink: str, result: str, events: int) -> None:
         """Count audit events by sink and delivery result."""
-        self.of(audit.AUDIT_EVENTS).labels(sink, result).inc(events)
+        self.get_collector(audit.AUDIT_EVENTS).labels(sink, result).inc(events)
 
     def incident_ended(self, outcome: str, severity: str, cause: str, seconds: float) -> None:
         """Record a finished Incident's outcome, most likely cause and duration."""
-        self.of(incidents.INCIDENTS_ENDED).labels(outcome, severity).inc()
-        self.of(incidents.INCIDENT_CAUSES).labels(cause, outcome).inc()
-        self.of(incidents.INCIDENT_DURATION).labels(outcome).observe(seconds)
+        self.get_collector(incidents.INCIDENTS_ENDED).labels(outcome, severity).inc()
+        self.get_collector(incidents.INCIDENT_CAUSES).labels(cause, outcome).inc()
+        self.get_collector(incidents.INCIDENT_DURATION).labels(outcome).observe(seconds)
 
     def felt(self, severity: str, minutes: float, cost: float, currency: str) -> None:
         """Record a finished Incident's impact in minutes and cost. ``currency`` is empty if the cost is unknown."""
-        self.of(incidents.IMPACT_MINUTES).labels(severity).inc(minutes)
+        self.get_collector(incidents.IMPACT_MINUTES).labels(severity).inc(minutes)
         if currency:
-            self.of(incidents.IMPACT_COST).labels(currency).inc(cost)
+            self.get_collector(incidents.IMPACT_COST).labels(currency).inc(cost)
 
     def phase_changed(self, from_phase: str, to_phase: str, seconds: float | None) -> None:
         """Count an Incident's phase transition, and record the time spent in ``from_phase`` if known."""
-        self.of(incidents.PHASE_TRANSITIONS).labels(from_phase, to_phase).inc()
+        self.get_collector(incidents.PHASE_TRANSITIONS).labels(from_phase, to_phase).inc()
         if seconds is not None:
-            self.of(incidents.PHASE_DURATION).labels(from_phase).observe(seconds)
+            self.get_collector(incidents.PHASE_DURATION).labels(from_phase).observe(seconds)
 
     def diagnosed(self, causes: Sequence[str], gaps: int) -> None:
         """Count a diagnosis's causes, given most likely first, and its evidence gaps."""
         for rank, cause in enumerate(causes):
-            self.of(consensus.HYPOTHESES).labels(cause, "Other" if rank else "Top").inc()
-        self.of(consensus.DIAGNOSIS_GAPS).inc(gaps)
+            self.get_collector(consensus.HYPOTHESES).labels(cause, "Other" if rank else "Top").inc()
+        self.get_collector(consensus.DIAGNOSIS_GAPS).inc(gaps)
 
     def model_asked(self, task: str, model: str, result: str, seconds: float | None) -> None:
         """Record a language model request and its latency. ``seconds`` is None if there was no response."""
-        self.of(models.MODEL_CALLS).labels(task, model, result).inc()
+        self.get_collector(models.MODEL_CALLS).labels(task, model, result).inc()
         if seconds is not None:
-            self.of(models.MODEL_LATENCY).labels(task, model).observe(seconds)
+            self.get_collector(models.MODEL_LATENCY).labels(task, model).observe(seconds)
 
     def model_paid(self, task: str, model: str, dollars: float) -> None:
         """Record the cost of a language model request."""
-        self.of(models.MODEL_COST).labels(task, model).inc(dollars)
+        self.get_collector(models.MODEL_COST).labels(task, model).inc(dollars)
 
     def model_read(self, task: str, model: str, read: int, wrote: int, *, saved: float) -> None:
         """Record input and output tokens, and the US dollars saved compared with the most expensive model."""
-        self.of(models.MODEL_TOKENS).labels(task, model, "Read").inc(read)
-        self.of(models.MODEL_TOKENS).labels(task, model, "Written").inc(wrote)
-        self.of(models.MODEL_SAVED).labels(task).inc(saved)
+        self.get_collector(models.MODEL_TOKENS).labels(task, model, "Read").inc(read)
+        self.get_collector(models.MODEL_TOKENS).labels(task, model, "Written").inc(wrote)
+        self.get_collector(models.MODEL_SAVED).labels(task).inc(saved)
 
     def claims_dropped(self, task: str, model: str, number: int) -> None:
         """Count language model claims dropped for lack of evidence."""
-        self.of(models.CLAIMS_DROPPED).labels(task, model).inc(number)
+        self.get_collector(models.CLAIMS_DROPPED).labels(task, model).inc(number)
 
     def requested(self, component: str, verb: str, status: int, seconds: float) -> None:
         """Record an API server request. ``status`` is 0 if there was no response."""
-        self.of(process.API_REQUESTS).labels(component, verb, str(status)).inc()
-        self.of(process.API_LATENCY).labels(component, verb).observe(seconds)
+        self.get_collector(process.API_REQUESTS).labels(component, verb, str(status)).inc()
+        self.get_collector(process.API_LATENCY).labels(component, verb).observe(seconds)
 
-    def queried(self, answered: bool, seconds: float) -> None:
+    def queried(self, succeeded: bool, seconds: float) -> None:
         """Record a Prometheus query."""
-        self.of(process.PROMETHEUS_LATENCY).labels("Answered" if answered else "Failed").observe(seconds)
+        self.get_collector(process.PROMETHEUS_LATENCY).labels("Answered" if succeeded else "Failed").observe(seconds)
 
     def lease(self, component: str, held: bool) -> None:
         """Record whether this process holds its component's Lease."""
-        self.of(process.LEASE_HELD).labels(component).set(held)
+        self.get_collector(process.LEASE_HELD).labels(component).set(held)

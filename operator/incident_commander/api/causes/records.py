@@ -22,7 +22,7 @@ class Advice:
     """Why the cause needs manual action."""
     message: str
     """One sentence on the problem, then the next step. May use references such as ``${facts.pod}``."""
-    who: str = ""
+    owner: str = ""
     """The responsible party, with references. Defaults to the owner of the hypothesis' object."""
 
 
@@ -45,7 +45,7 @@ class Record:
 
     A recent rollout with such a change is rolled back.
     """
-    at_start: bool = False
+    startup_only: bool = False
     """Affects only starting pods, not running ones."""
     before_calls: bool = False
     """Terminates the process before it calls any dependency."""
@@ -113,7 +113,7 @@ _ADMISSION = Advice(
         "the missing object, or make the pod template comply",
         "kubectl describe replicaset -n ${object.namespace}",
     ),
-    who=_PLATFORM,
+    owner=_PLATFORM,
 )
 _AUTOSCALER = Advice(
     "autoscaler",
@@ -137,7 +137,7 @@ _DATABASE = Advice(
     "Data is never modified automatically.",
     "${object.kind} ${object.name}: the problem is in the data store ${facts.dependency}. Contact the data store's "
     "owners; its error is in the evidence.",
-    who=_DEPENDENCY_OWNERS,
+    owner=_DEPENDENCY_OWNERS,
 )
 _FORBIDDEN = Advice(
     "forbidden",
@@ -163,7 +163,7 @@ _NODE_COMPONENT = Advice(
     "Node and control plane services must be restarted by a cluster administrator.",
     "A component on node ${object.name} is failing: ${facts.reason}. On the node, check the kubelet, the container "
     "runtime and the static pods with systemctl status and journalctl.",
-    who=_PLATFORM,
+    owner=_PLATFORM,
 )
 _ROUTING = Advice(
     "routing",
@@ -184,7 +184,7 @@ _UNHEALTHY_NODE = Advice(
         "Node ${object.name} is unhealthy: ${facts.reason}. Check its kubelet and host",
         "kubectl describe node ${object.name}",
     ),
-    who=_PLATFORM,
+    owner=_PLATFORM,
 )
 _START_UP = Advice(
     "start-up",
@@ -194,7 +194,7 @@ _START_UP = Advice(
         "the events",
         "kubectl describe pod -n ${object.namespace} ${facts.pod}",
     ),
-    who=_PLATFORM,
+    owner=_PLATFORM,
 )
 
 
@@ -218,14 +218,14 @@ class Cause(enum.StrEnum):
         facts="quota resource requested used hard remedy",
         values={"resource": "as in the quota: limits.cpu, pods, count/services, ..."},
         explains=f"{_WORKLOAD_SYMPTOMS} UnschedulableVolume DependencyDown DNSResolutionFailure DependencyAddressWrong",
-        at_start=True,
+        startup_only=True,
         brought_by="any",
         advice=Advice(
             "quota",
             "Quotas are never changed automatically.",
             "ResourceQuota ${facts.quota} in ${incident.namespace} is exhausted: ${facts.resource} used "
             "${facts.used} of ${facts.hard}, ${facts.requested} more requested. Raise the quota, or reduce usage.",
-            who="the quota administrators of namespace ${object.namespace}",
+            owner="the quota administrators of namespace ${object.namespace}",
         ),
         avoid=_NO_NEW_PODS,
     )
@@ -235,7 +235,7 @@ class Cause(enum.StrEnum):
         object="top controller",
         facts="serviceAccount",
         explains=f"{_WORKLOAD_SYMPTOMS} DependencyDown",
-        at_start=True,
+        startup_only=True,
         next_steps=(
             Instruction("Create it", "kubectl create serviceaccount ${facts.serviceAccount} -n ${object.namespace}"),
         ),
@@ -249,7 +249,7 @@ class Cause(enum.StrEnum):
         object="top controller",
         facts="policy violation remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} BadCommand CrashAfterRollout",
-        at_start=True,
+        startup_only=True,
         brought_by="any",
         next_steps=(
             "Change the pod template's securityContext and volumes to meet ${facts.policy}; or agree on a different "
@@ -267,7 +267,7 @@ class Cause(enum.StrEnum):
             f"{_WORKLOAD_SYMPTOMS} {_NODE_SYMPTOMS} NetworkPluginDown KubeProxyDown NodeNotReady "
             "DNSResolutionFailure RolloutStuck"
         ),
-        at_start=True,
+        startup_only=True,
         brought_by="any",
         advice=_ADMISSION,
         avoid=_NO_NEW_PODS,
@@ -289,14 +289,14 @@ class Cause(enum.StrEnum):
         "No node has as much free CPU, memory or other resources as the pod requests.",
         facts="resource requested reason remedy",
         explains=_WORKLOAD_SYMPTOMS,
-        at_start=True,
+        startup_only=True,
         brought_by="resources",
         advice=Advice(
             "no-room",
             _CAPACITY_REASON,
             "No node has capacity for the pods of ${object.kind} ${object.name}: ${facts.requested} of "
             "${facts.resource} requested. Add nodes, or lower the request.",
-            who=_PLATFORM,
+            owner=_PLATFORM,
         ),
         avoid=_NO_CAPACITY,
     )
@@ -305,14 +305,14 @@ class Cause(enum.StrEnum):
         "Every node with capacity has a taint that the pod does not tolerate.",
         facts="taint reason remedy",
         explains=_WORKLOAD_SYMPTOMS,
-        at_start=True,
+        startup_only=True,
         brought_by="placement",
         advice=Advice(
             "taint",
             _CAPACITY_REASON,
             "Every node with capacity excludes the pods of ${object.kind} ${object.name} (taint ${facts.taint}). "
             "Add nodes, or a toleration if the taint reserves healthy nodes for such pods.",
-            who=_PLATFORM,
+            owner=_PLATFORM,
         ),
         avoid=_NO_CAPACITY,
     )
@@ -325,7 +325,7 @@ class Cause(enum.StrEnum):
             "topologySpreadConstraints, hostPort"
         },
         explains=_WORKLOAD_SYMPTOMS,
-        at_start=True,
+        startup_only=True,
         brought_by="placement ports",
         advice=Advice(
             "affinity",
@@ -339,7 +339,7 @@ class Cause(enum.StrEnum):
         "No node that may run the pod can attach its volume, or its claim has none yet.",
         facts="claim reason remedy",
         explains=_WORKLOAD_SYMPTOMS,
-        at_start=True,
+        startup_only=True,
         brought_by="volumes",
         advice=Advice(
             "unschedulable-volume",
@@ -349,7 +349,7 @@ class Cause(enum.StrEnum):
                 "available node can attach. Check the claim",
                 "kubectl describe pvc -n ${object.namespace} ${facts.claim}",
             ),
-            who=_PLATFORM,
+            owner=_PLATFORM,
         ),
         avoid="deleting the claim: its data may be lost",
     )
@@ -369,7 +369,7 @@ class Cause(enum.StrEnum):
             "StorageClasses and provisioners are managed by cluster administrators.",
             "PersistentVolumeClaim ${object.name} gets no volume from storage class ${facts.storageClass}: "
             "${facts.reason}. Check the StorageClass and its provisioner.",
-            who=_PLATFORM,
+            owner=_PLATFORM,
         ),
         avoid="replacing its pods: they wait for the same claim",
         by_words=True,
@@ -387,7 +387,7 @@ class Cause(enum.StrEnum):
                 "needed, then run",
                 "kubectl uncordon ${object.name}",
             ),
-            who=_PLATFORM,
+            owner=_PLATFORM,
         ),
         avoid="draining the node: its remaining pods would become pending too",
     )
@@ -398,7 +398,7 @@ class Cause(enum.StrEnum):
         "The registry has no image of this name and tag.",
         facts="image previousImage reason remedy",
         explains=_WORKLOAD_SYMPTOMS,
-        at_start=True,
+        startup_only=True,
         next_steps=("Push ${facts.image}, or correct its name.",),
         brought_by="any",
         advice=_IMAGE,
@@ -409,7 +409,7 @@ class Cause(enum.StrEnum):
         "The registry or a node policy denies the image pull.",
         facts="image previousImage reason remedy",
         explains=_WORKLOAD_SYMPTOMS,
-        at_start=True,
+        startup_only=True,
         next_steps=("Correct the imagePullSecrets of ${object.kind} ${object.name}.",),
         brought_by="any",
         advice=_IMAGE,
@@ -421,7 +421,7 @@ class Cause(enum.StrEnum):
         facts="image previousImage problem reason remedy",
         values={"problem": "DNS, TLS, RateLimit, Network"},
         explains=_WORKLOAD_SYMPTOMS,
-        at_start=True,
+        startup_only=True,
         brought_by="any",
         advice=_IMAGE,
         avoid="replacing its pods: they pull from the same registry",
@@ -431,7 +431,7 @@ class Cause(enum.StrEnum):
         "A referenced ConfigMap, Secret or key does not exist, or the application is missing a setting.",
         facts="configMap secret key remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout",
-        at_start=True,
+        startup_only=True,
         before_calls=True,
         target_facts=(("configMap", "ConfigMap/"), ("secret", "Secret/")),
         next_steps=(
@@ -458,7 +458,7 @@ class Cause(enum.StrEnum):
         "A volume cannot be attached or mounted.",
         facts="volume claim reason remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} BadCommand CrashAfterRollout",
-        at_start=True,
+        startup_only=True,
         brought_by="any",
         advice=_START_UP,
         avoid="deleting pods by force: two nodes may then write to the volume",
@@ -476,7 +476,7 @@ class Cause(enum.StrEnum):
         "The container's command cannot be started (exit 126 or 127, or the runtime refuses it).",
         facts="exitCode changed remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout",
-        at_start=True,
+        startup_only=True,
         before_calls=True,
         brought_by="any",
         advice=_CRASH,
@@ -490,7 +490,7 @@ class Cause(enum.StrEnum):
         object="top controller",
         facts="exitCode changed remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} NetworkLatency CPUSaturated DependencySlow",
-        at_start=True,
+        startup_only=True,
         brought_by="any",
         advice=_CRASH,
         avoid="a restart: the same revision fails again",
@@ -609,7 +609,7 @@ class Cause(enum.StrEnum):
         facts="probe port problem remedy",
         values={"problem": "Port, Timing, Protocol (HTTP to gRPC, HTTP to HTTPS), Path"},
         explains="CrashLoop CrashAfterRollout AppNotAnswering",
-        at_start=True,
+        startup_only=True,
         next_steps=("Correct the ${facts.probe} probe of container ${facts.container}.",),
         brought_by="any",
         advice=Advice(
@@ -666,7 +666,7 @@ class Cause(enum.StrEnum):
         "Two containers of a pod, or two pods on a host network, bind the same port.",
         facts="port otherContainer remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout ServiceWrongPort DependencyDown",
-        at_start=True,
+        startup_only=True,
         before_calls=True,
         next_steps=(
             "Give container ${facts.container} or ${facts.otherContainer} another port than ${facts.port}: they share "
@@ -682,7 +682,7 @@ class Cause(enum.StrEnum):
         "The process may not read or write a volume that is mounted, or its root file system, which is read-only.",
         facts="path claim remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout BadCommand DatabaseReadOnly",
-        at_start=True,
+        startup_only=True,
         before_calls=True,
         next_steps=("Let the container write to ${facts.path}: mount a volume there, or correct its owner (fsGroup).",),
         brought_by="any",
@@ -946,7 +946,7 @@ class Cause(enum.StrEnum):
             "The cause is in a dependency, which has its own Incident.",
             "${facts.dependent} gets errors or no response from ${facts.dependency}. Fix ${facts.dependency} "
             "first; restarting ${facts.dependent} would not help.",
-            who=_DEPENDENCY_OWNERS,
+            owner=_DEPENDENCY_OWNERS,
         ),
         avoid="a restart of ${facts.dependent}: it waits for ${facts.dependency}",
     )

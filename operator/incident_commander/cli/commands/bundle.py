@@ -53,5 +53,5 @@ def bundle(
     from incident_commander.cli.work import bundle
     from incident_commander.cli.work.gather import Addresses
 
-    addresses = Addresses.given(ctx, prometheus_url, alertmanager_url)
+    addresses = Addresses.from_options(ctx, prometheus_url, alertmanager_url)
     return lambda desk: bundle.write(desk, name, namespace or [], output, addresses)

@@ -124,5 +124,8 @@ def diagnose(
         raise typer.BadParameter(
             f"expected one KIND/NAME or bundle DIR, but got {' '.join(arguments)!r}", param_hint="KIND/NAME"
         )
-    target, addresses = arguments[0] if arguments else None, Addresses.given(ctx, prometheus_url, alertmanager_url)
+    target, addresses = (
+        arguments[0] if arguments else None,
+        Addresses.from_options(ctx, prometheus_url, alertmanager_url),
+    )
     return lambda desk: work.diagnose_live(desk, target, addresses, graph or output, rules)

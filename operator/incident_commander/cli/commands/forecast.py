@@ -83,7 +83,7 @@ def forecast(
             dataset = sources.read_file(file, arguments.parse_limit(limit, allow_promql=False))
         else:
             dataset = sources.read_prometheus(
-                Addresses.given(ctx, prometheus_url, None).prometheus,
+                Addresses.from_options(ctx, prometheus_url, None).prometheus,
                 arguments.select_resources(resource or [], query, limit, all_namespaces=all_namespaces),
                 None if all_namespaces or query else namespace or current_namespace(kubeconfig, context),
                 now=int(session.now().timestamp()),

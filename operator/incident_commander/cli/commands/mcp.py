@@ -34,5 +34,5 @@ def mcp(
     from incident_commander.cli.work.gather import Addresses, validate_url
 
     validate_url(ctx, "console_url", console_url)
-    addresses = Addresses.given(ctx, prometheus_url, alertmanager_url)
+    addresses = Addresses.from_options(ctx, prometheus_url, alertmanager_url)
     return lambda context: serve_stdio(context, addresses, operator_namespace, console_url)

@@ -71,7 +71,7 @@ def report(
     from incident_commander.cli.work.session import get_session
     from incident_commander.history.reports.month_data import Month
 
-    addresses, writer = Addresses.given(ctx, prometheus_url, None), report.ReportWriter(output, out)
+    addresses, writer = Addresses.from_options(ctx, prometheus_url, None), report.ReportWriter(output, out)
     if file is not None:
         raise typer.Exit(report.report_file(file, name, namespace, addresses, writer, get_session(ctx)))
     if name == _MONTH:

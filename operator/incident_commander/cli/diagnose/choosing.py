@@ -18,9 +18,9 @@ def without_alerts(changes: Sequence[Change]) -> list[Change]:
     return [c for c in changes if c.evidence is None or c.evidence.kind is not CitationKind.ALERT]
 
 
-def select_changes(changes: Sequence[Change], about: Collection[str], most: int) -> list[Change]:
-    """Select up to ``most`` entries in order, preferring those on the ``about`` objects or close to a symptom."""
-    related = {id(c) for c in changes if _is_related(c, about)}
+def select_changes(changes: Sequence[Change], refs: Collection[str], limit: int) -> list[Change]:
+    """Select up to ``limit`` entries in order, preferring those on the ``refs`` objects or close to a symptom."""
+    related = {id(c) for c in changes if _is_related(c, refs)}
     symptoms = [c for c in changes if c.symptom]
     times = sorted(c.at for c in [c for c in symptoms if id(c) in related] or symptoms)
 
@@ -30,15 +30,15 @@ def select_changes(changes: Sequence[Change], about: Collection[str], most: int)
 
     ranked = sorted(changes, key=rank)
     ranked_symptoms, ranked_changes = [c for c in ranked if c.symptom], [c for c in ranked if not c.symptom]
-    top_changes = ranked_changes[: most - min(len(ranked_symptoms), most * 3 // 8)]
-    shown = {id(c) for c in (*top_changes, *ranked_symptoms[: most - len(top_changes)])}
+    top_changes = ranked_changes[: limit - min(len(ranked_symptoms), limit * 3 // 8)]
+    shown = {id(c) for c in (*top_changes, *ranked_symptoms[: limit - len(top_changes)])}
     return [c for c in changes if id(c) in shown]
 
 
-def _is_related(change: Change, about: Collection[str]) -> bool:
+def _is_related(change: Change, refs: Collection[str]) -> bool:
     """Return True if the change is to one of the objects, or to a pod or Service named after one."""
     _, _, name = change.ref.partition("/")
-    return any(f"{name}-".startswith(f"{ref.partition('/')[2]}-") for ref in about)
+    return any(f"{name}-".startswith(f"{ref.partition('/')[2]}-") for ref in refs)
 
 
 def _distance_to_nearest(at: datetime, times: Sequence[datetime]) -> timedelta:

@@ -27,16 +27,16 @@ def _render_lines(report: Report) -> Iterator[str]:
             yield from (f"Change: {escape_markdown(str(first.to_change))}", "")
         if step is not None:
             yield from (
-                f"Next: {escape_markdown(step.words)}{f' {format_code(step.command)}' if step.command else ''}",
+                f"Next: {escape_markdown(step.text)}{f' {format_code(step.command)}' if step.command else ''}",
                 "",
             )
-        for label, text in (("Avoid", first.avoid), ("Owner", first.who)):
+        for label, text in (("Avoid", first.avoid), ("Owner", first.owner)):
             yield from (f"{label}: {escape_markdown(text)}", "") if text else ()
     yield f"{escape_markdown(report.subject)}, as of {format_datetime(report.captured_at)}"
     for section in iter_sections(report):
         yield from ("", f"### {escape_markdown(section.title)}", "")
         for line in section.lines:
             time = f"{format_datetime(line.at)} " if line.at is not None else ""
-            yield f"- {time}{escape_markdown(line.text, 1100)}{f': {format_code(line.said)}' if line.said else ''}"
+            yield f"- {time}{escape_markdown(line.text, 1100)}{f': {format_code(line.quote)}' if line.quote else ''}"
             if line.plot:
                 yield from ("", "```text", *(to_printable(plot_line) for plot_line in line.plot), "```", "")

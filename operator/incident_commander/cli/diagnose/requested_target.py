@@ -33,13 +33,13 @@ _PLACEHOLDER_NAME = re.compile(
 )
 
 
-def resolve_target(bundle: Bundle, target: str | None, namespace: str | None, tried: str) -> TargetRef | None:
+def resolve_target(bundle: Bundle, target: str | None, namespace: str | None, operation: str) -> TargetRef | None:
     """Resolve the target argument. Raises ``CommandError`` if the namespace is ambiguous or not in the bundle."""
-    parsed = parse_target(target, tried) if target is not None else None
+    parsed = parse_target(target, operation) if target is not None else None
     if namespace is not None and namespace not in bundle.namespaces:
         available = format_names(sorted(bundle.namespaces), _MAX_LISTED_NAMES) or "only cluster-scoped objects"
         problem = f"the bundle has no data for namespace {namespace}; it has {available}"
-        raise CommandError(tried, problem, "pass one of these with -n, or omit -n", ExitCode.NOT_FOUND)
+        raise CommandError(operation, problem, "pass one of these with -n, or omit -n", ExitCode.NOT_FOUND)
     if parsed is None:
         return None
     kind, name = parsed
@@ -52,49 +52,57 @@ def resolve_target(bundle: Bundle, target: str | None, namespace: str | None, tr
                 f"the namespace of {target} is ambiguous; the bundle has: "
                 f"{format_names(sorted(namespaces), _MAX_LISTED_NAMES) or 'none'}"
             )
-            raise CommandError(tried, problem, "add -n NAMESPACE", ExitCode.USAGE)
+            raise CommandError(operation, problem, "add -n NAMESPACE", ExitCode.USAGE)
         (namespace,) = namespaces
     return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=namespace, name=name)
 
 
-def require_known_target(bundle: Bundle, evidence: Evidence, about: TargetRef, tried: str) -> None:
+def require_known_target(bundle: Bundle, evidence: Evidence, target: TargetRef, operation: str) -> None:
     """Raise ``CommandError`` if the kind was captured but the bundle neither contains nor references the object."""
-    kind = kinds.find_kind(about.api_version, about.kind)
-    if kind is None or not evidence.asked(kind) or evidence.find(kind, about.namespace, about.name) is not None:
+    kind = kinds.find_kind(target.api_version, target.kind)
+    if (
+        kind is None
+        or not evidence.was_collected(kind)
+        or evidence.find(kind, target.namespace, target.name) is not None
+    ):
         return
-    if cite_references(evidence, about, evidence.alerts) or cite_target_references(bundle, about):
+    if cite_references(evidence, target, evidence.alerts) or cite_target_references(bundle, target):
         return
-    names = {fields.name(o) for o in evidence.of(kind) if not kind.namespaced or fields.namespace(o) == about.namespace}
-    suggestions = get_close_matches(about.name, sorted(names), n=3)
-    location = f" in namespace {about.namespace}" if about.namespace else ""
+    names = {
+        fields.name(o)
+        for o in evidence.list_objects(kind)
+        if not kind.namespaced or fields.namespace(o) == target.namespace
+    }
+    suggestions = get_close_matches(target.name, sorted(names), n=3)
+    location = f" in namespace {target.namespace}" if target.namespace else ""
     available = (
-        f"available: {format_names(sorted(names), _MAX_LISTED_NAMES)}" if names else f"it has no {about.kind} objects"
+        f"available: {format_names(sorted(names), _MAX_LISTED_NAMES)}" if names else f"it has no {target.kind} objects"
     )
     advice = (
         f"did you mean {' or '.join(f'{kind.kind.lower()}/{n}' for n in suggestions)}?"
         if suggestions
         else "check the name"
     )
-    problem = f"the bundle has no {about.kind} {about.name}{location} and no reference to it; {available}"
-    raise CommandError(tried, problem, advice, ExitCode.NOT_FOUND)
+    problem = f"the bundle has no {target.kind} {target.name}{location} and no reference to it; {available}"
+    raise CommandError(operation, problem, advice, ExitCode.NOT_FOUND)
 
 
-def cite_target_references(bundle: Bundle, about: TargetRef) -> list[Citation]:
+def cite_target_references(bundle: Bundle, target: TargetRef) -> list[Citation]:
     """Cite the Incidents and the bundle manifest that name the object as their target."""
     try:
         incidents = [incident for incident in bundle.objects(kinds.INCIDENT) if is_well_formed(incident)]
     except BundleFileError:
         incidents = []
-    target_key = (about.kind, about.namespace or "", about.name)
+    target_key = (target.kind, target.namespace or "", target.name)
     citations = [
         citing.cite_object(incident, "spec.targetRef.name")
         for incident in incidents
         if tuple(fields.text(incident, "spec", "targetRef", key) for key in ("kind", "namespace", "name")) == target_key
     ]
-    if bundle.target is not None and str(bundle.target) == str(about):
+    if bundle.target is not None and str(bundle.target) == str(target):
         citations.append(
             Citation(
-                kind=CitationKind.NOTE, ref=MANIFEST, path="target.name", value=citing.redact_and_truncate(about.name)
+                kind=CitationKind.NOTE, ref=MANIFEST, path="target.name", value=citing.redact_and_truncate(target.name)
             )
         )
     return citations[:_MAX_CITATIONS]

@@ -24,10 +24,10 @@ _PLOT_WIDTH = 76
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """A report line: a label (``text``), a quoted value (``said``) and a preformatted plot below them."""
+    """A report line: a label (``text``), a quoted value (``quote``) and a preformatted plot below them."""
 
     text: str
-    said: str = ""
+    quote: str = ""
     at: datetime | None = None
     plot: Sequence[str] = ()
 
@@ -59,7 +59,7 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
         lines = [Line(root.cause.summary)] if rank else []
         lines += [Line(f"Explains: {format_consequences(root.effects)}")] if rank and root.effects else []
         if rank and root.next_step is not None:
-            lines.append(Line(f"Next: {root.next_step.words}", root.next_step.command))
+            lines.append(Line(f"Next: {root.next_step.text}", root.next_step.command))
         yield (
             f"Also: {format_hypothesis(root.cause)}" if rank else "Evidence",
             [*lines, *_format_citations(root.cause.evidence)],
@@ -74,16 +74,21 @@ def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
     )
     yield "Metrics (^ marks the change)", _plot_series(report)
     if len(report.order.groups) > 1:
-        moved = zip(report.order.began, report.order.groups, strict=True)
+        moved = zip(report.order.start_times, report.order.groups, strict=True)
         yield "Order of metric changes", (Line(", ".join(group), at=at) for at, group in moved)
     alerts = [Line(str(group), at=group.since) for group in report.alerts[:_MAX_ENTRIES]]
     yield "Alerts and start times", [*alerts, *map(Line, format_remainder(report.alerts, _MAX_ENTRIES))]
     yield "Changes (=) and symptoms (!)", _format_changes(report)
-    ruled_out = [Line(f"{e.question} ({format_counts(e.looked_at)})") for e in report.ruled_out if e.answered]
-    yield "Ruled out", [*ruled_out, Line(f"Total examined: {format_counts(report.looked_at)}")] if ruled_out else ()
-    missing = (e for e in report.ruled_out if not e.answered)
+    ruled_out = [
+        Line(f"{e.question} ({format_counts(e.evidence_counts)})") for e in report.ruled_out if e.is_conclusive
+    ]
+    yield (
+        "Ruled out",
+        [*ruled_out, Line(f"Total examined: {format_counts(report.evidence_counts)}")] if ruled_out else (),
+    )
+    missing = (e for e in report.ruled_out if not e.is_conclusive)
     yield "Not checked", (Line(f"{e.question} (missing: {', '.join(e.missing)})") for e in missing)
-    yield "Missing evidence", map(Line, report.not_seen)
+    yield "Missing evidence", map(Line, report.gaps)
 
 
 def _format_citations(citations: Iterable[Citation]) -> Iterator[Line]:
@@ -95,12 +100,14 @@ def _plot_series(report: Report) -> Iterator[Line]:
     change_times = [c.at.timestamp() for c in report.changes if c.evidence is None and not c.symptom]
     for series in report.series:
         plot_lines = plot(series.points, unit=series.unit, at=series.at, changed=change_times, width=_PLOT_WIDTH)
-        yield Line(f"{series.name}{f' of {series.subject}' if series.subject else ''}: {series.words}", plot=plot_lines)
+        yield Line(
+            f"{series.name}{f' of {series.subject}' if series.subject else ''}: {series.description}", plot=plot_lines
+        )
 
 
 def _format_changes(report: Report) -> Iterator[Line]:
     changes = without_alerts(report.changes)
-    shown = select_changes(changes, report.concerned, _MAX_ENTRIES)
+    shown = select_changes(changes, report.affected, _MAX_ENTRIES)
     if len(changes) > len(shown):
         yield Line(f"{len(changes) - len(shown)} more (-o json)")
     yield from (Line(f"{'!' if change.symptom else '='} {change.ref}", change.text, change.at) for change in shown)

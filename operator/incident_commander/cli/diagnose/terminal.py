@@ -74,7 +74,7 @@ def render_full_report(report: Report) -> RenderableType:
 
 
 def _render_line(line: Line, time: str) -> Iterator[RenderableType]:
-    quote = (": ", styled(line.said, limit=_MAX_WIDE_LENGTH)) if line.said else ()
+    quote = (": ", styled(line.quote, limit=_MAX_WIDE_LENGTH)) if line.quote else ()
     yield _render_row(time or "-", Text.assemble(styled(line.text, "dim" if quote else "", _MAX_WIDE_LENGTH), *quote))
     yield from (Text(to_printable(plot_line), no_wrap=True) for plot_line in line.plot)
 
@@ -91,7 +91,7 @@ def _render_row(mark: str, text: Text) -> Table:
 def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[RenderableType]:
     yield Text.assemble((f"{VERDICTS[report.verdict]}: ", _STYLE[report.verdict]), styled(report.headline, "bold"))
     if report.lead is not None:
-        yield Text.assemble(("Next: ", "bold yellow"), styled(report.lead.next_step.words))
+        yield Text.assemble(("Next: ", "bold yellow"), styled(report.lead.next_step.text))
     if not report.roots:
         return
     first, limit = report.roots[0], _MAX_WIDE_LENGTH if wide else _MAX_SENTENCE_LENGTH
@@ -108,13 +108,13 @@ def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[Renderabl
     if first.to_change is not None:
         yield Text.assemble(("Change: ", "bold yellow"), styled(str(first.to_change)))
     if (step := first.next_step) is not None:
-        yield Text.assemble(("Next: ", "bold yellow"), styled(step.words))
+        yield Text.assemble(("Next: ", "bold yellow"), styled(step.text))
         if step.command:  # on a line of its own, to be pasted however narrow the terminal is
             yield Text.assemble("  ", styled(step.command), no_wrap=True, overflow="ignore")
     if first.avoid:
         yield Text.assemble(("Avoid: ", "bold yellow"), styled(_strip_namespace(first.avoid, report)))
-    if wide and first.who:
-        yield Text.assemble(("Owner: ", "bold yellow"), styled(first.who))
+    if wide and first.owner:
+        yield Text.assemble(("Owner: ", "bold yellow"), styled(first.owner))
 
 
 def find_log_quote(cause: Hypothesis) -> str:
@@ -179,8 +179,8 @@ def _render_other_causes(report: Report) -> Iterator[RenderableType]:
 
 def _render_footer(report: Report) -> Iterator[RenderableType]:
     """Yield the hint about ``-o wide`` and any missing evidence that could change the result."""
-    gaps = [gap for gap in report.not_seen if not gap.endswith(NOT_PASTED)]
-    if len(gaps) < len(report.not_seen) and report.verdict in (Verdict.INCONCLUSIVE, Verdict.UNKNOWN):
+    gaps = [gap for gap in report.gaps if not gap.endswith(NOT_PASTED)]
+    if len(gaps) < len(report.gaps) and report.verdict in (Verdict.INCONCLUSIVE, Verdict.UNKNOWN):
         yield Text.assemble(("Next: " if report.lead is None else "Then: ", "bold yellow"), _PASTE_MORE_HINT)
     if report.verdict is Verdict.INCONCLUSIVE:
         yield from (
@@ -190,7 +190,7 @@ def _render_footer(report: Report) -> Iterator[RenderableType]:
         yield Text("-o wide shows details.", style="dim")
         return
     missing = dict.fromkeys(source.split(".", 1)[0] for check in report.undecided for source in check.missing)
-    reasons = dict(entry for gap in report.not_seen for entry in _parse_gap(gap))
+    reasons = dict(entry for gap in report.gaps for entry in _parse_gap(gap))
     by_reason: dict[str, list[str]] = {}
     for source in missing:
         by_reason.setdefault(reasons.get(source, ""), []).append(source)

@@ -16,9 +16,9 @@ VERDICTS = {
 _NAMES = {"logLines": "log lines", "metrics": "series"}
 
 
-def format_counts(looked_at: Mapping[str, int]) -> str:
+def format_counts(evidence_counts: Mapping[str, int]) -> str:
     """Format evidence counts without API groups, as in ``pods: 12, events: 40, log lines: 7,213``."""
-    parts = [f"{_NAMES.get(source, source.split('.', 1)[0])}: {amount:,}" for source, amount in looked_at.items()]
+    parts = [f"{_NAMES.get(source, source.split('.', 1)[0])}: {amount:,}" for source, amount in evidence_counts.items()]
     return ", ".join(parts) or "nothing"
 
 

@@ -118,7 +118,7 @@ class _OfflineSource:
     """An offline source of evidence. ``advice`` is shown if it cannot be read."""
 
     subject: str
-    tried: str
+    operation: str
     opened: Callable[[], Bundle]
     advice: str
 
@@ -131,7 +131,7 @@ def _diagnose_offline(
     program: str,
     rules: Sequence[CompiledRule] = (),
 ) -> ExitCode:
-    operation = source.tried
+    operation = source.operation
     try:
         with show_progress(create_console(stderr=True), f"reading {source.subject}"):
             bundle = source.opened()
@@ -173,22 +173,22 @@ def _is_object_reference(word: str) -> bool:
 
 
 async def diagnose_live(
-    desk: CommandContext,
+    ctx: CommandContext,
     target: str | None,
     addresses: Addresses,
     form: Form | Drawing,
     rules: Sequence[CompiledRule] = (),
 ) -> ExitCode:
     """Diagnose a live namespace, or one object in it, and print the report."""
-    subject, workup = await gather_and_diagnose(desk, target, addresses, rules=rules)
+    subject, workup = await gather_and_diagnose(ctx, target, addresses, rules=rules)
     code = _print_report(subject, workup, form)
     evidence = workup.case.evidence
-    forbidden = not evidence.asked(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
+    forbidden = not evidence.was_collected(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
     return ExitCode.FORBIDDEN if code is ExitCode.NO and forbidden else code
 
 
 async def gather_and_diagnose(
-    desk: CommandContext,
+    ctx: CommandContext,
     target: str | None,
     addresses: Addresses,
     operator_namespace: str = OPERATOR_NAMESPACE,
@@ -196,40 +196,40 @@ async def gather_and_diagnose(
 ) -> tuple[str, Workup]:
     """Gather and diagnose live evidence. Return the report's subject and the diagnosis."""
     ref = None
-    desk.trying(f"diagnose namespace {desk.namespace}")
-    await desk.namespace_must_exist(
-        desk.namespace, "list namespaces with `kubectl get namespaces` and select one with -n"
+    ctx.set_operation(f"diagnose namespace {ctx.namespace}")
+    await ctx.namespace_must_exist(
+        ctx.namespace, "list namespaces with `kubectl get namespaces` and select one with -n"
     )
     if target is not None:
-        desk.trying(f"diagnose {target}")
-        kind, name = parse_target(target, desk.tried)
-        namespace = desk.namespace if kind.namespaced else None
-        desk.trying(f"read {kind.kind} {name}" + (f" in namespace {namespace}" if namespace else ""), namespace)
-        stored = await desk.cluster.get(kind, namespace, name)
+        ctx.set_operation(f"diagnose {target}")
+        kind, name = parse_target(target, ctx.operation)
+        namespace = ctx.namespace if kind.namespaced else None
+        ctx.set_operation(f"read {kind.kind} {name}" + (f" in namespace {namespace}" if namespace else ""), namespace)
+        stored = await ctx.cluster.get(kind, namespace, name)
         ref = build_target_ref(kind.body(**stored))
-    desk.trying(f"diagnose {target or f'namespace {desk.namespace}'}")
-    with show_progress(create_console(stderr=True), f"querying {addresses.named()}"):
-        active = await fetch_alerts(addresses, desk.namespace)
+    ctx.set_operation(f"diagnose {target or f'namespace {ctx.namespace}'}")
+    with show_progress(create_console(stderr=True), f"querying {addresses.describe_sources()}"):
+        active = await fetch_alerts(addresses, ctx.namespace)
         async with open_prometheus(addresses) as metrics:
             evidence = await gather(
                 ref,
-                cluster=desk.cluster,
+                cluster=ctx.cluster,
                 metrics=metrics,
                 clock=SystemClock(),
-                namespace=desk.namespace,
+                namespace=ctx.namespace,
                 limits=ON_DEMAND_LIMITS,
                 alerts=active.alerts,
-                history=Memory(desk.cluster, desk.now, operator_namespace),
+                history=Memory(ctx.cluster, ctx.now, operator_namespace),
             )
         evidence = replace(evidence, gaps=(*evidence.gaps, *active.gaps))
         try:
-            installed = compile_resources(await list_rules(desk.cluster, desk.namespace))
-            replaced = {local.rule.name for local in rules if local.rule.namespace in (None, desk.namespace)}
+            installed = compile_resources(await list_rules(ctx.cluster, ctx.namespace))
+            replaced = {local.rule.name for local in rules if local.rule.namespace in (None, ctx.namespace)}
             rules = [*rules, *(compiled for compiled in installed if compiled.rule.name not in replaced)]
         except ClusterError as error:
             evidence = replace(evidence, gaps=(*evidence.gaps, f"{kinds.DIAGNOSIS_RULE.resource}: {error.reason}"))
         workup = _diagnose_with_rules(evidence, rules)
-    return str(ref) if ref is not None else f"namespace {desk.namespace}", workup
+    return str(ref) if ref is not None else f"namespace {ctx.namespace}", workup
 
 
 def _print_report(subject: str, workup: Workup, form: Form | Drawing) -> ExitCode:

@@ -49,17 +49,19 @@ async def read_sinks(cluster: Cluster, namespace: str, now: datetime) -> list[Si
 
 def _update_sink(sink: Sink, incident: Object, now: datetime) -> None:
     """Update the sink's delivery status from one Incident."""
-    sink.took = max(filter(None, (sink.took, get_cursor(incident, sink.name).at)), default=None)
+    sink.last_delivered_at = max(
+        filter(None, (sink.last_delivered_at, get_cursor(incident, sink.name).at)), default=None
+    )
     ended = fields.moment(incident, "status", "finishedAt")
     if ended is not None and list_pending_sinks(incident, [sink.name], now):
-        sink.lacks.append(ended)
+        sink.undelivered.append(ended)
 
 
 def check_audit_sinks(facts: Facts) -> Iterator[Finding]:
     """Check that each audit sink receives events."""
     if isinstance(facts.sinks, Unread):
         advice = f"request `get` permission on configmaps in {facts.namespace}, and `list` on incidents"
-        yield skipped("Audit events", facts.sinks.why, advice)
+        yield skipped("Audit events", facts.sinks.message, advice)
         return
     for sink in facts.sinks:
         yield _check_sink(sink, facts.now)
@@ -67,12 +69,12 @@ def check_audit_sinks(facts: Facts) -> Iterator[Finding]:
 
 def _check_sink(sink: Sink, now: datetime) -> Finding:
     """Check one audit sink, warning if deliveries are failing or finished Incidents are overdue."""
-    late = [at for at in sink.lacks if now - at > _MAX_DELIVERY_DELAY]
-    if sink.failed is not None and (sink.took is None or sink.took < sink.failed):
+    late = [at for at in sink.undelivered if now - at > _MAX_DELIVERY_DELAY]
+    if sink.failed is not None and (sink.last_delivered_at is None or sink.last_delivered_at < sink.failed):
         return warn(
             "Audit events",
             f"{sink.name} has been failing since at least {sink.failed:%Y-%m-%d %H:%M} and is missing "
-            f"{len(sink.lacks)} finished Incidents: {sink.problem}",
+            f"{len(sink.undelivered)} finished Incidents: {sink.problem}",
             "fix the error; missing events are then sent automatically (docs/audit.md)",
         )
     if late:
@@ -81,7 +83,7 @@ def _check_sink(sink: Sink, now: datetime) -> Finding:
             f"{sink.name} is missing {len(late)} finished Incidents, the oldest from {min(late):%Y-%m-%d %H:%M}",
             "check the coordinator's log for delivery errors (docs/audit.md)",
         )
-    if sink.took is None:
+    if sink.last_delivered_at is None:
         return skipped(
             "Audit events",
             f"no delivery to {sink.name} is recorded yet",

@@ -18,7 +18,7 @@ _SKEW_WARN_SECONDS, _SKEW_FAIL_SECONDS = 2.0, 30.0
 def check_api_server(facts: Facts) -> Iterator[Finding]:
     """Check that the caller is authenticated."""
     if isinstance(facts.user, Unread):
-        yield unknown("API server", facts.user.why, "log in to the cluster and check with `kubectl auth whoami`")
+        yield unknown("API server", facts.user.message, "log in to the cluster and check with `kubectl auth whoami`")
     else:
         yield ok("API server", f"reachable; authenticated as {facts.user}")
 
@@ -61,13 +61,13 @@ def check_install_permissions(facts: Facts) -> Iterator[Finding]:
     """Check the caller's permissions to install, unless the operator is already installed."""
     if facts.installed:
         return
-    reviews = {permission: allowed for permission, allowed in facts.rights.items() if not permission.user}
+    reviews = {permission: allowed for permission, allowed in facts.permissions.items() if not permission.user}
     unread = next((allowed for allowed in reviews.values() if isinstance(allowed, Unread)), None)
     missing = [
         f"{permission.verb} {permission.resource}" for permission, allowed in reviews.items() if allowed is False
     ]
     if unread is not None:
-        yield unknown("Your permissions", unread.why, "check with: kubectl auth can-i --list")
+        yield unknown("Your permissions", unread.message, "check with: kubectl auth can-i --list")
     elif missing:
         yield fail(
             "Your permissions",
@@ -81,7 +81,7 @@ def check_install_permissions(facts: Facts) -> Iterator[Finding]:
 def check_setup_hook(facts: Facts) -> Iterator[Finding]:
     """Check for hook permissions left behind by an interrupted Helm run."""
     reviews = [
-        (permission, facts.rights.get(permission)) for permission in needs.setup_hook_permissions(facts.namespace)
+        (permission, facts.permissions.get(permission)) for permission in needs.setup_hook_permissions(facts.namespace)
     ]
     leftover = [f"{permission.verb} {permission.resource}" for permission, allowed in reviews if allowed is True]
     unread = next((allowed for _, allowed in reviews if isinstance(allowed, Unread)), None)
@@ -96,7 +96,7 @@ def check_setup_hook(facts: Facts) -> Iterator[Finding]:
     elif unread is not None:
         yield unknown(
             "Setup hook",
-            unread.why,
+            unread.message,
             "request `create` permission on subjectaccessreviews, or ClusterRole system:auth-delegator",
         )
 
@@ -114,11 +114,11 @@ def check_resources(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_crd_versions(facts: Facts) -> Iterator[Finding]:
-    crds = facts.of(kinds.CUSTOM_RESOURCE_DEFINITION)
+    crds = facts.list_objects(kinds.CUSTOM_RESOURCE_DEFINITION)
     if isinstance(crds, Unread):
-        yield unknown("Resources", crds.why, "request `list` permission on customresourcedefinitions")
+        yield unknown("Resources", crds.message, "request `list` permission on customresourcedefinitions")
         return
-    absent = _missing_fields(crds, facts.shipped)
+    absent = _missing_fields(crds, facts.packaged_schemas)
     if absent:
         yield fail(
             "Resources",
@@ -139,7 +139,7 @@ def check_installation(facts: Facts) -> Iterator[Finding]:
             f"install the operator: helm install incident-commander charts/incident-commander "
             f"-n {facts.namespace} (docs/install.md), then run this again",
         )
-    elif facts.installed and not facts.of(kinds.DEPLOYMENT) and not facts.of(kinds.LEASE):
+    elif facts.installed and not facts.list_objects(kinds.DEPLOYMENT) and not facts.list_objects(kinds.LEASE):
         yield fail(
             "Installation",
             f"the admission policies are installed, but the operator has never run in namespace {facts.namespace}",
@@ -158,15 +158,15 @@ CHECKS = (
 )
 
 
-def _missing_fields(installed: Sequence[Object], shipped: Mapping[str, Mapping[str, Any]]) -> list[str]:
+def _missing_fields(installed: Sequence[Object], packaged: Mapping[str, Mapping[str, Any]]) -> list[str]:
     """Return the field paths, such as ``incidents.spec.undo``, that the installed CRDs lack.
 
-    ``shipped`` maps CRD names to this version's schemas.
+    ``packaged`` maps CRD names to this version's schemas.
     """
     installed_paths = {(crd.get("metadata") or {}).get("name"): set(_list_crd_paths(crd)) for crd in installed}
     return [
         f"{name.partition('.')[0]}{path}"
-        for name, schema in shipped.items()
+        for name, schema in packaged.items()
         for path in _walk_schema(schema, "")
         if path not in installed_paths.get(name, set())
     ]

@@ -41,11 +41,11 @@ def list_expected_permissions(facts: Facts) -> dict[Permission, bool]:
 def check_console(facts: Facts) -> Iterator[Finding]:
     """Check the console's permissions, and yield the results of ``probe_console``."""
     check, expected = "Console RBAC", list_expected_permissions(facts)
-    errors = [result.why for result in map(facts.rights.get, expected) if isinstance(result, Unread)]
+    errors = [result.message for result in map(facts.permissions.get, expected) if isinstance(result, Unread)]
     problems = [
         f"{'cannot' if is_needed else 'can'} {permission.verb} all {permission.resource}"
         for permission, is_needed in expected.items()
-        if facts.rights.get(permission) is (not is_needed)
+        if facts.permissions.get(permission) is (not is_needed)
     ]
     if problems:
         advice = "restore ClusterRole incident-commander-console with `helm upgrade`, and remove any other binding"
@@ -70,14 +70,14 @@ async def probe_console(cluster: Cluster, client: ServiceClient, facts: Facts) -
 
 
 def _get_setting(facts: Facts, name: str) -> str | None:
-    return find_env_value(facts.of(kinds.DEPLOYMENT), f"INCIDENT_COMMANDER_CONSOLE_{name}")
+    return find_env_value(facts.list_objects(kinds.DEPLOYMENT), f"INCIDENT_COMMANDER_CONSOLE_{name}")
 
 
 async def _probe_url(client: ServiceClient, url: str) -> Finding:
     check, advice = "Console URL", "check console.url, its DNS record and certificate, and the Ingress or HTTPRoute"
     response = await read(lambda: client.get(f"{url.rstrip('/')}/readyz"))
     if isinstance(response, Unread):
-        return warn(check, f"unreachable from here: {response.why}", advice)
+        return warn(check, f"unreachable from here: {response.message}", advice)
     if response.status != 200:
         return warn(check, f"{url} returned {response.status} for /readyz", advice)
     return ok(check, f"{url} is ready")
@@ -88,7 +88,7 @@ async def _probe_issuer(client: ServiceClient, issuer: str) -> Finding:
     response = await read(lambda: client.get(url))
     if isinstance(response, Unread):
         advice = "check console.oidc.issuer; for a private CA, run doctor with SSL_CERT_FILE"
-        return skipped(check, f"unreachable from here: {response.why}", advice)
+        return skipped(check, f"unreachable from here: {response.message}", advice)
     advertised = None
     with suppress(ValueError, KeyError, TypeError):
         advertised = json.loads(response.body)["issuer"]
@@ -107,7 +107,7 @@ async def _check_login_logs(cluster: Cluster, namespace: str, issuer: str) -> Fi
 
     check, logs = "Console login", await read(read_logs)
     if isinstance(logs, Unread):
-        return skipped(check, logs.why, f"check that `kubectl logs deployment/console -n {namespace}` works")
+        return skipped(check, logs.message, f"check that `kubectl logs deployment/console -n {namespace}` works")
     if any(_UNTRUSTED_ISSUER in log for log in logs):
         return warn(
             check,

@@ -68,10 +68,12 @@ def check_notifications(facts: Facts) -> Iterator[Finding]:
     """Check the configuration of the notification destinations."""
     webhook_error, names = facts.notifications, facts.destinations
     if isinstance(names, Unread):
-        yield skipped("Notifications", names.why, f"request `get` permission on configmaps in {facts.namespace}")
+        yield skipped("Notifications", names.message, f"request `get` permission on configmaps in {facts.namespace}")
         names = ()
     if isinstance(webhook_error, Unread):
-        yield skipped("Notifications", webhook_error.why, f"request `get` permission on secrets in {facts.namespace}")
+        yield skipped(
+            "Notifications", webhook_error.message, f"request `get` permission on secrets in {facts.namespace}"
+        )
     elif webhook_error:
         yield fail("Notifications", webhook_error, "fix the URL in the webhook's Secret (docs/notifications.md)")
     elif names:
@@ -82,7 +84,7 @@ def check_notifications(facts: Facts) -> Iterator[Finding]:
 
 def check_routing(facts: Facts) -> Iterator[Finding]:
     """Check that the NotificationPolicies are valid and route Critical Incidents in every namespace."""
-    bodies, names = facts.of(kinds.NOTIFICATION_POLICY), facts.destinations
+    bodies, names = facts.list_objects(kinds.NOTIFICATION_POLICY), facts.destinations
     if isinstance(bodies, Unread) or isinstance(names, Unread) or not bodies:
         return
     advice = "preview the routing with `incident-commander notify --dry-run` (docs/notifications.md)"
@@ -92,7 +94,7 @@ def check_routing(facts: Facts) -> Iterator[Finding]:
     for policy in policies:
         for problem in find_policy_errors(policy, names, facts.now):
             yield warn("Notifications", f"NotificationPolicy {policy.metadata.name}: {problem}", advice)
-    rules, namespaces = Rules(tuple(policies), build_default_policy(names)), facts.of(kinds.NAMESPACE)
+    rules, namespaces = Rules(tuple(policies), build_default_policy(names)), facts.list_objects(kinds.NAMESPACE)
     known = () if isinstance(namespaces, Unread) else map(fields.name, namespaces)
     unrouted = [name for name in known if not _is_routed(rules, names, name, facts)]
     if names and unrouted:

@@ -35,7 +35,7 @@ ADMISSION_POLICIES = (
 class Unread:
     """A failed read from the API server, Prometheus or Alertmanager, with the error message."""
 
-    why: str
+    message: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,14 +53,14 @@ class Token:
     """An alert token's user (empty if invalid), and whether it can create Incidents in all namespaces."""
 
     user: str
-    everywhere: bool
+    all_namespaces: bool
 
 
 @dataclass(frozen=True, slots=True)
 class Queries:
     """Counts of the operator's successful and failed Prometheus queries since startup."""
 
-    answered: int
+    succeeded: int
     failed: int
 
 
@@ -77,9 +77,9 @@ class Sink:
     """An audit sink's delivery status, derived from Incidents and Events."""
 
     name: str
-    took: datetime | None = None
+    last_delivered_at: datetime | None = None
     """The time of the last recorded delivery, if any."""
-    lacks: list[datetime] = field(default_factory=list)
+    undelivered: list[datetime] = field(default_factory=list)
     """The finish times of the undelivered Incidents."""
     failed: datetime | None = None
     """The start of the latest failure, according to the retained Events."""
@@ -99,11 +99,11 @@ class Facts:
     offered: Mapping[str, bool] = field(default_factory=dict)
     """Whether API discovery lists each resource."""
     objects: Mapping[str, Sequence[Object] | Unread] = field(default_factory=dict)
-    """Listed objects by resource; see ``of``."""
-    shipped: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    """Listed objects by resource; see ``list_objects``."""
+    packaged_schemas: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     """Schemas of this version, by the name of their CRD."""
     breaker: Mapping[str, str] | Unread = field(default_factory=dict)
-    rights: Mapping[Permission, bool | Unread] = field(default_factory=dict)
+    permissions: Mapping[Permission, bool | Unread] = field(default_factory=dict)
     gateway: ServiceResponse | Unread | None = None
     token: Token | Unread | None = None
     prometheus: str | None = None
@@ -114,7 +114,7 @@ class Facts:
     """The result of each query in ``monitoring.QUESTIONS``; None for no data."""
     queries: Queries | Unread | None = None
     """None if the operator uses a different Prometheus."""
-    around: PrometheusNetwork | None = None
+    prometheus_network: PrometheusNetwork | None = None
     """None if Prometheus is not behind a readable Service in this cluster."""
     alertmanager: Mapping[str, Any] | Unread | None = None
     """Alertmanager's running configuration; None if no Alertmanager is known."""
@@ -133,7 +133,7 @@ class Facts:
     console: Sequence[Finding] = ()
     """The results of probing the web console."""
 
-    def of(self, kind: Kind) -> Sequence[Object] | Unread:
+    def list_objects(self, kind: Kind) -> Sequence[Object] | Unread:
         """Return the objects of a kind, or none if the API server does not serve it."""
         return self.objects.get(kind.resource, ())
 
@@ -148,7 +148,10 @@ class Facts:
 
         Unreadable objects are assumed to exist. CRDs and Agents are not enough, since they survive an uninstall.
         """
-        deployments, bindings = self.of(kinds.DEPLOYMENT), self.of(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
+        deployments, bindings = (
+            self.list_objects(kinds.DEPLOYMENT),
+            self.list_objects(kinds.VALIDATING_ADMISSION_POLICY_BINDING),
+        )
         if not isinstance(bindings, Unread):  # Ignore the hook's binding, which exists during installation.
             bindings = [binding for binding in bindings if find_policy(binding)]
         return self.served and any(isinstance(objects, Unread) or objects for objects in (deployments, bindings))

@@ -47,7 +47,7 @@ _KINDS_TO_LIST = (
 async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetime], wanted: DoctorOptions) -> Facts:
     """Collect the input of all checks. Raises ``ClusterError`` only if the API server is unavailable."""
     user, server_time = await _identify_caller(cluster)
-    facts = Facts(now(), wanted.namespace, user, server_time, shipped=get_schemas())
+    facts = Facts(now(), wanted.namespace, user, server_time, packaged_schemas=get_schemas())
     slots = asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS)
 
     async def list_kind(kind: Kind, namespace: str | None = None) -> Sequence[Object] | Unread:
@@ -74,7 +74,7 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
     reviews = await asyncio.gather(*(_review_access(cluster, slots, right) for right in permissions))
     facts = replace(
         facts,
-        rights=dict(zip(permissions, reviews, strict=True)),
+        permissions=dict(zip(permissions, reviews, strict=True)),
         breaker=await read(lambda: breaker_record(cluster, wanted.namespace)) if installed else {},
     )
     if wanted.token is not None:
@@ -82,13 +82,15 @@ async def gather(cluster: Cluster, web: ServiceClient, now: Callable[[], datetim
         facts = replace(facts, token=await read(lambda: _review_token(cluster, token)))
     if installed:
         service = await read(lambda: cluster.get(kinds.SERVICE, wanted.namespace, "gateway"))
-        gateway = wanted.gateway_url or gateway_url(wanted.namespace, facts.of(kinds.DEPLOYMENT), service)
+        gateway = wanted.gateway_url or gateway_url(wanted.namespace, facts.list_objects(kinds.DEPLOYMENT), service)
         facts = replace(
             facts,
             gateway=await read(lambda: web.get(f"{gateway.rstrip('/')}/readyz")),
-            notifications=await destinations.validate_webhook(cluster, facts.of(kinds.DEPLOYMENT), wanted.namespace),
+            notifications=await destinations.validate_webhook(
+                cluster, facts.list_objects(kinds.DEPLOYMENT), wanted.namespace
+            ),
             destinations=await read(lambda: destinations.read_destination_names(cluster, wanted.namespace)),
-            language_models=await models.check_models(cluster, web, facts.of(kinds.DEPLOYMENT), facts),
+            language_models=await models.check_models(cluster, web, facts.list_objects(kinds.DEPLOYMENT), facts),
             sinks=await read(lambda: audit.read_sinks(cluster, wanted.namespace, facts.now)),
             console=await console.probe_console(cluster, web, facts),
         )
@@ -127,7 +129,7 @@ async def _review_token(cluster: Cluster, token: str) -> Token:
     review = kinds.TOKEN_REVIEW.body(spec={"token": token})
     status = (await cluster.create(kinds.TOKEN_REVIEW, None, review)).get("status") or {}
     if status.get("authenticated") is not True:
-        return Token("", everywhere=False)
+        return Token("", all_namespaces=False)
     user = status.get("user") or {}
     attributes = {"verb": "create", "group": kinds.INCIDENT.group, "resource": kinds.INCIDENT.plural}
     spec = {"resourceAttributes": attributes, "user": user.get("username", ""), "groups": user.get("groups") or []}

@@ -33,9 +33,11 @@ _LEASE_GRACE = timedelta(seconds=30)
 
 def check_processes(facts: Facts) -> Iterator[Finding]:
     """Check that the Deployments are ready and that every component renews its Lease."""
-    deployments, leases = facts.of(kinds.DEPLOYMENT), facts.of(kinds.LEASE)
+    deployments, leases = facts.list_objects(kinds.DEPLOYMENT), facts.list_objects(kinds.LEASE)
     if isinstance(deployments, Unread):
-        yield unknown("Deployments", deployments.why, f"request `list` permission on deployments in {facts.namespace}")
+        yield unknown(
+            "Deployments", deployments.message, f"request `list` permission on deployments in {facts.namespace}"
+        )
     else:
         unready = [d for d in deployments if _ready_replicas(d) < _desired_replicas(d)]
         names = ", ".join(f"{d['metadata']['name']} ({_ready_replicas(d)}/{_desired_replicas(d)})" for d in unready)
@@ -44,7 +46,7 @@ def check_processes(facts: Facts) -> Iterator[Finding]:
         elif deployments:
             yield ok("Deployments", f"all {len(deployments)} are ready")
     if isinstance(leases, Unread):
-        yield unknown("Heartbeats", leases.why, f"request `list` permission on leases in {facts.namespace}")
+        yield unknown("Heartbeats", leases.message, f"request `list` permission on leases in {facts.namespace}")
         return
     expected = ["coordinator", "executor", *(f"agent-{role}" for role in ROLES)]
     at = facts.server_time or facts.now
@@ -62,9 +64,9 @@ def check_processes(facts: Facts) -> Iterator[Finding]:
 
 def check_agents(facts: Facts) -> Iterator[Finding]:
     """Check that enough agents have valid keys to form a quorum."""
-    stored = facts.of(kinds.AGENT)
+    stored = facts.list_objects(kinds.AGENT)
     if isinstance(stored, Unread):
-        yield unknown("Agents", stored.why, "request `list` permission on agents.incidentcommander.io")
+        yield unknown("Agents", stored.message, "request `list` permission on agents.incidentcommander.io")
         return
     parsed, invalid = _parse_agents(stored)
     if invalid:
@@ -114,7 +116,7 @@ def check_agents(facts: Facts) -> Iterator[Finding]:
 
 def check_signing_keys(facts: Facts) -> Iterator[Finding]:
     """Check that each running agent signs with a valid key. Otherwise it looks healthy but its votes are ignored."""
-    stored, leases = facts.of(kinds.AGENT), facts.of(kinds.LEASE)
+    stored, leases = facts.list_objects(kinds.AGENT), facts.list_objects(kinds.LEASE)
     if isinstance(stored, Unread) or isinstance(leases, Unread):
         return  # Reported by the Agents and Heartbeats checks.
     invalid, unreported, checked = _inspect_signing_keys(facts, _parse_agents(stored)[0])
@@ -140,12 +142,12 @@ def check_signing_keys(facts: Facts) -> Iterator[Finding]:
 def check_rbac(facts: Facts) -> Iterator[Finding]:
     """Check each ServiceAccount for missing and excessive permissions."""
     hook = needs.setup_hook_permissions(facts.namespace)
-    reviews = {r: a for r, a in facts.rights.items() if r.user and r not in hook}
+    reviews = {r: a for r, a in facts.permissions.items() if r.user and r not in hook}
     unread = next((a for a in reviews.values() if isinstance(a, Unread)), None)
     if unread is not None:
         yield unknown(
             "RBAC",
-            unread.why,
+            unread.message,
             "request `create` permission on subjectaccessreviews, or ClusterRole system:auth-delegator",
         )
         return
@@ -153,7 +155,7 @@ def check_rbac(facts: Facts) -> Iterator[Finding]:
         needs.list_operator_permissions(facts.namespace),
         needs.list_forbidden_permissions(facts.namespace),
     )
-    journaled = find_env_value(facts.of(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_CHANGES_RESOURCES") or ""
+    journaled = find_env_value(facts.list_objects(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_CHANGES_RESOURCES") or ""
     granted = needs.journal_permissions(facts.namespace, journaled)
     needed += [permission for permission in forbidden if permission in granted]
     forbidden = [permission for permission in forbidden if permission not in granted]
@@ -181,9 +183,9 @@ def check_rbac(facts: Facts) -> Iterator[Finding]:
 
 def check_admission(facts: Facts) -> Iterator[Finding]:
     """Check that the admission policies, which restrict writes by field, are enforced."""
-    bindings = facts.of(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
+    bindings = facts.list_objects(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
     if isinstance(bindings, Unread):
-        yield unknown("Admission", bindings.why, "request `list` permission on validatingadmissionpolicybindings")
+        yield unknown("Admission", bindings.message, "request `list` permission on validatingadmissionpolicybindings")
         return
     enforced = {
         find_policy(binding)
@@ -204,7 +206,7 @@ def check_admission(facts: Facts) -> Iterator[Finding]:
 def check_breaker(facts: Facts) -> Iterator[Finding]:
     """Check for tripped circuit breakers, which block fixes until they are reset."""
     if isinstance(facts.breaker, Unread):
-        yield unknown("Breaker", facts.breaker.why, f"request `get` permission on configmaps in {facts.namespace}")
+        yield unknown("Breaker", facts.breaker.message, f"request `get` permission on configmaps in {facts.namespace}")
     elif facts.breaker.get("state") == "Tripped":
         yield fail(
             "Breaker",
@@ -251,7 +253,7 @@ def _parse_agents(items: Sequence[Object]) -> tuple[list[Agent], list[str]]:
 
 def _inspect_signing_keys(facts: Facts, agents: Sequence[Agent]) -> tuple[dict[str, str], list[str], int]:
     """Return the running agents' invalid keys by agent, the agents that report no key, and the number checked."""
-    leases = facts.of(kinds.LEASE)
+    leases = facts.list_objects(kinds.LEASE)
     at = facts.server_time or facts.now
     active_leases = {
         str(x["metadata"]["name"]): x

@@ -90,7 +90,9 @@ def _without_files(configured: object) -> Any:
 def language_models(facts: Facts) -> Iterator[Finding]:
     """Yield the findings for the configured language models."""
     if isinstance(facts.language_models, Unread):
-        yield skipped(_CHECK, facts.language_models.why, f"request `get` permission on configmaps in {facts.namespace}")
+        yield skipped(
+            _CHECK, facts.language_models.message, f"request `get` permission on configmaps in {facts.namespace}"
+        )
     else:
         yield from facts.language_models.values()
 
@@ -128,10 +130,10 @@ async def _check_bedrock_model(name: str, options: Options, facts: Facts) -> Fin
         return skipped(_CHECK, f"{label}: {reason}", advice)
     if status.obstacles:
         return fail(_CHECK, f"{label}: {'; '.join(status.obstacles)}", "open the model once in the Bedrock console")
-    until = f" until {status.ends:%Y-%m-%d}" if status.ends else ""
-    if status.ends is not None and status.ends <= facts.now:
-        return fail(_CHECK, f"{label}: reached end of life on {status.ends:%Y-%m-%d}", "choose another model")
-    if status.legacy or (status.ends is not None and status.ends - facts.now < _END_OF_LIFE_WARNING):
+    until = f" until {status.end_of_life:%Y-%m-%d}" if status.end_of_life else ""
+    if status.end_of_life is not None and status.end_of_life <= facts.now:
+        return fail(_CHECK, f"{label}: reached end of life on {status.end_of_life:%Y-%m-%d}", "choose another model")
+    if status.legacy or (status.end_of_life is not None and status.end_of_life - facts.now < _END_OF_LIFE_WARNING):
         return warn(_CHECK, f"{label}: legacy model, available{until or ' for a limited time'}", "choose another model")
     return ok(_CHECK, f"{label}: available{until}")
 

@@ -48,7 +48,7 @@ _QUERIES = re.compile(
 
 async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClient, wanted: DoctorOptions) -> Facts:
     """Return ``facts`` with the Prometheus and Alertmanager data added."""
-    deployments = facts.of(kinds.DEPLOYMENT)
+    deployments = facts.list_objects(kinds.DEPLOYMENT)
     configured = (find_env_value(deployments, _URL) or "").rstrip("/")
     url = (wanted.prometheus_url or configured).rstrip("/") or None
     if url is not None:
@@ -70,7 +70,7 @@ async def add_monitoring_facts(facts: Facts, cluster: Cluster, web: ServiceClien
             prometheus=url,
             metrics=results,
             cluster_labels=labels,
-            around=await _read_network_policies(cluster, url),
+            prometheus_network=await _read_network_policies(cluster, url),
         )
         if is_operator_url:
             facts = replace(facts, queries=await read(partial(_count_operator_queries, cluster, web, wanted.namespace)))

@@ -21,7 +21,9 @@ def check_gateway(facts: Facts) -> Iterator[Finding]:
     if facts.gateway is None:
         return
     if isinstance(facts.gateway, Unread):
-        yield fail("Gateway", facts.gateway.why, "check the gateway Service, or pass --gateway-url http://HOST:PORT")
+        yield fail(
+            "Gateway", facts.gateway.message, "check the gateway Service, or pass --gateway-url http://HOST:PORT"
+        )
     elif facts.gateway.status != 200:
         body = facts.gateway.body[:200].decode("utf-8", "replace").strip()
         yield fail(
@@ -30,7 +32,7 @@ def check_gateway(facts: Facts) -> Iterator[Finding]:
             f"kubectl logs deployment/gateway -n {facts.namespace}",
         )
     else:
-        yield ok("Gateway", f"is ready, reached {facts.gateway.through}")
+        yield ok("Gateway", f"is ready, reached {facts.gateway.route}")
 
 
 def check_token(facts: Facts) -> Iterator[Finding]:
@@ -42,12 +44,12 @@ def check_token(facts: Facts) -> Iterator[Finding]:
     if isinstance(facts.token, Unread):
         yield unknown(
             "Alert token",
-            facts.token.why,
+            facts.token.message,
             "request `create` permission on tokenreviews, or ClusterRole system:auth-delegator",
         )
     elif not facts.token.user:
         yield fail("Alert token", "the API server rejects the token", "create a valid token: docs/alertmanager.md")
-    elif not facts.token.everywhere:
+    elif not facts.token.all_namespaces:
         yield warn(
             "Alert token",
             f"{facts.token.user} may not create Incidents in all namespaces",
@@ -69,7 +71,7 @@ def check_prometheus(facts: Facts) -> Iterator[Finding]:
     yield from _check_network_policies(facts)
     reachable = facts.metrics.get("reachable")
     if isinstance(reachable, Unread):
-        yield _judge_unreachable(facts.prometheus, facts.queries, reachable.why)
+        yield _judge_unreachable(facts.prometheus, facts.queries, reachable.message)
         return
     yield ok("Prometheus", f"{facts.prometheus} is reachable")
     for source, advice in (
@@ -78,7 +80,7 @@ def check_prometheus(facts: Facts) -> Iterator[Finding]:
     ):
         series_count = facts.metrics.get(source)
         if isinstance(series_count, Unread):
-            yield unknown(source, series_count.why, "retry when Prometheus responds")
+            yield unknown(source, series_count.message, "retry when Prometheus responds")
         elif not series_count and facts.cluster_labels:
             labels = ", ".join(f"{name}={value}" for name, value in facts.cluster_labels.items())
             label_advice = (
@@ -112,31 +114,33 @@ def _judge_unreachable(url: str, queries: Queries | Unread | None, error: str) -
         return unknown(
             "Prometheus", f"unreachable from here, and no query results from the operator yet: {error}", forward
         )
-    if not queries.answered:
+    if not queries.succeeded:
         return fail(
             "Prometheus",
             f"all {queries.failed} of the operator's queries to {url} failed",
             "check the log of deployment/coordinator for a URL, token, certificate or NetworkPolicy problem",
         )
-    total = queries.answered + queries.failed
+    total = queries.succeeded + queries.failed
     return skipped(
         "Prometheus",
-        f"unreachable from here, but {queries.answered} of the operator's {total} queries succeeded",
+        f"unreachable from here, but {queries.succeeded} of the operator's {total} queries succeeded",
         forward,
     )
 
 
 def _check_network_policies(facts: Facts) -> Iterator[Finding]:
     """Warn if a NetworkPolicy blocks the operator from Prometheus, as kube-prometheus does by default."""
-    if facts.around is None or (isinstance(facts.queries, Queries) and facts.queries.answered):
+    if facts.prometheus_network is None or (isinstance(facts.queries, Queries) and facts.queries.succeeded):
         return
     caller = {"app.kubernetes.io/name": "incident-commander", "app.kubernetes.io/component": "coordinator"}
-    namespaces = facts.of(kinds.NAMESPACE)
+    namespaces = facts.list_objects(kinds.NAMESPACE)
     known = () if isinstance(namespaces, Unread) else namespaces
     fallback = {"metadata": {"name": facts.namespace, "labels": {"kubernetes.io/metadata.name": facts.namespace}}}
     operator_namespace = next((namespace for namespace in known if fields.name(namespace) == facts.namespace), fallback)
-    if policy := find_blocking_policy(facts.around.policies, facts.around.pod, caller, operator_namespace):
-        prometheus_namespace = fields.namespace(facts.around.pod)
+    if policy := find_blocking_policy(
+        facts.prometheus_network.policies, facts.prometheus_network.pod, caller, operator_namespace
+    ):
+        prometheus_namespace = fields.namespace(facts.prometheus_network.pod)
         yield warn(
             "Network",
             f"NetworkPolicy {prometheus_namespace}/{policy} blocks the operator's pods from reaching Prometheus",
@@ -159,7 +163,7 @@ def check_alertmanager(facts: Facts) -> Iterator[Finding]:
     if isinstance(facts.alertmanager, Unread):
         yield unknown(
             "Alertmanager",
-            f"cannot read the routes ({facts.alertmanager_found}): {facts.alertmanager.why}",
+            f"cannot read the routes ({facts.alertmanager_found}): {facts.alertmanager.message}",
             "pass its Service URL, which is proxied through the API server: "
             "--alertmanager-url http://NAME.NAMESPACE.svc:9093. Or use a port-forward: "
             "kubectl port-forward -n NAMESPACE service/NAME 9093, --alertmanager-url http://localhost:9093",
@@ -191,7 +195,7 @@ def _check_route(config: Mapping[str, Any], receivers: Mapping[str, Mapping[str,
         )
     first = gateway_routes[0]
     receiver, bypassed = first.route["receiver"], routes.find_bypassed_receiver(first)
-    if first.above and not first.route.get("continue"):
+    if first.parent_receiver and not first.route.get("continue"):
         yield warn(
             "Alertmanager",
             f"the route to {receiver} has no `continue: true`",
@@ -257,7 +261,7 @@ def _find_gateway_receivers(config: Mapping[str, Any]) -> Iterator[tuple[str, Ma
 
 def check_scanner(facts: Facts) -> Iterator[Finding]:
     """Check that the scanner, if installed, completes its scans."""
-    deployments, errors = facts.of(kinds.DEPLOYMENT), facts.metrics.get("scanner errors")
+    deployments, errors = facts.list_objects(kinds.DEPLOYMENT), facts.metrics.get("scanner errors")
     if isinstance(deployments, Unread) or "scanner" not in map(fields.name, deployments):
         return
     advice = f"check the logs: kubectl logs deployment/scanner -n {facts.namespace}"

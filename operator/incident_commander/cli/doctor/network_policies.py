@@ -9,11 +9,11 @@ from incident_commander.evidence.selectors import matches_selector
 from incident_commander.ports import Object
 
 
-def find_blocking_policy(policies: Sequence[Object], pod: Object, caller: Mapping[str, str], home: Object) -> str:
+def find_blocking_policy(policies: Sequence[Object], pod: Object, caller: Mapping[str, str], namespace: Object) -> str:
     """Return the name of a NetworkPolicy that blocks the caller, or an empty string.
 
-    ``caller`` is the client pod's labels and ``home`` its Namespace. Ports and IP blocks are assumed to match, to avoid
-    false positives.
+    ``caller`` is the client pod's labels and ``namespace`` its Namespace. Ports and IP blocks are assumed to match, to
+    avoid false positives.
     """
     labels = fields.strings(pod, "metadata", "labels")
     applied = [
@@ -23,7 +23,7 @@ def find_blocking_policy(policies: Sequence[Object], pod: Object, caller: Mappin
         and matches_selector(labels, fields.mapping(policy, "spec", "podSelector"))
     ]
     rules = [(policy, rule) for policy in applied for rule in fields.items(policy, "spec", "ingress")]
-    if not applied or any(_allows_caller(policy, rule, dict(caller), home) for policy, rule in rules):
+    if not applied or any(_allows_caller(policy, rule, dict(caller), namespace) for policy, rule in rules):
         return ""
     return fields.name(applied[0])
 

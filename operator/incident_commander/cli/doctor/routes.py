@@ -19,7 +19,7 @@ class RoutePosition:
     """A route with its parent's receiver (empty at the root) and its later siblings."""
 
     route: _Route
-    above: str
+    parent_receiver: str
     after: Sequence[_Route]
     before: Sequence[tuple[_Route, str]] = ()
     """The routes evaluated earlier at this level or above, each with its receiver."""
@@ -32,34 +32,36 @@ def find_routes_to(receivers: Collection[str], top: _Route) -> list[RoutePositio
     ]
 
 
-def find_bypassed_receiver(placed: RoutePosition) -> str:
+def find_bypassed_receiver(position: RoutePosition) -> str:
     """Return the parent's receiver if this route diverts alerts from it, or an empty string."""
-    if not placed.above or any(_collect_matchers(route) <= _collect_matchers(placed.route) for route in placed.after):
+    if not position.parent_receiver or any(
+        _collect_matchers(route) <= _collect_matchers(position.route) for route in position.after
+    ):
         return ""
-    return placed.above
+    return position.parent_receiver
 
 
-def find_intercepting_receiver(placed: RoutePosition, telling: Collection[str]) -> str:
-    """Return the first receiver in ``telling`` that intercepts alerts before this route, or an empty string.
+def find_intercepting_receiver(position: RoutePosition, receivers: Collection[str]) -> str:
+    """Return the first receiver in ``receivers`` that intercepts alerts before this route, or an empty string.
 
     Routes for meta-alerts such as Watchdog are ignored.
     """
-    for route, receiver in placed.before:
+    for route, receiver in position.before:
         signals = any(
             signal in matcher and "!" not in matcher for matcher in _collect_matchers(route) for signal in _META_ALERTS
         )
-        if receiver in telling and not route.get("continue") and not signals:
+        if receiver in receivers and not route.get("continue") and not signals:
             return receiver
     return ""
 
 
-def _walk_routes(placed: RoutePosition, parent_receiver: str) -> Iterator[RoutePosition]:
-    yield placed
-    receiver = str(placed.route.get("receiver") or parent_receiver)
-    children = placed.route.get("routes") or []
+def _walk_routes(position: RoutePosition, parent_receiver: str) -> Iterator[RoutePosition]:
+    yield position
+    receiver = str(position.route.get("receiver") or parent_receiver)
+    children = position.route.get("routes") or []
     for number, child in enumerate(children, 1):
         before = [
-            *placed.before,
+            *position.before,
             *((sibling, str(sibling.get("receiver") or receiver)) for sibling in children[: number - 1]),
         ]
         yield from _walk_routes(RoutePosition(child, receiver, children[number:], before), receiver)

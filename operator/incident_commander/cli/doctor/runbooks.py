@@ -16,9 +16,9 @@ from incident_commander.planning.step_parameters import wrong_parameters
 
 def check_runbooks(facts: Facts) -> Iterator[Finding]:
     """Check each Runbook's schema, facts, parameters and verification queries."""
-    stored = facts.of(kinds.RUNBOOK)
+    stored = facts.list_objects(kinds.RUNBOOK)
     if isinstance(stored, Unread):
-        yield unknown("Runbooks", stored.why, "request `list` permission on runbooks.incidentcommander.io")
+        yield unknown("Runbooks", stored.message, "request `list` permission on runbooks.incidentcommander.io")
         return
     if not stored:
         yield ok("Runbooks", "none in the cluster: the built-in ones are used")

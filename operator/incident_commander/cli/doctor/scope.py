@@ -18,12 +18,14 @@ _SYSTEM_NAMESPACES_ANNOTATION = "incidentcommander.io/system-namespaces"
 
 def check_scope(facts: Facts) -> Iterator[Finding]:
     """Report the policy modes and the opted-in namespaces."""
-    policies, namespaces = facts.of(kinds.REMEDIATION_POLICY), facts.of(kinds.NAMESPACE)
+    policies, namespaces = facts.list_objects(kinds.REMEDIATION_POLICY), facts.list_objects(kinds.NAMESPACE)
     if isinstance(policies, Unread):
-        yield unknown("Scope", policies.why, "request `list` permission on remediationpolicies.incidentcommander.io")
+        yield unknown(
+            "Scope", policies.message, "request `list` permission on remediationpolicies.incidentcommander.io"
+        )
         return
     if isinstance(namespaces, Unread):
-        yield unknown("Scope", namespaces.why, "request `list` permission on namespaces")
+        yield unknown("Scope", namespaces.message, "request `list` permission on namespaces")
         return
     managed = [fields.name(n) for n in namespaces if fields.text(n, "metadata", "labels", LABEL_MANAGED) == "true"]
     modes = [str((p.get("spec") or {}).get("mode", "Observe")) for p in policies]
@@ -43,8 +45,8 @@ def check_scope(facts: Facts) -> Iterator[Finding]:
 
 def system_namespaces(facts: Facts) -> Iterator[Finding]:
     """Warn about policies for system namespaces in which admission still denies the executor."""
-    policies = facts.of(kinds.REMEDIATION_POLICY)
-    bindings = facts.of(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
+    policies = facts.list_objects(kinds.REMEDIATION_POLICY)
+    bindings = facts.list_objects(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
     if isinstance(policies, Unread) or isinstance(bindings, Unread):
         return  # Reported by the Scope and Admission checks.
     allowed = {

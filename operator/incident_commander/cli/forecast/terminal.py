@@ -177,5 +177,5 @@ def _format_duration(seconds: float) -> str:
     return f"{seconds:.0f}s"
 
 
-def _format_ratio(part: int, whole: int) -> str:
-    return f"{part} of {whole} ({100 * part / whole:.0f} %)" if whole else "0 of 0"
+def _format_ratio(part: int, total: int) -> str:
+    return f"{part} of {total} ({100 * part / total:.0f} %)" if total else "0 of 0"

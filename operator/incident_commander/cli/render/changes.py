@@ -43,19 +43,19 @@ def summarize_edit(edit: ObjectChange) -> str:
     """Summarise a change and its first two fields on one line."""
     differences = [str(difference) for difference in edit.differences]
     more = f", and {len(differences) - 2} more" if len(differences) > 2 else ""
-    fields = edit.unseen() or ", ".join(differences[:2]) + more
+    fields = edit.explain_missing_diff() or ", ".join(differences[:2]) + more
     return f"{edit.ref} {_describe_edit(edit)}{f': {fields}' if fields else ''}"
 
 
 def _describe_edit(edit: ObjectChange) -> str:
     """Describe the change and the client that made it."""
-    return edit.said if edit.version.confirmed else f"{edit.said} (unconfirmed: recorded by only one agent)"
+    return edit.summary if edit.version.confirmed else f"{edit.summary} (unconfirmed: recorded by only one agent)"
 
 
 def _render_fields(edit: ObjectChange) -> Iterator[Text]:
-    if reason := edit.unseen():
+    if reason := edit.explain_missing_diff():
         yield styled(reason, "dim")
-    differences = edit.differences if edit.what != "Restarted" else []
+    differences = edit.differences if edit.change_type != "Restarted" else []
     for difference in differences[:_MAX_FIELDS]:
         yield styled(str(difference))
     if len(differences) > _MAX_FIELDS:

@@ -48,7 +48,7 @@ class Section:
     title: str
     verdict: str
     body: RenderableType | None = None
-    mood: Mood = Mood.PLAIN
+    tone: Mood = Mood.PLAIN
 
     def render(self) -> RenderableType:
         """Render the title on the left, and the verdict and details on the right."""
@@ -56,8 +56,8 @@ class Section:
         grid.add_column(no_wrap=True, min_width=12)
         grid.add_column(no_wrap=True)
         grid.add_column()
-        title, mark = Text(self.title, style="bold"), Text(_MARKS[self.mood], style=f"bold {self.mood.value}")
-        verdict = styled(self.verdict, f"bold {self.mood.value}")
+        title, mark = Text(self.title, style="bold"), Text(_MARKS[self.tone], style=f"bold {self.tone.value}")
+        verdict = styled(self.verdict, f"bold {self.tone.value}")
         grid.add_row(title, mark, verdict if self.body is None else Group(verdict, self.body))
         return grid
 
@@ -65,7 +65,7 @@ class Section:
 def iter_sections(recording: Recording) -> Iterator[Section]:
     """Yield the sections in chronological order."""
     if not recording.states:
-        yield Section("Alert", "no alert fired", mood=Mood.PLAIN)
+        yield Section("Alert", "no alert fired", tone=Mood.PLAIN)
         return
     yield _render_alert(recording)
     yield _render_evidence(recording.last)
@@ -132,7 +132,7 @@ def _format_source(fact: Citation) -> str:
 def _render_diagnosis(incident: Incident) -> Section:
     hypotheses = incident.status.hypotheses
     if not hypotheses:
-        return Section("Diagnosis", "the cause is not known", mood=Mood.BAD)
+        return Section("Diagnosis", "the cause is not known", tone=Mood.BAD)
     best = hypotheses[0]
     return Section("Diagnosis", f"{best.cause}, {best.confidence}% confidence", styled(best.summary))
 
@@ -194,7 +194,7 @@ def _render_verification(recording: Recording) -> Section:
     )
     verification = measured.status.verification
     if verification is None or verification.result is None:
-        return Section("Verification", "not measured", mood=Mood.BAD)
+        return Section("Verification", "not measured", tone=Mood.BAD)
     lines = [
         _truncate_line(Text.assemble(_RESULT[check.result], " ", styled(check.message)))
         for check in verification.checks
@@ -233,7 +233,7 @@ def _render_timings(recording: Recording) -> Section:
         ("cause and plan", _find_phase_start(recording, Phase.VOTING)),
         ("votes", _find_phase_start(recording, Phase.EXECUTING)),
         ("patch", patched),
-        ("replicas ready", recording.well_at),
+        ("replicas ready", recording.recovered_at),
         ("verification failed", _find_phase_start(recording, Phase.ROLLING_BACK)),
         ("end", _find_phase_start(recording, Phase.RESOLVED, Phase.ESCALATED, Phase.CLOSED)),
     ]
@@ -250,12 +250,12 @@ def _render_timings(recording: Recording) -> Section:
 def _render_notification(recording: Recording) -> Section:
     """Build the section with the last on-call notification."""
     if not recording.phone.messages:
-        return Section("Message", "on-call was not paged", mood=Mood.GOOD)
+        return Section("Message", "on-call was not paged", tone=Mood.GOOD)
     at, notice = recording.phone.messages[-1]
     message = build_content(notice)
     facts = [_truncate_line(styled(f"{name}: {text}")) for name, text in message.facts]
     when = styled(f"sent to on-call at {format_time_of_day(at)}", "dim")
-    lines = (when, styled(message.message), styled(message.wanted, "bold"), *facts, *map(styled, message.commands))
+    lines = (when, styled(message.message), styled(message.next_step, "bold"), *facts, *map(styled, message.commands))
     return Section("Message", message.verdict, Group(*lines))
 
 
@@ -265,7 +265,7 @@ def _render_outcome(recording: Recording) -> Section:
     writes = [entry for entry in audit.writes() if _is_operator_request(entry)]
     healthy = recording.stage.healthy()
     lines: list[RenderableType] = [
-        styled(f"Injected fault: {recording.stage.story}.", "italic"),
+        styled(f"Injected fault: {recording.stage.description}.", "italic"),
         styled(
             f"The workload is {'healthy' if healthy else 'still unhealthy'}; {len(writes)} API writes in total.", "dim"
         ),

@@ -19,7 +19,7 @@ def render_mermaid(graph: Graph) -> str:
     for edge in graph.edges:
         arrow = "-.->" if edge.relation in _DOTTED else "-->"
         lines.append(f"  {ids[edge.source]} {arrow}|{edge.relation.value}| {ids[edge.target]}")
-    lines += [f"  style {ids[node]} stroke:#c00,stroke-width:3px" for node in graph.nodes if node in graph.sick]
+    lines += [f"  style {ids[node]} stroke:#c00,stroke-width:3px" for node in graph.nodes if node in graph.unhealthy]
     return "\n".join(lines) + "\n"
 
 
@@ -27,7 +27,7 @@ def render_dot(graph: Graph) -> str:
     """Render a DOT digraph with unhealthy nodes in red."""
     lines = ["digraph incident {", "  rankdir=LR;", "  node [shape=box];"]
     for node in graph.nodes:
-        style = " color=red penwidth=3" if node in graph.sick else ""
+        style = " color=red penwidth=3" if node in graph.unhealthy else ""
         lines.append(f"  {_quote_dot(node)} [label={_quote_dot(node)}{style}];")
     for edge in graph.edges:
         style = " style=dotted" if edge.relation in _DOTTED else ""

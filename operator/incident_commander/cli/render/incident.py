@@ -133,8 +133,8 @@ def build_table(rows: Sequence[Row]) -> Table:
     return table
 
 
-def cause_rows(hypotheses: Sequence[Hypothesis], said: str = "", plan: Plan | None = None) -> Iterator[Row]:
-    """Yield the top cause and its log line, unless the summary or ``said`` already quotes that line."""
+def cause_rows(hypotheses: Sequence[Hypothesis], message: str = "", plan: Plan | None = None) -> Iterator[Row]:
+    """Yield the top cause and its log line, unless the summary or ``message`` already quotes that line."""
     if not hypotheses:
         yield "Cause", "not identified"
         return
@@ -143,7 +143,7 @@ def cause_rows(hypotheses: Sequence[Hypothesis], said: str = "", plan: Plan | No
     summary = "" if shown_with_plan else first.summary
     yield "Cause", f"{summary} ({first.cause}, {first.confidence}%)".strip()
     log_line = next((extract_message(c.value) for c in first.evidence if c.kind is CitationKind.LOG), "")
-    if log_line and log_line not in f"{first.summary} {said}":
+    if log_line and log_line not in f"{first.summary} {message}":
         yield "Log", log_line
 
 

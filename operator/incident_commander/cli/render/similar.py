@@ -28,13 +28,13 @@ _MAX_MATCHES = 10
 class SimilarView:
     """A summary of successful fixes, followed by each match and its attempted fixes."""
 
-    found: Sequence[Similar]
+    matches: Sequence[Similar]
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         """Render the matches in the given order."""
-        if record := summarise_successes(self.found):
+        if record := summarise_successes(self.matches):
             yield styled(f"{record}.")
-        for match in self.found[:_MAX_MATCHES]:
+        for match in self.matches[:_MAX_MATCHES]:
             past = match.pattern
             yield Text.assemble(
                 styled(f"{format_pattern_start(past)}  ", "dim"),
@@ -43,8 +43,8 @@ class SimilarView:
                 overflow="fold",
             )
             yield Padding(build_table([*_build_rows(match)]), (0, 0, 0, 2))
-        if len(self.found) > _MAX_MATCHES:
-            yield styled(f"and {len(self.found) - _MAX_MATCHES} more; see -o json", "dim")
+        if len(self.matches) > _MAX_MATCHES:
+            yield styled(f"and {len(self.matches) - _MAX_MATCHES} more; see -o json", "dim")
 
 
 def _build_rows(match: Similar) -> Iterator[Row]:

@@ -29,7 +29,7 @@ class AttributedStatement:
     """A statement with its source and evidence."""
 
     sentence: str
-    who: str
+    source: str
     evidence: Sequence[Citation] = ()
 
 
@@ -59,7 +59,7 @@ def _render_section(sentences: Sequence[AttributedStatement]) -> Iterator[Render
 def _render_statement(statement: AttributedStatement) -> Iterator[RenderableType]:
     """Render a statement, its source and its evidence grouped by object."""
     yield _indent(styled(statement.sentence, "bold"), 2)
-    yield _indent(Text.assemble(("by ", "dim"), styled(statement.who, "cyan")), 4)
+    yield _indent(Text.assemble(("by ", "dim"), styled(statement.source, "cyan")), 4)
     by_source: dict[str, dict[str, None]] = {}
     for citation in statement.evidence:
         by_source.setdefault(_format_source(citation), {})[_format_fact(citation)] = None

@@ -71,16 +71,16 @@ def get_advice(incident: Incident, program: str, now: datetime) -> str:
     return f"no action needed{undo}"
 
 
-async def explain_approval_obstacle(desk: CommandContext, incident: Incident) -> str:
+async def explain_approval_obstacle(ctx: CommandContext, incident: Incident) -> str:
     """Explain why an approval would have no effect; return an empty string if it would, or Agents are unreadable."""
     status = incident.status
     if status.phase is Phase.PENDING or not status.phase.before_acting:
         return ""
     try:
-        agents = await desk.agents()
+        agents = await ctx.agents()
     except (CommandError, ClusterError):
         return ""  # Optional data: show the page without it.
-    voters = len(list_members(agents, desk.now()))
+    voters = len(list_members(agents, ctx.now()))
     if voters < MIN_MEMBERS:
         return (
             f"no plan can be certified or applied: {voters} Agents have a valid key, {MIN_MEMBERS} are needed; check "
@@ -90,7 +90,7 @@ async def explain_approval_obstacle(desk: CommandContext, incident: Incident) ->
         return ""
     if status.consensus.certificate is None:
         return "the plan has no certificate, so an approval would have no effect"
-    if flaw := explain_invalid_certificate(status.consensus.certificate, incident, status.plan, agents, desk.now()):
+    if flaw := explain_invalid_certificate(status.consensus.certificate, incident, status.plan, agents, ctx.now()):
         return (
             f"an approval would have no effect: the certificate is no longer valid ({flaw}); the Incident escalates "
             "when the approval request expires"
@@ -98,7 +98,7 @@ async def explain_approval_obstacle(desk: CommandContext, incident: Incident) ->
     return ""
 
 
-async def describe_policy_change(desk: CommandContext, incident: Incident) -> str:
+async def describe_policy_change(ctx: CommandContext, incident: Incident) -> str:
     """Return a note if the policy has become more permissive since planning, or an empty string."""
     status, ref = incident.status, incident.spec.target_ref
     awaiting_approval = status.phase is Phase.AWAITING_APPROVAL
@@ -110,8 +110,8 @@ async def describe_policy_change(desk: CommandContext, incident: Incident) -> st
         return ""
     kind = kinds.find_kind(ref.api_version, ref.kind)
     try:
-        target = await desk.cluster.get(kind, ref.namespace, ref.name) if kind is not None else {}
-        policy = await read_policy(desk.cluster, incident, target)
+        target = await ctx.cluster.get(kind, ref.namespace, ref.name) if kind is not None else {}
+        policy = await read_policy(ctx.cluster, incident, target)
     except ClusterError:
         return ""  # Optional data: show the page without it.
     if policy is None or _MODE_ORDER.index(policy.spec.mode) <= _MODE_ORDER.index(Mode(status.mode)):
@@ -120,7 +120,7 @@ async def describe_policy_change(desk: CommandContext, incident: Incident) -> st
     return (
         f"{note}: this one still needs approval"
         if awaiting_approval
-        else f"{note}{_suggest_trigger(incident, desk.program)}"
+        else f"{note}{_suggest_trigger(incident, ctx.program)}"
     )
 
 

@@ -54,13 +54,13 @@ def verify_offline(source: str | None, sinks: Path | None, output: Output, sessi
         return fail(error, f"read the events of {source or 'the sink'}", session.program)
 
 
-async def verify(desk: CommandContext, source: str | None, sinks: Path | None, output: Output) -> ExitCode:
+async def verify(ctx: CommandContext, source: str | None, sinks: Path | None, output: Output) -> ExitCode:
     """Verify a sink against the deliveries recorded in the cluster's Incidents."""
     name, sink = open_sink(source, sinks)
-    desk.trying("read the Incidents' audit delivery status")
+    ctx.set_operation("read the Incidents' audit delivery status")
     deliveries: dict[str, Mapping[str, AuditSinkStatus]] = {}
     keys: dict[str, str] = {}
-    for incident in await desk.cluster.list(kinds.INCIDENT):
+    for incident in await ctx.cluster.list(kinds.INCIDENT):
         marks = {sink: get_cursor(incident, sink) for sink in fields.mapping(incident, "status", "recorded")}
         uid = fields.text(incident, "metadata", "uid")
         deliveries[uid], keys[uid] = marks, f"{fields.namespace(incident)}/{fields.name(incident)}"
@@ -72,10 +72,10 @@ async def verify(desk: CommandContext, source: str | None, sinks: Path | None, o
             f"use one of these sinks with --sinks; to verify a copy, add `{first}: {{type: file, path: ...}}` to "
             "that file"
         )
-        raise desk.no(f"the Incidents were delivered to {', '.join(sorted(names))}, not {name}", advice)
-    desk.trying(f"read the events of {name}")
+        raise ctx.build_error(f"the Incidents were delivered to {', '.join(sorted(names))}, not {name}", advice)
+    ctx.set_operation(f"read the events of {name}")
     known = {uid: marks[sink_name] for uid, marks in deliveries.items() if sink_name in marks}
-    return await _verify(desk.out, name, sink, known, output, keys)
+    return await _verify(ctx.out, name, sink, known, output, keys)
 
 
 async def _verify(
@@ -88,7 +88,7 @@ async def _verify(
 ) -> ExitCode:
     """Verify the events and print the result. ``keys`` maps UIDs to names for Incidents with no events left."""
     chains = Chains()
-    findings = [finding async for event in sink.read() for finding in chains.saw(event)]
+    findings = [finding async for event in sink.read() for finding in chains.verify_event(event)]
     findings += chains.end(deliveries)
     findings = [replace(finding, incident=keys.get(finding.incident, finding.incident)) for finding in findings]
     if not chains.events and not findings:

@@ -20,56 +20,56 @@ from incident_commander.ports import Object
 _TRIPPED = "Tripped"
 
 
-async def print_status(desk: CommandContext, operator_namespace: str) -> None:
+async def print_status(ctx: CommandContext, operator_namespace: str) -> None:
     """Print which circuit breakers are tripped, since when and why."""
-    stored = await _read_config_map(desk, operator_namespace)
+    stored = await _read_config_map(ctx, operator_namespace)
     data = fields.strings(stored, "data")
     namespaces = list_tripped_namespaces(parse_breaker(data))
     for name in namespaces:
-        desk.out.print(
+        ctx.out.print(
             Text.assemble(("Stopped", "bold red"), styled(f" in namespace {name} {_describe_trip(stored, name)}"))
         )
-        desk.tell_command("To resume", f"{desk.program} breaker reset -n {name} --reason ...")
+        ctx.print_command("To resume", f"{ctx.program} breaker reset -n {name} --reason ...")
     if data.get("state") == _TRIPPED:
-        desk.out.print(Text.assemble(("Stopped", "bold red"), styled(f" {_describe_trip(stored)}")))
-        desk.tell_command("To resume fixes", f"{desk.program} breaker reset --reason ...")
+        ctx.out.print(Text.assemble(("Stopped", "bold red"), styled(f" {_describe_trip(stored)}")))
+        ctx.print_command("To resume fixes", f"{ctx.program} breaker reset --reason ...")
         return
     elsewhere = " for all other namespaces" if namespaces else ""
-    desk.out.print(Text.assemble(("closed", "bold green"), f"{elsewhere}; fixes are allowed"))
+    ctx.out.print(Text.assemble(("closed", "bold green"), f"{elsewhere}; fixes are allowed"))
     if data.get("resetAt"):
-        desk.out.print(styled(f"Last reset at {data['resetAt']} by {data.get('resetBy', 'unknown')}."))
+        ctx.out.print(styled(f"Last reset at {data['resetAt']} by {data.get('resetBy', 'unknown')}."))
 
 
 async def reset(
-    desk: CommandContext, operator_namespace: str, *, reason: str, yes: bool, scope: str | None = None
+    ctx: CommandContext, operator_namespace: str, *, reason: str, yes: bool, scope: str | None = None
 ) -> None:
     """Reset the breaker of the namespace ``scope``, or of the cluster. Earlier attempts no longer count."""
-    stored = await _read_config_map(desk, operator_namespace)
+    stored = await _read_config_map(ctx, operator_namespace)
     data = fields.strings(stored, "data")
-    desk.trying("reset the circuit breaker")
+    ctx.set_operation("reset the circuit breaker")
     breaker = parse_breaker(data)
     tripped = [*([None] if breaker.tripped else []), *list_tripped_namespaces(breaker)]
-    others = [f"{desk.program} breaker reset{f' -n {name}' if name else ''}" for name in tripped if name != scope]
+    others = [f"{ctx.program} breaker reset{f' -n {name}' if name else ''}" for name in tripped if name != scope]
     if scope not in tripped:
         where = f"namespace {scope}" if scope else "the cluster"
         advice = f"another breaker is tripped: `{others[0]}`" if others else "no action needed"
-        raise desk.no(f"the breaker is not tripped for {where}", advice)
-    desk.out.print(styled(f"Stopped {_describe_trip(stored, scope)}"))
-    desk.confirm("Reset the circuit breaker and resume fixes?", yes=yes)
-    user = await desk.username()
-    desk.trying("reset the circuit breaker")
+        raise ctx.build_error(f"the breaker is not tripped for {where}", advice)
+    ctx.out.print(styled(f"Stopped {_describe_trip(stored, scope)}"))
+    ctx.confirm("Reset the circuit breaker and resume fixes?", yes=yes)
+    user = await ctx.username()
+    ctx.set_operation("reset the circuit breaker")
     changed = {
         "state": "Closed",
         "reason": "",
-        "resetAt": format_time(desk.now()),
+        "resetAt": format_time(ctx.now()),
         "resetBy": user,
         "resetReason": reason,
     }
     changed = {scope_key(key, scope): value for key, value in changed.items()}
-    await desk.merge(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP, {"data": changed}, FIELD_MANAGER)
-    desk.out.print(styled(f"Reset by {user}."))
+    await ctx.merge(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP, {"data": changed}, FIELD_MANAGER)
+    ctx.out.print(styled(f"Reset by {user}."))
     for command in others:
-        desk.tell_command("Another breaker is still tripped", command)
+        ctx.print_command("Another breaker is still tripped", command)
 
 
 def _describe_trip(stored: Object, scope: str | None = None) -> str:
@@ -93,22 +93,22 @@ def _describe_trip(stored: Object, scope: str | None = None) -> str:
     return f"by {by}{when}: {data.get('reason') or 'no reason is recorded'}"
 
 
-async def _read_config_map(desk: CommandContext, operator_namespace: str) -> Object:
-    desk.trying(f"read ConfigMap {operator_namespace}/{BREAKER_CONFIG_MAP}")
+async def _read_config_map(ctx: CommandContext, operator_namespace: str) -> Object:
+    ctx.set_operation(f"read ConfigMap {operator_namespace}/{BREAKER_CONFIG_MAP}")
     try:
-        return await desk.cluster.get(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP)
+        return await ctx.cluster.get(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP)
     except NotFound:
-        await _require_installed(desk)
-        desk.trying(f"read ConfigMap {operator_namespace}/{BREAKER_CONFIG_MAP}")
+        await _require_installed(ctx)
+        ctx.set_operation(f"read ConfigMap {operator_namespace}/{BREAKER_CONFIG_MAP}")
         return {}
 
 
-async def _require_installed(desk: CommandContext) -> None:
+async def _require_installed(ctx: CommandContext) -> None:
     """Raise if the operator is not installed, so that a missing ConfigMap is not reported as a closed breaker."""
-    desk.trying("find Incident Commander in this cluster")
+    ctx.set_operation("find Incident Commander in this cluster")
     try:
-        await desk.cluster.list(kinds.REMEDIATION_POLICY)
+        await ctx.cluster.list(kinds.REMEDIATION_POLICY)
     except Forbidden:
         return
     except NotFound as error:
-        raise CommandError(desk.tried, f"it is not installed: {error}", INSTALL, ExitCode.NOT_FOUND) from None
+        raise CommandError(ctx.operation, f"it is not installed: {error}", INSTALL, ExitCode.NOT_FOUND) from None

@@ -33,40 +33,40 @@ ADVICE = "list namespaces with `kubectl get namespaces` and select one with -n"
 
 
 async def write(
-    desk: CommandContext, name: str | None, also: Sequence[str], directory: Path | None, addresses: Addresses
+    ctx: CommandContext, name: str | None, extra_namespaces: Sequence[str], directory: Path | None, addresses: Addresses
 ) -> ExitCode:
-    """Write a bundle of the current namespace, or that of the Incident's target, plus the namespaces in ``also``.
+    """Write a bundle of the current namespace, or that of the Incident's target, plus ``extra_namespaces``.
 
     Exits with ``FORBIDDEN`` if pods cannot be read. If nothing can be read, no bundle is written.
     """
     incident: Object | None = None
     target: TargetRef | None = None
-    namespace = desk.namespace
+    namespace = ctx.namespace
     if name is not None:
-        incident, parsed = await desk.incident(name)
+        incident, parsed = await ctx.incident(name)
         target = parsed.spec.target_ref
         namespace = (target.namespace if target is not None else None) or namespace
-    namespaces = list(dict.fromkeys([namespace, *also]))
-    now = desk.now()
+    namespaces = list(dict.fromkeys([namespace, *extra_namespaces]))
+    now = ctx.now()
     path = directory or Path(f"{name or namespace}-{now:%Y%m%dT%H%M%SZ}")
-    desk.trying(f"write the bundle {path}")
+    ctx.set_operation(f"write the bundle {path}")
     for requested in namespaces:
-        await desk.namespace_must_exist(requested, ADVICE)
+        await ctx.namespace_must_exist(requested, ADVICE)
     if path.exists() or path.is_symlink():
-        raise desk.no("the path already exists", "choose another directory with -o")
-    with show_progress(create_console(stderr=True), f"querying {addresses.named()}, then writing {path}"):
-        record = await _capture(desk, namespaces, target, incident, addresses)
+        raise ctx.build_error("the path already exists", "choose another directory with -o")
+    with show_progress(create_console(stderr=True), f"querying {addresses.describe_sources()}, then writing {path}"):
+        record = await _capture(ctx, namespaces, target, incident, addresses)
         refusal = (
             next((gap for gap in record.gaps if "Forbidden" in gap), "") if kinds.POD not in record.objects else ""
         )
         if refusal and not any(objects for kind, objects in record.objects.items() if kind != kinds.INCIDENT):
             advice = "request read access to the namespace, or use another --context; nothing was written"
-            raise CommandError(desk.tried, f"all reads were denied: {refusal}", advice, ExitCode.FORBIDDEN)
+            raise CommandError(ctx.operation, f"all reads were denied: {refusal}", advice, ExitCode.FORBIDDEN)
         try:
             write_bundle(path, record, Redactor(secrets.token_bytes(32)))
         except BundleError as error:
-            raise desk.no(str(error), _suggest_output_fix(error, path)) from error
-    _print_summary(desk, path, record)
+            raise ctx.build_error(str(error), _suggest_output_fix(error, path)) from error
+    _print_summary(ctx, path, record)
     return ExitCode.FORBIDDEN if refusal else ExitCode.DONE
 
 
@@ -79,14 +79,14 @@ def _suggest_output_fix(error: BundleError, path: Path) -> str:
 
 
 async def _capture(
-    desk: CommandContext,
+    ctx: CommandContext,
     namespaces: Sequence[str],
     target: TargetRef | None,
     incident: Object | None,
     addresses: Addresses,
 ) -> Record:
     """Collect the namespaces' objects, logs, metrics, alerts and change history for a bundle."""
-    cluster = RecordingCluster(desk.cluster)
+    cluster = RecordingCluster(ctx.cluster)
     active = await fetch_alerts(addresses, *namespaces)
     async with open_prometheus(addresses) as client:
         metrics = RecordingMetrics(client) if client is not None else None
@@ -100,7 +100,7 @@ async def _capture(
                 namespace=namespace,
                 scope=RECORDED,
                 limits=CAPTURE_LIMITS,
-                history=Memory(desk.cluster, desk.now, OPERATOR_NAMESPACE),
+                history=Memory(ctx.cluster, ctx.now, OPERATOR_NAMESPACE),
             )
             for namespace in namespaces
         ]
@@ -111,7 +111,7 @@ async def _capture(
         namespaces=namespaces,
         source=f"incident-commander {version('incident-commander')}",
         target=target,
-        alerts=active.answered,
+        alerts=active.response,
         versions=[version for evidence in captures for version in evidence.versions],
         gaps=list(dict.fromkeys([*(gap for evidence in captures for gap in evidence.gaps), *active.gaps])),
         partial=sorted({resource for evidence in captures for resource in evidence.partial}),
@@ -119,14 +119,14 @@ async def _capture(
     return record if incident is None else replace(record, objects={**record.objects, kinds.INCIDENT: [incident]})
 
 
-def _print_summary(desk: CommandContext, path: Path, record: Record) -> None:
+def _print_summary(ctx: CommandContext, path: Path, record: Record) -> None:
     objects = sum(len(items) for items in record.objects.values())
     series = sum(len(items) for items in record.series.values())
     counts = f"{objects} objects, {len(record.logs)} logs, {series} series, {len(record.alerts or [])} alerts"
-    desk.out.print(styled(f"{path}: {counts}."))
+    ctx.out.print(styled(f"{path}: {counts}."))
     for gap in record.gaps[:_MAX_GAPS]:
-        desk.out.print(styled(f"missing evidence: {gap}", "yellow"))
+        ctx.out.print(styled(f"missing evidence: {gap}", "yellow"))
     if len(record.gaps) > _MAX_GAPS:
-        desk.out.print(styled(f"and {len(record.gaps) - _MAX_GAPS} more, in bundle.json", "yellow"))
-    desk.out.print(styled("Known secret patterns were redacted. Review the bundle before sharing it."))
-    desk.tell_command("Diagnose it", f"incident-commander diagnose bundle {shlex.quote(str(path))}")
+        ctx.out.print(styled(f"and {len(record.gaps) - _MAX_GAPS} more, in bundle.json", "yellow"))
+    ctx.out.print(styled("Known secret patterns were redacted. Review the bundle before sharing it."))
+    ctx.print_command("Diagnose it", f"incident-commander diagnose bundle {shlex.quote(str(path))}")

@@ -1,4 +1,4 @@
-"""``print_changes``: list entries of the change journal."""
+"""``changes``: list entries of the change journal."""
 
 from __future__ import annotations
 
@@ -32,42 +32,44 @@ _SHORT_NAMES = {
 
 
 async def print_changes(
-    desk: CommandContext, about: str | None, since: str, operator_namespace: str, output: Output
+    ctx: CommandContext, object_filter: str | None, since: str, operator_namespace: str, output: Output
 ) -> None:
-    """Print changes, newest first. ``about`` filters by KIND/NAME or KIND."""
+    """Print changes, newest first. ``object_filter`` filters by KIND/NAME or KIND."""
     period = parse_duration_option(since, "--since", f"look back {since!r}")
-    namespace = None if desk.everywhere else desk.namespace
-    desk.trying("read the change journal")
-    start = desk.now() - period
-    memory = AttributedHistory(desk.cluster, desk.now, operator_namespace)
+    namespace = None if ctx.all_namespaces else ctx.namespace
+    ctx.set_operation("read the change journal")
+    start = ctx.now() - period
+    memory = AttributedHistory(ctx.cluster, ctx.now, operator_namespace)
     try:
         versions, notes = await memory.since(namespace, start), await memory.findings(start)
     except Forbidden as error:
         raise CommandError(
-            desk.tried,
+            ctx.operation,
             str(error),
             f"request access: `kubectl create rolebinding NAME -n {operator_namespace} "
             "--role=incident-commander-changes-reader --user=YOU`; this Role can read changes in all namespaces",
             ExitCode.FORBIDDEN,
         ) from error
-    if about is not None:
-        versions = _filter_versions(desk, versions, about)
+    if object_filter is not None:
+        versions = _filter_versions(ctx, versions, object_filter)
     entries = list_edits(versions, start)
     if output is not Output.TABLE:
-        print_data(desk.out, {"changes": [edit.to_json() for edit in entries], "notes": list(notes)}, output)
+        print_data(ctx.out, {"changes": [edit.to_json() for edit in entries], "notes": list(notes)}, output)
         return
-    desk.out.print(ChangesView(entries, desk.now()) if entries else styled(_describe_no_changes(desk, about, since)))
+    ctx.out.print(
+        ChangesView(entries, ctx.now()) if entries else styled(_describe_no_changes(ctx, object_filter, since))
+    )
     for note in notes:
-        desk.out.print(styled(f"Note: {note}.", "dim"))
+        ctx.out.print(styled(f"Note: {note}.", "dim"))
 
 
-def _describe_no_changes(desk: CommandContext, target: str | None, since: str) -> str:
+def _describe_no_changes(ctx: CommandContext, target: str | None, since: str) -> str:
     subject = f"No changes to {target}" if target else "No changes"
-    scope = "in any namespace" if desk.everywhere else f"in namespace {desk.namespace}; use -A for all namespaces"
+    scope = "in any namespace" if ctx.all_namespaces else f"in namespace {ctx.namespace}; use -A for all namespaces"
     return f"{subject} recorded in the last {since} {scope}."
 
 
-def _filter_versions(desk: CommandContext, versions: Sequence[Version], target: str) -> list[Version]:
+def _filter_versions(ctx: CommandContext, versions: Sequence[Version], target: str) -> list[Version]:
     """Filter versions by KIND or KIND/NAME. An unknown kind is an error, so that a typo is not read as no changes."""
     kind_name, _, name = target.partition("/")
     known = {*WATCHED, *(version.kind for version in versions)}

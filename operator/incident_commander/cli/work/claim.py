@@ -15,33 +15,33 @@ from incident_commander.decisions.rules import (
 )
 
 
-async def claim(desk: CommandContext, name: str, *, yes: bool) -> None:
+async def claim(ctx: CommandContext, name: str, *, yes: bool) -> None:
     """Claim an Incident. Ask for confirmation before replacing another user's claim."""
-    _, incident = await desk.incident(name)
+    _, incident = await ctx.incident(name)
     current = incident.spec.claim
-    request = DecisionRequest(Action.CLAIM, await desk.username(), take_over_from=current.by if current else "")
+    request = DecisionRequest(Action.CLAIM, await ctx.username(), take_over_from=current.by if current else "")
     if current is not None:
-        desk.trying(f"claim Incident {incident.key}")
-        with explain_refusals(desk, incident):
-            evaluate_decision(incident, request, desk.now())
-        desk.confirm(f"{current.by} claimed it {format_age(desk.now() - current.at)} ago. Take it over?", yes=yes)
-    change = await record_decision(desk, incident, request)
-    desk.out.print(styled(change.message))
-    desk.tell_command("To release it", f"{desk.program} claim {name} {desk.flag()} --release")
+        ctx.set_operation(f"claim Incident {incident.key}")
+        with explain_refusals(ctx, incident):
+            evaluate_decision(incident, request, ctx.now())
+        ctx.confirm(f"{current.by} claimed it {format_age(ctx.now() - current.at)} ago. Take it over?", yes=yes)
+    change = await record_decision(ctx, incident, request)
+    ctx.out.print(styled(change.message))
+    ctx.print_command("To release it", f"{ctx.program} claim {name} {ctx.flag()} --release")
 
 
-async def release(desk: CommandContext, name: str) -> None:
+async def release(ctx: CommandContext, name: str) -> None:
     """Release the user's claim, so that the operator can act again."""
-    _, incident = await desk.incident(name)
-    change = await record_decision(desk, incident, DecisionRequest(Action.RELEASE, await desk.username()))
-    desk.out.print(styled(change.message))
+    _, incident = await ctx.incident(name)
+    change = await record_decision(ctx, incident, DecisionRequest(Action.RELEASE, await ctx.username()))
+    ctx.out.print(styled(change.message))
 
 
-async def snooze(desk: CommandContext, name: str, length: str) -> None:
+async def snooze(ctx: CommandContext, name: str, length: str) -> None:
     """Pause reminders and escalation. A length of 0 resumes them."""
-    _, incident = await desk.incident(name)
-    desk.trying(f"snooze Incident {incident.key} for {length!r}")
-    snooze_for = timedelta() if length.strip() == "0" else parse_duration_option(length, "--for", desk.tried)
-    request = DecisionRequest(Action.SNOOZE, await desk.username(), snooze_for=snooze_for)
-    change = await record_decision(desk, incident, request)
-    desk.out.print(styled(change.message))
+    _, incident = await ctx.incident(name)
+    ctx.set_operation(f"snooze Incident {incident.key} for {length!r}")
+    snooze_for = timedelta() if length.strip() == "0" else parse_duration_option(length, "--for", ctx.operation)
+    request = DecisionRequest(Action.SNOOZE, await ctx.username(), snooze_for=snooze_for)
+    change = await record_decision(ctx, incident, request)
+    ctx.out.print(styled(change.message))

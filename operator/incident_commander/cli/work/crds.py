@@ -25,39 +25,39 @@ def load_shipped_crds() -> list[Object]:
     return [yaml.load(file.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader) for file in files]
 
 
-async def apply(desk: CommandContext) -> None:
+async def apply(ctx: CommandContext) -> None:
     """Create missing CRDs and update outdated ones. Existing custom resources are preserved."""
     for crd in load_shipped_crds():
         name = crd["metadata"]["name"]
-        stored = await _find_crd(desk, name)
+        stored = await _find_crd(ctx, name)
         if stored is None:
-            desk.trying(f"create CRD {name}")
-            await desk.cluster.create(CUSTOM_RESOURCE_DEFINITION, None, crd, field_manager=FIELD_MANAGER)
+            ctx.set_operation(f"create CRD {name}")
+            await ctx.cluster.create(CUSTOM_RESOURCE_DEFINITION, None, crd, field_manager=FIELD_MANAGER)
             result = "created"
         elif find_difference(crd, stored):
-            desk.trying(f"update CRD {name}")
-            await desk.merge(CUSTOM_RESOURCE_DEFINITION, None, name, {"spec": crd["spec"]}, FIELD_MANAGER)
+            ctx.set_operation(f"update CRD {name}")
+            await ctx.merge(CUSTOM_RESOURCE_DEFINITION, None, name, {"spec": crd["spec"]}, FIELD_MANAGER)
             result = "updated"
         else:
             result = "up to date"
-        desk.out.print(styled(f"{name:44} {result}"))
+        ctx.out.print(styled(f"{name:44} {result}"))
 
 
-async def check(desk: CommandContext) -> None:
+async def check(ctx: CommandContext) -> None:
     """Raise ``CommandError`` (exit code 1) if an installed CRD is missing or differs from this version."""
     problems = []
     for crd in load_shipped_crds():
         name = crd["metadata"]["name"]
-        stored = await _find_crd(desk, name)
+        stored = await _find_crd(ctx, name)
         if stored is None:
             problems.append(f"{name} is missing")
         elif difference := find_difference(_strip_optional_fields(crd), stored):
             problems.append(f"{name} is from another version: {difference}")
         else:
-            desk.out.print(styled(f"{name:44} up to date"))
+            ctx.out.print(styled(f"{name:44} up to date"))
     if problems:
-        desk.trying("use the installed CRDs")
-        raise desk.no(
+        ctx.set_operation("use the installed CRDs")
+        raise ctx.build_error(
             "\n".join(problems),
             "upgrade the CRDs (Incidents are preserved): incident-commander crds apply, or\n"
             "helm show crds CHART | kubectl apply --server-side --force-conflicts -f -",
@@ -99,9 +99,9 @@ def _first_difference(expected: Any, actual: Any, path: str, *, exact: bool) -> 
     return "" if expected == actual else path
 
 
-async def _find_crd(desk: CommandContext, name: str) -> Object | None:
-    desk.trying(f"read CRD {name}")
+async def _find_crd(ctx: CommandContext, name: str) -> Object | None:
+    ctx.set_operation(f"read CRD {name}")
     try:
-        return await desk.cluster.get(CUSTOM_RESOURCE_DEFINITION, None, name)
+        return await ctx.cluster.get(CUSTOM_RESOURCE_DEFINITION, None, name)
     except NotFound:
         return None

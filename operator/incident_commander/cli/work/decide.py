@@ -40,7 +40,7 @@ class Verdict(enum.StrEnum):
 
 
 async def decide(
-    desk: CommandContext,
+    ctx: CommandContext,
     name: str,
     verdict: Verdict,
     operator_namespace: str = OPERATOR_NAMESPACE,
@@ -50,41 +50,41 @@ async def decide(
     yes: bool,
 ) -> None:
     """Show the pending plan, then approve or reject exactly that plan."""
-    _, incident = await desk.incident(name)
-    desk.trying(f"{verdict.lower()} the plan of Incident {incident.key}")
+    _, incident = await ctx.incident(name)
+    ctx.set_operation(f"{verdict.lower()} the plan of Incident {incident.key}")
     delay = ""
-    with explain_refusals(desk, incident):
-        plan = get_pending_plan(incident, digest, desk.now())
+    with explain_refusals(ctx, incident):
+        plan = get_pending_plan(incident, digest, ctx.now())
         if verdict is Verdict.APPROVE:
-            await check_targets(desk.cluster, plan)
+            await check_targets(ctx.cluster, plan)
         votes = ("Votes", describe_votes(incident.status.consensus, list_members(incident)))
-        desk.out.print(build_table([*cause_rows(incident.status.hypotheses), *plan_rows(plan), votes]))
+        ctx.out.print(build_table([*cause_rows(incident.status.hypotheses), *plan_rows(plan), votes]))
         if verdict is Verdict.APPROVE:
-            await _verify_certificate(desk, incident, plan)
-            desk.trying(f"approve the plan of Incident {incident.key}")
-            delay = await check_guards(desk.cluster, incident, plan, operator_namespace, desk.now())
-        desk.confirm(f"{verdict} this plan for {incident.key}?", yes=yes)
-        request = DecisionRequest(Action(verdict), await desk.username(), plan.digest, reason=reason)
-        change = await record_decision(desk, incident, request)
-    desk.out.print(styled(f"{change.confirmation} Execution is delayed: {delay}" if delay else change.message))
+            await _verify_certificate(ctx, incident, plan)
+            ctx.set_operation(f"approve the plan of Incident {incident.key}")
+            delay = await check_guards(ctx.cluster, incident, plan, operator_namespace, ctx.now())
+        ctx.confirm(f"{verdict} this plan for {incident.key}?", yes=yes)
+        request = DecisionRequest(Action(verdict), await ctx.username(), plan.digest, reason=reason)
+        change = await record_decision(ctx, incident, request)
+    ctx.out.print(styled(f"{change.confirmation} Execution is delayed: {delay}" if delay else change.message))
 
 
-async def _verify_certificate(desk: CommandContext, incident: Incident, plan: Plan) -> None:
+async def _verify_certificate(ctx: CommandContext, incident: Incident, plan: Plan) -> None:
     """Verify the quorum's signatures, or warn that the user lacks permission to read the Agents' keys."""
     try:
-        agents = await desk.agents()
+        agents = await ctx.agents()
     except Forbidden:
         agents = None
-    certificate = check_certificate(incident, plan, agents, desk.now())
+    certificate = check_certificate(incident, plan, agents, ctx.now())
     if agents is None:
-        desk.out.print(
+        ctx.out.print(
             Text(
                 "Not verified: you lack permission to read Agents. The executor still verifies the signatures. "
                 f"{TO_VERIFY}."
             )
         )
     else:
-        desk.out.print(
+        ctx.out.print(
             Text(
                 f"Verified: the signatures are valid until {format_time_of_day(certificate.expires_at)}.", style="green"
             )
@@ -92,20 +92,20 @@ async def _verify_certificate(desk: CommandContext, incident: Incident, plan: Pl
 
 
 @contextmanager
-def explain_refusals(desk: CommandContext, incident: Incident) -> Iterator[None]:
+def explain_refusals(ctx: CommandContext, incident: Incident) -> Iterator[None]:
     """Convert a refused decision into a ``CommandError`` for the operation that is current on entry."""
-    operation = desk.tried
+    operation = ctx.operation
     try:
         yield
     except DecisionRefused as refusal:
         code = ExitCode.USAGE if isinstance(refusal, InvalidRequest) else ExitCode.NO
-        raise CommandError(operation, str(refusal), refusal.describe_next_step(incident, desk.program), code) from None
+        raise CommandError(operation, str(refusal), refusal.describe_next_step(incident, ctx.program), code) from None
 
 
-async def record_decision(desk: CommandContext, incident: Incident, request: DecisionRequest) -> SpecChange:
+async def record_decision(ctx: CommandContext, incident: Incident, request: DecisionRequest) -> SpecChange:
     """Write a decision with the credentials of the kubeconfig."""
-    desk.trying(f"{request.action.lower()} Incident {incident.key}", incident.metadata.namespace)
-    with explain_refusals(desk, incident):
+    ctx.set_operation(f"{request.action.lower()} Incident {incident.key}", incident.metadata.namespace)
+    with explain_refusals(ctx, incident):
         return await submit_decision(
-            desk.cluster, incident, request, field_manager=FIELD_MANAGER, now=desk.now, sleep=asyncio.sleep
+            ctx.cluster, incident, request, field_manager=FIELD_MANAGER, now=ctx.now, sleep=asyncio.sleep
         )

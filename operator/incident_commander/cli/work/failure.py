@@ -35,15 +35,15 @@ class ExitCode(enum.IntEnum):
 
 
 class CommandError(errors.IncidentCommanderError):
-    """A fatal command error: the operation (``tried``), its cause (``found``) and advice, without full stops."""
+    """A fatal command error: the operation (``operation``), its cause (``problem``) and advice, without full stops."""
 
-    def __init__(self, tried: str, found: str, advice: str, code: ExitCode = ExitCode.NO) -> None:
-        super().__init__(found)
-        self.tried, self.found, self.advice, self.code = tried, found, advice, code
+    def __init__(self, operation: str, problem: str, advice: str, code: ExitCode = ExitCode.NO) -> None:
+        super().__init__(problem)
+        self.operation, self.problem, self.advice, self.code = operation, problem, advice, code
 
     def show(self, console: Console) -> None:
         """Print the operation, the cause and the next step."""
-        parts = (("error:", "bold red", f"cannot {self.tried}"), ("cause:", "bold", self.found))
+        parts = (("error:", "bold red", f"cannot {self.operation}"), ("cause:", "bold", self.problem))
         for label, style, text in (*parts, ("next:", "bold", self.advice)):
             width = console.width - _LABEL_WIDTH
             lines = [line for paragraph in to_printable_lines(text) for line in wrap_text(paragraph, width)]
@@ -53,7 +53,7 @@ class CommandError(errors.IncidentCommanderError):
 
 
 def explain(
-    error: errors.IncidentCommanderError, tried: str, program: str, namespace: str | None = None
+    error: errors.IncidentCommanderError, operation: str, program: str, namespace: str | None = None
 ) -> CommandError:
     """Convert an error into a ``CommandError`` with suitable advice and exit code."""
     message = str(error) or type(error).__name__
@@ -61,35 +61,35 @@ def explain(
         case CommandError():
             return error
         case errors.NotFound():
-            return CommandError(tried, message, _suggest_lookup(message, namespace, program), ExitCode.NOT_FOUND)
+            return CommandError(operation, message, _suggest_lookup(message, namespace, program), ExitCode.NOT_FOUND)
         case errors.Forbidden():
             return CommandError(
-                tried,
+                operation,
                 message,
                 "request this permission or use another --context; check your identity with `kubectl auth whoami`",
                 ExitCode.FORBIDDEN,
             )
         case errors.Conflict():
             return CommandError(
-                tried, message, "the object was modified concurrently; review it and retry", ExitCode.CLUSTER
+                operation, message, "the object was modified concurrently; review it and retry", ExitCode.CLUSTER
             )
         case errors.Invalid() | errors.AlreadyExists():
             return CommandError(
-                tried, message, "fix the problem that the API server reports and retry", ExitCode.CLUSTER
+                operation, message, "fix the problem that the API server reports and retry", ExitCode.CLUSTER
             )
         case errors.ClusterError():
             return CommandError(
-                tried,
+                operation,
                 message,
                 "check that `kubectl version` works with the same --context, then retry",
                 ExitCode.CLUSTER,
             )
         case errors.ConfigurationError():
-            return CommandError(tried, message, "correct this setting", ExitCode.USAGE)
+            return CommandError(operation, message, "correct this setting", ExitCode.USAGE)
         case errors.StoreError() | errors.NotDelivered():
-            return CommandError(tried, message, "check that the path or URL is correct and reachable, then retry")
+            return CommandError(operation, message, "check that the path or URL is correct and reachable, then retry")
         case _:
-            return CommandError(tried, message, f"see `{program} --help`", ExitCode.NO)
+            return CommandError(operation, message, f"see `{program} --help`", ExitCode.NO)
 
 
 def _suggest_lookup(message: str, namespace: str | None, program: str) -> str:

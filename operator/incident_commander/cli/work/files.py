@@ -48,27 +48,27 @@ def read_objects(path: Path) -> list[Object]:
     return objects
 
 
-def _parse_documents(text: str, tried: str) -> list[Any]:
+def _parse_documents(text: str, operation: str) -> list[Any]:
     if text.lstrip().startswith("{"):
         try:
             document = json.loads(text)
         except json.JSONDecodeError:
             pass  # It may be a YAML flow mapping.
         else:
-            _enforce_limits(_iter_json_depths(document), tried)
+            _enforce_limits(_iter_json_depths(document), operation)
             return [document]
-    _enforce_limits(_iter_yaml_depths(text), tried)
+    _enforce_limits(_iter_yaml_depths(text), operation)
     return list(yaml.load_all(text, Loader=ObjectLoader))
 
 
-def _enforce_limits(depths: Iterator[int], tried: str) -> None:
+def _enforce_limits(depths: Iterator[int], operation: str) -> None:
     """Raise as soon as the value count or depth exceeds its limit, before any YAML object is constructed."""
     for count, depth in enumerate(depths, 1):
         if count > MAX_VALUES:
-            raise CommandError(tried, f"the file has more than {MAX_VALUES} keys and values", _EXPORT_HINT)
+            raise CommandError(operation, f"the file has more than {MAX_VALUES} keys and values", _EXPORT_HINT)
         if depth > MAX_DEPTH:
             raise CommandError(
-                tried, f"the file is nested more than {MAX_DEPTH} levels deep", "use a file exported by kubectl"
+                operation, f"the file is nested more than {MAX_DEPTH} levels deep", "use a file exported by kubectl"
             )
 
 

@@ -27,13 +27,13 @@ class Addresses:
     alertmanager: str | None = None
 
     @classmethod
-    def given(cls, context: typer.Context, prometheus: str | None, alertmanager: str | None) -> Addresses:
+    def from_options(cls, context: typer.Context, prometheus: str | None, alertmanager: str | None) -> Addresses:
         """Validate the URL options. Raises ``BadParameter`` naming the option or environment variable."""
         validate_url(context, "prometheus_url", prometheus)
         validate_url(context, "alertmanager_url", alertmanager)
         return cls(prometheus, alertmanager)
 
-    def named(self) -> str:
+    def describe_sources(self) -> str:
         """List the data sources for a progress message."""
         others = [name for name, url in (("Prometheus", self.prometheus), ("Alertmanager", self.alertmanager)) if url]
         return " and ".join(["the API server", *others])
@@ -73,9 +73,9 @@ async def open_prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetri
 
 @dataclass(frozen=True, slots=True)
 class ActiveAlerts:
-    """Active alerts, raw (``answered``) and parsed. ``answered`` is None if they were not fetched."""
+    """Active alerts, raw (``response``) and parsed. ``response`` is None if they were not fetched."""
 
-    answered: list[dict[str, Any]] | None
+    response: list[dict[str, Any]] | None
     alerts: tuple[Alert, ...]
     gaps: tuple[str, ...] = ()
 

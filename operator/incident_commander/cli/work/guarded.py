@@ -21,31 +21,31 @@ PAUSE_SECONDS = 1.0
 _ACCOUNT = "kubernetes.io/service-account.name"
 
 
-async def verify_restriction(desk: CommandContext) -> None:
+async def verify_restriction(ctx: CommandContext) -> None:
     """Raise ``CommandError`` (exit code 1) unless the admission policy denies a token Secret."""
-    desk.trying(f"verify that admission policy {POLICY} restricts this identity (dry run)")
-    with show_progress(desk.out, f"waiting for admission policy {POLICY}"):
+    ctx.set_operation(f"verify that admission policy {POLICY} restricts this identity (dry run)")
+    with show_progress(ctx.out, f"waiting for admission policy {POLICY}"):
         for attempt in range(ATTEMPTS):
             if attempt:
                 await asyncio.sleep(PAUSE_SECONDS)
-            if await _is_denied_by_policy(desk):
-                desk.out.print("guarded: this identity can create only the agents' key Secrets")
+            if await _is_denied_by_policy(ctx):
+                ctx.out.print("guarded: this identity can create only the agents' key Secrets")
                 return
-    raise desk.no(
-        f"this identity can create a token Secret for another ServiceAccount in {desk.namespace}",
+    raise ctx.build_error(
+        f"this identity can create a token Secret for another ServiceAccount in {ctx.namespace}",
         f"check that the policy and its binding exist: kubectl get validatingadmissionpolicies,"
         f"validatingadmissionpolicybindings {POLICY}; the chart's hooks add them (helm install without --no-hooks). "
         "The policy does not apply to administrators",
     )
 
 
-async def _is_denied_by_policy(desk: CommandContext) -> bool:
+async def _is_denied_by_policy(ctx: CommandContext) -> bool:
     try:
-        await desk.cluster.create(kinds.SECRET, desk.namespace, _build_token_secret(desk.namespace), dry_run=True)
+        await ctx.cluster.create(kinds.SECRET, ctx.namespace, _build_token_secret(ctx.namespace), dry_run=True)
     except Forbidden as refused:
         if POLICY in str(refused):
             return True
-        raise desk.no(
+        raise ctx.build_error(
             f"the Secret was refused, but not by that policy: {refused}",
             "grant this identity permission to create Secrets here, or run as the hook's ServiceAccount",
         ) from None

@@ -40,36 +40,36 @@ def get_secret_name(agent: str) -> str:
     return f"agent-{agent}-key"
 
 
-async def init(desk: CommandContext, *, days: int) -> None:
+async def init(ctx: CommandContext, *, days: int) -> None:
     """Create any missing keys for the six agents. Idempotent."""
     for role in Role:
-        result = await _ensure_key(desk, role, timedelta(days=days))
-        desk.out.print(styled(f"{role.value:14} {result}"))
+        result = await _ensure_key(ctx, role, timedelta(days=days))
+        ctx.out.print(styled(f"{role.value:14} {result}"))
 
 
-async def show(desk: CommandContext) -> None:
+async def show(ctx: CommandContext) -> None:
     """Print each agent's keys with their validity, marking the one in use."""
-    now = desk.now()
-    agents = await desk.agents()
+    now = ctx.now()
+    agents = await ctx.agents()
     try:
-        signing, lease_error = _map_signing_keys(await desk.cluster.list(kinds.LEASE, desk.namespace)), ""
+        signing, lease_error = _map_signing_keys(await ctx.cluster.list(kinds.LEASE, ctx.namespace)), ""
     except ClusterError as error:
-        signing, lease_error = {}, f" (Leases of {desk.namespace} cannot be read: {error})"
+        signing, lease_error = {}, f" (Leases of {ctx.namespace} cannot be read: {error})"
     for agent in agents:
         name, keys = agent.metadata.name, sorted(agent.spec.public_keys, key=lambda k: k.not_after)
         active_key_id = signing.get(name)
-        remedy = await _suggest_key_fix(desk, name, keys, active_key_id, now) if active_key_id else ""
+        remedy = await _suggest_key_fix(ctx, name, keys, active_key_id, now) if active_key_id else ""
         for key in keys:
             mark = "*" if key.key_id == active_key_id else " "
             status = _describe_key(key, keys, now, remedy=remedy if key.key_id == active_key_id else "")
-            desk.out.print(styled(f"{name:14}{mark}{key.key_id[:12]}  {status}"))
+            ctx.out.print(styled(f"{name:14}{mark}{key.key_id[:12]}  {status}"))
         if active_key_id and all(key.key_id != active_key_id for key in keys):
-            desk.out.print(styled(f"{name:14}*{active_key_id[:12]}  NOT LISTED, {_VOTES_IGNORED}: {remedy}"))
+            ctx.out.print(styled(f"{name:14}*{active_key_id[:12]}  NOT LISTED, {_VOTES_IGNORED}: {remedy}"))
     if signing:
-        desk.out.print(styled("* the key that the agent's process signs with"))
+        ctx.out.print(styled("* the key that the agent's process signs with"))
     unreported = [agent.metadata.name for agent in agents if agent.metadata.name not in signing]
     if unreported:
-        desk.out.print(styled(f"unknown signing key: {', '.join(unreported)}{lease_error}"))
+        ctx.out.print(styled(f"unknown signing key: {', '.join(unreported)}{lease_error}"))
 
 
 def _map_signing_keys(leases: Sequence[Object]) -> dict[str, str]:
@@ -84,7 +84,7 @@ def _map_signing_keys(leases: Sequence[Object]) -> dict[str, str]:
 
 
 async def _suggest_key_fix(
-    desk: CommandContext, name: str, keys: Sequence[PublicKey], active_key_id: str, now: datetime
+    ctx: CommandContext, name: str, keys: Sequence[PublicKey], active_key_id: str, now: datetime
 ) -> str:
     """Suggest how to move an agent to its newest valid key.
 
@@ -93,13 +93,13 @@ async def _suggest_key_fix(
     newest = max((k for k in keys if is_key_valid(k, now)), key=lambda k: k.not_after, default=None)
     if newest is not None and newest.key_id == active_key_id:
         return ""
-    rotate = f"incident-commander keys rotate {name} {desk.flag()}"
+    rotate = f"incident-commander keys rotate {name} {ctx.flag()}"
     try:
-        stored = await read_key(desk, name)
+        stored = await read_key(ctx, name)
     except IncidentCommanderError:
         return rotate
     if stored is None:
-        return f"its Secret is missing: incident-commander keys init {desk.flag()}, then restart it"
+        return f"its Secret is missing: incident-commander keys init {ctx.flag()}, then restart it"
     if stored.key_id != active_key_id and any(k.key_id == stored.key_id and is_key_valid(k, now) for k in keys):
         return f"restart it, its Secret holds {stored.key_id[:12]}"
     return rotate
@@ -127,10 +127,10 @@ def _describe_key(key: PublicKey, keys: Sequence[PublicKey], now: datetime, *, r
     return f"{until}; STILL IN USE, before it expires: {remedy}" if remedy else until
 
 
-async def _ensure_key(desk: CommandContext, role: Role, validity: timedelta) -> str:
+async def _ensure_key(ctx: CommandContext, role: Role, validity: timedelta) -> str:
     """Ensure that the agent has a stored and published key, and describe the result."""
-    name, now = role.value, desk.now().replace(microsecond=0)
-    agent, key = await find_agent(desk, name), await read_key(desk, name)
+    name, now = role.value, ctx.now().replace(microsecond=0)
+    agent, key = await find_agent(ctx, name), await read_key(ctx, name)
     listed = {k.key_id: k for k in agent.spec.public_keys} if agent is not None else {}
     if key is not None and key.key_id in listed:
         return f"key unchanged; {_describe_validity(listed[key.key_id], now)}"
@@ -138,37 +138,37 @@ async def _ensure_key(desk: CommandContext, role: Role, validity: timedelta) -> 
     private_key = key or SigningKey.generate()
     public = build_public_key(private_key, now, validity)
     if key is None:
-        await store_private_key(desk, name, private_key, exists=False, dry_run=True)
+        await store_private_key(ctx, name, private_key, exists=False, dry_run=True)
     if agent is None:
-        await _create_agent(desk, name, AgentSpec(role=role, service_account=f"agent-{name}", public_keys=[public]))
+        await _create_agent(ctx, name, AgentSpec(role=role, service_account=f"agent-{name}", public_keys=[public]))
         action = "key created" if key is None else "registered the key from its Secret"
     else:
         unexpired = [k for k in listed.values() if k.not_after > now][1 - MAX_KEYS_PER_AGENT :]
-        await publish(desk, agent, [*unexpired, public])
+        await publish(ctx, agent, [*unexpired, public])
         action = "Secret was missing: key created" if key is None else "published the key from its Secret"
     if key is None:
-        await store_private_key(desk, name, private_key, exists=False)
+        await store_private_key(ctx, name, private_key, exists=False)
     return f"{action}; valid until {format_time(public.not_after)}"
 
 
-async def find_agent(desk: CommandContext, name: str) -> Agent | None:
+async def find_agent(ctx: CommandContext, name: str) -> Agent | None:
     """Return the Agent, or None if it does not exist. Raises ``CommandError`` if it is invalid."""
-    desk.trying(f"read Agent {name}")
+    ctx.set_operation(f"read Agent {name}")
     try:
-        return read_as(Agent, await desk.cluster.get(kinds.AGENT, None, name), desk.tried)
+        return read_as(Agent, await ctx.cluster.get(kinds.AGENT, None, name), ctx.operation)
     except NotFound:
         return None
 
 
-async def read_key(desk: CommandContext, name: str, *, lenient: bool = False) -> SigningKey | None:
+async def read_key(ctx: CommandContext, name: str, *, lenient: bool = False) -> SigningKey | None:
     """Return the private key from the agent's Secret, or None if there is no Secret.
 
     An unusable key raises ``CommandError``, unless ``lenient`` is set because rotation will replace it.
     """
     secret = get_secret_name(name)
-    desk.trying(f"read Secret {desk.namespace}/{secret}")
+    ctx.set_operation(f"read Secret {ctx.namespace}/{secret}")
     try:
-        stored = await desk.cluster.get(kinds.SECRET, desk.namespace, secret)
+        stored = await ctx.cluster.get(kinds.SECRET, ctx.namespace, secret)
     except NotFound:
         return None
     try:
@@ -179,7 +179,7 @@ async def read_key(desk: CommandContext, name: str, *, lenient: bool = False) ->
         problem = str(error)
     if lenient:
         return SigningKey.generate()
-    raise desk.no(problem, f"replace it: incident-commander keys rotate {name} {desk.flag()}")
+    raise ctx.build_error(problem, f"replace it: incident-commander keys rotate {name} {ctx.flag()}")
 
 
 def build_public_key(key: SigningKey, now: datetime, validity: timedelta) -> PublicKey:
@@ -187,35 +187,37 @@ def build_public_key(key: SigningKey, now: datetime, validity: timedelta) -> Pub
     return key.public_key(now - CLOCK_MARGIN, now + validity)
 
 
-async def _create_agent(desk: CommandContext, name: str, spec: AgentSpec) -> None:
-    desk.trying(f"create Agent {name}")
+async def _create_agent(ctx: CommandContext, name: str, spec: AgentSpec) -> None:
+    ctx.set_operation(f"create Agent {name}")
     body = kinds.AGENT.body(metadata={"name": name, "labels": _LABELS}, spec=spec.to_json())
-    await desk.cluster.create(kinds.AGENT, None, body, field_manager=FIELD_MANAGER)
+    await ctx.cluster.create(kinds.AGENT, None, body, field_manager=FIELD_MANAGER)
 
 
-async def publish(desk: CommandContext, agent: Agent, keys: Sequence[PublicKey]) -> None:
+async def publish(ctx: CommandContext, agent: Agent, keys: Sequence[PublicKey]) -> None:
     """Replace the Agent's public keys. Raises ``Conflict`` if the Agent has changed since it was read."""
     name = agent.metadata.name
-    desk.trying(f"publish the new public key in Agent {name}")
+    ctx.set_operation(f"publish the new public key in Agent {name}")
     body: Object = {"spec": {"publicKeys": [k.to_json() for k in keys]}}
     if agent.metadata.resource_version:
         body["metadata"] = {"resourceVersion": agent.metadata.resource_version}
-    await desk.merge(kinds.AGENT, None, name, body, FIELD_MANAGER)
+    await ctx.merge(kinds.AGENT, None, name, body, FIELD_MANAGER)
 
 
 async def store_private_key(
-    desk: CommandContext, name: str, key: SigningKey, *, exists: bool, dry_run: bool = False
+    ctx: CommandContext, name: str, key: SigningKey, *, exists: bool, dry_run: bool = False
 ) -> None:
     """Write the private key to the agent's Secret, or only validate the write if ``dry_run`` is set."""
     secret = get_secret_name(name)
-    desk.trying(f"write Secret {desk.namespace}/{secret}{'; nothing was changed' if dry_run else ''}", desk.namespace)
+    ctx.set_operation(
+        f"write Secret {ctx.namespace}/{secret}{'; nothing was changed' if dry_run else ''}", ctx.namespace
+    )
     data = {f"{name}.pem": base64.b64encode(key.to_pem()).decode()}
     if exists:
-        await desk.merge(kinds.SECRET, desk.namespace, secret, {"data": data}, FIELD_MANAGER, dry_run=dry_run)
+        await ctx.merge(kinds.SECRET, ctx.namespace, secret, {"data": data}, FIELD_MANAGER, dry_run=dry_run)
         return
-    metadata = {"name": secret, "namespace": desk.namespace, "labels": _LABELS}
+    metadata = {"name": secret, "namespace": ctx.namespace, "labels": _LABELS}
     body = kinds.SECRET.body(metadata=metadata, type="Opaque", data=data)
-    await desk.cluster.create(kinds.SECRET, desk.namespace, body, dry_run=dry_run, field_manager=FIELD_MANAGER)
+    await ctx.cluster.create(kinds.SECRET, ctx.namespace, body, dry_run=dry_run, field_manager=FIELD_MANAGER)
 
 
 def _describe_validity(key: PublicKey, now: datetime) -> str:

@@ -59,10 +59,12 @@ class HistoryFilter:
     older_than: str | None
     name: str | None = None
 
-    def among(self, patterns: Iterable[Pattern], now: datetime, tried: str) -> list[Pattern]:
+    def apply(self, patterns: Iterable[Pattern], now: datetime, operation: str) -> list[Pattern]:
         """Return the matching entries. Raises ``CommandError`` for an invalid duration."""
         until = (
-            now - parse_duration_option(self.older_than, "--older-than", tried) if self.older_than is not None else None
+            now - parse_duration_option(self.older_than, "--older-than", operation)
+            if self.older_than is not None
+            else None
         )
         return [
             pattern
@@ -124,9 +126,9 @@ def _open_embedded(path: Path, *, make: bool) -> Iterator[EmbeddedStore]:
         store.close()
 
 
-async def import_history(desk: CommandContext, names: Sequence[str], about: str, place: HistoryLocation) -> ExitCode:
+async def import_history(ctx: CommandContext, names: Sequence[str], about: str, location: HistoryLocation) -> ExitCode:
     """Import incidents from files. Return exit code 1 if they contain none."""
-    desk.trying("import incident history")
+    ctx.set_operation("import incident history")
     patterns: dict[str, Pattern] = {}
     skipped: list[str] = []
     for name, content, source_id in _read_files(names, skipped):
@@ -142,19 +144,19 @@ async def import_history(desk: CommandContext, names: Sequence[str], about: str,
         err.print(styled(f"skipped: {line}"))
     if len(skipped) > _MAX_LISTED_ERRORS:
         err.print(styled(f"skipped: {len(skipped) - _MAX_LISTED_ERRORS} more"))
-    existing = await _read_record_uids(desk, place) & patterns.keys()
+    existing = await _read_record_uids(ctx, location) & patterns.keys()
     patterns = {uid: pattern for uid, pattern in patterns.items() if uid not in existing}
     if patterns:
-        if place.store is not None:
-            with open_store(place.store, make=True) as store:
-                await _store_entries(store, patterns, () if _is_service(place.store) else await store.listed())
+        if location.store is not None:
+            with open_store(location.store, make=True) as store:
+                await _store_entries(store, patterns, () if _is_service(location.store) else await store.listed())
         else:
-            imported = Imported(desk.cluster, place.operator_namespace)
+            imported = Imported(ctx.cluster, location.operator_namespace)
             await _store_entries(imported, patterns, await imported.read())
-    destination = place.store or f"namespace {place.operator_namespace}"
+    destination = location.store or f"namespace {location.operator_namespace}"
     skipped_note = f"; skipped: {format_count(len(skipped), 'entry', 'entries')}" if skipped else ""
     existing_note = f"; {len(existing)} already recorded by this cluster" if existing else ""
-    desk.out.print(
+    ctx.out.print(
         styled(f"Imported into {destination}: {format_count(len(patterns), 'incident')}{existing_note}{skipped_note}.")
     )
     return ExitCode.DONE if patterns or existing else ExitCode.NO
@@ -175,12 +177,12 @@ async def _store_entries(
         await store.forget(old)
 
 
-async def _read_record_uids(desk: CommandContext, place: HistoryLocation) -> set[str]:
+async def _read_record_uids(ctx: CommandContext, location: HistoryLocation) -> set[str]:
     """Return the UIDs of the cluster's own records, or none when importing into an external store."""
-    if place.store is not None:
+    if location.store is not None:
         return set()
     try:
-        records, _ = await read_records(desk.cluster, place.operator_namespace, months_until(format_month(desk.now())))
+        records, _ = await read_records(ctx.cluster, location.operator_namespace, months_until(format_month(ctx.now())))
     except Forbidden:
         return set()
     return {record.uid for record in records}
@@ -219,35 +221,35 @@ def _get_source_id(file: Path) -> str:
     return str(absolute.relative_to(root.parent) if root is not None else absolute) if file.is_file() else ""
 
 
-async def _read_history(desk: CommandContext, place: HistoryLocation) -> tuple[list[Pattern], list[Record]]:
+async def _read_history(ctx: CommandContext, location: HistoryLocation) -> tuple[list[Pattern], list[Record]]:
     """Return the imported entries and the cluster's records, or only the external store's entries if one is set."""
-    if place.store is not None:
-        with open_store(place.store) as store:
+    if location.store is not None:
+        with open_store(location.store) as store:
             return [*await store.listed()], []
-    records, _ = await read_records(desk.cluster, place.operator_namespace, months_until(format_month(desk.now())))
-    return await Imported(desk.cluster, place.operator_namespace).read(), records
+    records, _ = await read_records(ctx.cluster, location.operator_namespace, months_until(format_month(ctx.now())))
+    return await Imported(ctx.cluster, location.operator_namespace).read(), records
 
 
-async def export(desk: CommandContext, namespace: str | None, place: HistoryLocation) -> None:
+async def export(ctx: CommandContext, namespace: str | None, location: HistoryLocation) -> None:
     """Print the history as JSON Lines, oldest first."""
-    desk.trying("export incident history")
-    patterns, records = await _read_history(desk, place)
+    ctx.set_operation("export incident history")
+    patterns, records = await _read_history(ctx, location)
     exported_fields = {*Pattern.model_fields}
-    chosen = HistoryFilter(namespace, None).among([*patterns, *records], desk.now(), desk.tried)
+    chosen = HistoryFilter(namespace, None).apply([*patterns, *records], ctx.now(), ctx.operation)
     for entry in sorted(chosen, key=lambda entry: entry.began):
         value = entry.model_dump(mode="json", by_alias=True, exclude_defaults=True, include=exported_fields)
         # Use ASCII, as -o json does, to escape terminal control characters.
-        desk.out.file.write(json.dumps(value).replace("\x7f", "\\u007f") + "\n")
+        ctx.out.file.write(json.dumps(value).replace("\x7f", "\\u007f") + "\n")
 
 
-async def delete(desk: CommandContext, chosen: HistoryFilter, yes: bool, place: HistoryLocation) -> ExitCode:
+async def delete(ctx: CommandContext, chosen: HistoryFilter, yes: bool, location: HistoryLocation) -> ExitCode:
     """Delete the matching imported entries and records, after confirmation."""
-    desk.trying("delete incident history")
-    patterns, records = await _read_history(desk, place)
-    imported = chosen.among(patterns, desk.now(), desk.tried)
-    ended = [entry for entry in chosen.among(records, desk.now(), desk.tried) if isinstance(entry, Record)]
+    ctx.set_operation("delete incident history")
+    patterns, records = await _read_history(ctx, location)
+    imported = chosen.apply(patterns, ctx.now(), ctx.operation)
+    ended = [entry for entry in chosen.apply(records, ctx.now(), ctx.operation) if isinstance(entry, Record)]
     if not imported and not ended:
-        desk.out.print(styled("No matching incidents."))
+        ctx.out.print(styled("No matching incidents."))
         return ExitCode.NO
     if chosen.name is not None and len(matches := [*imported, *ended]) > 1:
         candidates = "; ".join(
@@ -255,31 +257,31 @@ async def delete(desk: CommandContext, chosen: HistoryFilter, yes: bool, place: 
             for entry in matches
         )
         raise CommandError(
-            desk.tried, f"{len(matches)} incidents are named {chosen.name}: {candidates}", "specify one of these IDs"
+            ctx.operation, f"{len(matches)} incidents are named {chosen.name}: {candidates}", "specify one of these IDs"
         )
     count = format_count(len(imported) + len(ended), "incident")
-    desk.confirm(f"Permanently delete {count} from the history?", yes=yes)
+    ctx.confirm(f"Permanently delete {count} from the history?", yes=yes)
     uids = [entry.uid for entry in imported]
-    if place.store is not None:
-        with open_store(place.store) as store:
+    if location.store is not None:
+        with open_store(location.store) as store:
             await store.forget(uids)
     else:
-        await Imported(desk.cluster, place.operator_namespace).forget(uids)
-        await Records(desk.cluster, place.operator_namespace).forget(ended)
-    desk.out.print(styled(f"Deleted: {count}."))
+        await Imported(ctx.cluster, location.operator_namespace).forget(uids)
+        await Records(ctx.cluster, location.operator_namespace).delete(ended)
+    ctx.out.print(styled(f"Deleted: {count}."))
     return ExitCode.DONE
 
 
-async def print_stats(desk: CommandContext, place: HistoryLocation, output: Output) -> None:
+async def print_stats(ctx: CommandContext, location: HistoryLocation, output: Output) -> None:
     """Print incident counts by source, and Runbook and agent accuracy."""
-    desk.trying("read incident history")
-    patterns, records = await _read_history(desk, place)
+    ctx.set_operation("read incident history")
+    patterns, records = await _read_history(ctx, location)
     entries = [*patterns, *records]
     sources = Counter(entry.source or "this cluster" for entry in entries)
     runbooks, agents = score_runbooks(records), score_agents(records)
     if output is Output.TABLE:
         oldest = min((entry.began for entry in entries), default=None)
-        desk.out.print(MemoryView(sources, oldest, runbooks, agents))
+        ctx.out.print(MemoryView(sources, oldest, runbooks, agents))
         return
     accuracy = {
         name: [
@@ -295,4 +297,4 @@ async def print_stats(desk: CommandContext, place: HistoryLocation, output: Outp
         ]
         for name, standings in (("runbooks", runbooks), ("agents", agents))
     }
-    print_data(desk.out, {"remembered": dict(sources), **accuracy}, output)
+    print_data(ctx.out, {"remembered": dict(sources), **accuracy}, output)

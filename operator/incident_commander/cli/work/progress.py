@@ -15,8 +15,8 @@ DELAY_SECONDS = 2.0
 
 
 @contextmanager
-def show_progress(console: Console, what: str) -> Iterator[None]:
-    """Show ``what`` after two seconds: as a spinner on a terminal, otherwise as one line."""
+def show_progress(console: Console, message: str) -> Iterator[None]:
+    """Show ``message`` after two seconds: as a spinner on a terminal, otherwise as one line."""
     shown: list[Status] = []
     lock = threading.Lock()
     finished = False
@@ -26,11 +26,11 @@ def show_progress(console: Console, what: str) -> Iterator[None]:
             if finished:
                 return
             if console.is_terminal:
-                status = Status(styled(what), console=console)
+                status = Status(styled(message), console=console)
                 shown.append(status)
                 status.start()
             else:
-                console.print(styled(f"{what} ..."))
+                console.print(styled(f"{message} ..."))
 
     timer = threading.Timer(DELAY_SECONDS, show)
     timer.daemon = True

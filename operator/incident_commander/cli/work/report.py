@@ -59,34 +59,34 @@ class ReportWriter:
         return (render_page if self.format is Format.HTML else render_markdown)(document).encode()
 
 
-async def report(desk: CommandContext, name: str, addresses: Addresses, written: ReportWriter) -> None:
+async def report(ctx: CommandContext, name: str, addresses: Addresses, written: ReportWriter) -> None:
     """Write the report for an Incident in the cluster."""
-    _, incident = await desk.incident(name)
-    desk.trying(f"write the report for {incident.key}")
-    memory = AttributedHistory(desk.cluster, desk.now, OPERATOR_NAMESPACE)
+    _, incident = await ctx.incident(name)
+    ctx.set_operation(f"write the report for {incident.key}")
+    memory = AttributedHistory(ctx.cluster, ctx.now, OPERATOR_NAMESPACE)
     async with open_prometheus(addresses) as metrics:
         context = await read_report_context(
-            incident, now=desk.now(), metrics=metrics, history=memory, cluster=desk.cluster
+            incident, now=ctx.now(), metrics=metrics, history=memory, cluster=ctx.cluster
         )
     try:
-        records, _ = await read_records(desk.cluster, OPERATOR_NAMESPACE, months_until(format_month(desk.now())))
+        records, _ = await read_records(ctx.cluster, OPERATOR_NAMESPACE, months_until(format_month(ctx.now())))
     except ClusterError:
         records = []  # Optional data: show the report without it.
-    written.write(incident_report(incident, context, desk.now(), records))
+    written.write(incident_report(incident, context, ctx.now(), records))
 
 
-async def report_month(desk: CommandContext, about: Month, written: ReportWriter) -> None:
+async def report_month(ctx: CommandContext, scope: Month, written: ReportWriter) -> None:
     """Write the monthly report from history records, which outlive their Incidents."""
-    month = about.month or last_month(desk.now())
-    desk.trying(f"write the report for {month}")
+    month = scope.month or last_month(ctx.now())
+    ctx.set_operation(f"write the report for {month}")
     if re.fullmatch(r"[0-9]{4}-(0[1-9]|1[0-2])", month) is None:
-        raise CommandError(desk.tried, "invalid month", "use YYYY-MM, for example --month 2026-11", ExitCode.USAGE)
-    namespace = about.operator_namespace
+        raise CommandError(ctx.operation, "invalid month", "use YYYY-MM, for example --month 2026-11", ExitCode.USAGE)
+    namespace = scope.operator_namespace
     try:
-        data = await read_month(desk.cluster, about, desk.now())
+        data = await read_month(ctx.cluster, scope, ctx.now())
     except Forbidden as error:
         raise CommandError(
-            desk.tried,
+            ctx.operation,
             str(error),
             f"request access: `kubectl create rolebinding NAME -n {namespace} --role=incident-commander-records-reader "
             "--user=YOU`; this Role can read finished Incidents in all namespaces",

@@ -42,63 +42,63 @@ _MAX_ATTEMPTS = 4
 """Attempts to expire the old keys. The coordinator's status updates can cause conflicts."""
 
 
-async def rotate(desk: CommandContext, name: str, *, days: int, overlap_hours: int, restart: bool) -> None:
+async def rotate(ctx: CommandContext, name: str, *, days: int, overlap_hours: int, restart: bool) -> None:
     """Rotate an agent's key. Old keys stay valid for ``overlap_hours``, to cover votes in flight."""
-    agent = await find_agent(desk, name)
+    agent = await find_agent(ctx, name)
     if agent is None:
-        desk.trying(f"rotate the key of agent {name}")
-        raise desk.no(f"there is no Agent {name}", "create the Agents: incident-commander keys init")
-    now = desk.now().replace(microsecond=0)
+        ctx.set_operation(f"rotate the key of agent {name}")
+        raise ctx.build_error(f"there is no Agent {name}", "create the Agents: incident-commander keys init")
+    now = ctx.now().replace(microsecond=0)
     end = now + timedelta(hours=overlap_hours)
-    retained = _select_retained_keys(desk, agent, now, end)
-    await _require_secret(desk, name)
+    retained = _select_retained_keys(ctx, agent, now, end)
+    await _require_secret(ctx, name)
     key = SigningKey.generate()
     public = build_public_key(key, now, timedelta(days=days))
-    await store_private_key(desk, name, key, exists=True, dry_run=True)
-    await _publish_new_key(desk, agent, retained, public)
-    await _store_private_key(desk, agent, key)
-    desk.out.print(styled(f"{name}: new key {key.key_id[:12]}, valid until {format_time(public.not_after)}"))
-    for old in await _expire_old_keys(desk, name, key.key_id, {k.key_id for k in retained}, end):
-        desk.out.print(styled(f"{name}: key {old.key_id[:12]} valid until {format_time(old.not_after)}"))
+    await store_private_key(ctx, name, key, exists=True, dry_run=True)
+    await _publish_new_key(ctx, agent, retained, public)
+    await _store_private_key(ctx, agent, key)
+    ctx.out.print(styled(f"{name}: new key {key.key_id[:12]}, valid until {format_time(public.not_after)}"))
+    for old in await _expire_old_keys(ctx, name, key.key_id, {k.key_id for k in retained}, end):
+        ctx.out.print(styled(f"{name}: key {old.key_id[:12]} valid until {format_time(old.not_after)}"))
     if restart:
-        await _restart(desk, name)
+        await _restart(ctx, name)
 
 
-def _select_retained_keys(desk: CommandContext, agent: Agent, now: datetime, end: datetime) -> list[PublicKey]:
+def _select_retained_keys(ctx: CommandContext, agent: Agent, now: datetime, end: datetime) -> list[PublicKey]:
     """Return the keys to retain: those that are unexpired and become valid before ``end``."""
-    desk.trying(f"rotate the key of agent {agent.metadata.name}")
+    ctx.set_operation(f"rotate the key of agent {agent.metadata.name}")
     retained = [k for k in agent.spec.public_keys if k.not_after > now and k.not_before < end]
     if len(retained) >= MAX_KEYS_PER_AGENT:
         first = min(k.not_after for k in retained)
-        raise desk.no(
+        raise ctx.build_error(
             f"the Agent already has {len(retained)} valid keys, and the limit is {MAX_KEYS_PER_AGENT}",
             f"wait until {format_time(first)}, when the first one expires, or remove one from spec.publicKeys",
         )
     return retained
 
 
-async def _require_secret(desk: CommandContext, name: str) -> None:
+async def _require_secret(ctx: CommandContext, name: str) -> None:
     """Raise if the agent's Secret is missing. A wrong namespace or a lost Secret must not expire any key."""
-    if await read_key(desk, name, lenient=True) is not None:
+    if await read_key(ctx, name, lenient=True) is not None:
         return
     raise CommandError(
         f"rotate the key of agent {name}; nothing was changed",
-        f"there is no Secret {desk.namespace}/{get_secret_name(name)}",
-        f"specify the operator's namespace with -n; if it is {desk.namespace} and the Secret was lost: "
-        f"incident-commander keys init {desk.flag()}",
+        f"there is no Secret {ctx.namespace}/{get_secret_name(name)}",
+        f"specify the operator's namespace with -n; if it is {ctx.namespace} and the Secret was lost: "
+        f"incident-commander keys init {ctx.flag()}",
         ExitCode.NOT_FOUND,
     )
 
 
-async def _publish_new_key(desk: CommandContext, agent: Agent, retained: list[PublicKey], public: PublicKey) -> None:
+async def _publish_new_key(ctx: CommandContext, agent: Agent, retained: list[PublicKey], public: PublicKey) -> None:
     """Add the new public key to the Agent, leaving the existing keys valid."""
     name = agent.metadata.name
 
     async def write() -> None:
-        await publish(desk, agent, [*retained, public])
+        await publish(ctx, agent, [*retained, public])
 
     async def is_written() -> bool:
-        current = await find_agent(desk, name)
+        current = await find_agent(ctx, name)
         return current is not None and any(k.key_id == public.key_id for k in current.spec.public_keys)
 
     try:
@@ -107,7 +107,7 @@ async def _publish_new_key(desk: CommandContext, agent: Agent, retained: list[Pu
         raise  # nothing was changed
     except errors.ClusterError as error:
         raise _build_error(
-            desk,
+            ctx,
             error,
             f"publish the new public key in Agent {name}",
             f"the existing keys are still valid. If Agent {name} lists key {public.key_id[:12]}, remove it from "
@@ -115,16 +115,16 @@ async def _publish_new_key(desk: CommandContext, agent: Agent, retained: list[Pu
         ) from None
 
 
-async def _store_private_key(desk: CommandContext, agent: Agent, key: SigningKey) -> None:
+async def _store_private_key(ctx: CommandContext, agent: Agent, key: SigningKey) -> None:
     """Store the private key. If the write definitely failed, restore the Agent's previous keys."""
     name = agent.metadata.name
-    tried = f"write Secret {desk.namespace}/{get_secret_name(name)}"
+    tried = f"write Secret {ctx.namespace}/{get_secret_name(name)}"
 
     async def write() -> None:
-        await store_private_key(desk, name, key, exists=True)
+        await store_private_key(ctx, name, key, exists=True)
 
     async def is_written() -> bool:
-        current = await read_key(desk, name, lenient=True)
+        current = await read_key(ctx, name, lenient=True)
         return current is not None and current.key_id == key.key_id
 
     try:
@@ -134,48 +134,48 @@ async def _store_private_key(desk: CommandContext, agent: Agent, key: SigningKey
         error: errors.ClusterError = refused
     except errors.ClusterError as unknown:
         raise _build_error(
-            desk,
+            ctx,
             unknown,
             tried,
             f"the Secret may or may not have been written. Agent {name} lists the new key {key.key_id[:12]}, and the "
             "old keys are still valid. Rotate again when the API server is available",
         ) from None
     try:
-        current = await find_agent(desk, name)
+        current = await find_agent(ctx, name)
         if current is not None:
-            desk.trying(f"restore the keys of Agent {name}")
-            await publish(desk, current, _restore_keys(agent.spec.public_keys, current.spec.public_keys, key.key_id))
+            ctx.set_operation(f"restore the keys of Agent {name}")
+            await publish(ctx, current, _restore_keys(agent.spec.public_keys, current.spec.public_keys, key.key_id))
     except errors.IncidentCommanderError as rollback_error:
         raise _build_error(
-            desk,
+            ctx,
             error,
             tried,
             f"Agent {name} lists key {key.key_id[:12]}, whose private key was not stored, and the rollback failed "
             f"({rollback_error}): remove it from spec.publicKeys. The old keys are still valid",
         ) from None
     raise _build_error(
-        desk, error, tried, f"fix this and rotate again: Agent {name} was restored, and its keys are still valid"
+        ctx, error, tried, f"fix this and rotate again: Agent {name} was restored, and its keys are still valid"
     ) from None
 
 
 async def _expire_old_keys(
-    desk: CommandContext, name: str, new: str, old_ids: set[str], end: datetime
+    ctx: CommandContext, name: str, new: str, old_ids: set[str], end: datetime
 ) -> list[PublicKey]:
     """Set the old keys' expiry and return them. The Secret must already hold the new key."""
     tried = f"expire the old keys of Agent {name}"
     try:
         for attempts_left in reversed(range(_MAX_ATTEMPTS)):
-            agent = await find_agent(desk, name)
+            agent = await find_agent(ctx, name)
             if agent is None:
                 raise errors.NotFound(f"Agent {name} was deleted meanwhile")
             listed = agent.spec.public_keys
             updated = [
                 k.model_copy(update={"not_after": min(k.not_after, end)}) if k.key_id in old_ids else k for k in listed
             ]
-            desk.trying(tried)
+            ctx.set_operation(tried)
             try:
                 if updated != listed:
-                    await publish(desk, agent, updated)
+                    await publish(ctx, agent, updated)
             except errors.Conflict:
                 if not attempts_left:
                     raise
@@ -183,11 +183,11 @@ async def _expire_old_keys(
                 return [k for k in updated if k.key_id in old_ids]
     except errors.ClusterError as error:
         raise _build_error(
-            desk,
+            ctx,
             error,
             tried,
             f"the new key {new[:12]} is stored and valid, but the old keys keep their original expiry. Restart "
-            f"the agent: kubectl rollout restart deployment/agent-{name} {desk.flag()}; then set their notAfter to "
+            f"the agent: kubectl rollout restart deployment/agent-{name} {ctx.flag()}; then set their notAfter to "
             f"{format_time(end)}: kubectl edit agent {name}",
         ) from None
     raise AssertionError("the last attempt returns or raises")
@@ -200,40 +200,40 @@ def _restore_keys(before: Sequence[PublicKey], now: Sequence[PublicKey], new: st
     return [*dropped, *others][-MAX_KEYS_PER_AGENT:]
 
 
-async def _write_and_confirm(write: Callable[[], Awaitable[None]], landed: Callable[[], Awaitable[bool]]) -> None:
-    """Run ``write``. If its outcome is unknown, check with ``landed`` and raise only if it did not take effect."""
+async def _write_and_confirm(write: Callable[[], Awaitable[None]], was_applied: Callable[[], Awaitable[bool]]) -> None:
+    """Run ``write``. If its outcome is unknown, check with ``was_applied`` and raise only if it did not take effect."""
     try:
         await write()
     except _DEFINITE_FAILURES:
         raise
     except errors.ClusterError:
         try:
-            done = await landed()
+            done = await was_applied()
         except errors.IncidentCommanderError:
             done = False
         if not done:
             raise
 
 
-def _build_error(desk: CommandContext, error: errors.ClusterError, tried: str, advice: str) -> CommandError:
+def _build_error(ctx: CommandContext, error: errors.ClusterError, operation: str, advice: str) -> CommandError:
     """Build an error whose advice describes the state of the interrupted rotation."""
-    return CommandError(tried, str(error), advice, explain(error, tried, desk.program).code)
+    return CommandError(operation, str(error), advice, explain(error, operation, ctx.program).code)
 
 
-async def _restart(desk: CommandContext, name: str) -> None:
+async def _restart(ctx: CommandContext, name: str) -> None:
     """Restart the agent's Deployment to load the new key, or print instructions if there is none."""
-    at = format_time(desk.now())
+    at = format_time(ctx.now())
     body = {"spec": {"template": {"metadata": {"annotations": {ANNOTATION_RESTARTED_AT: at}}}}}
     for deployment in (f"agent-{name}", "all-in-one"):
-        desk.trying(f"restart Deployment {desk.namespace}/{deployment}, which still signs with the old key")
+        ctx.set_operation(f"restart Deployment {ctx.namespace}/{deployment}, which still signs with the old key")
         try:
-            await desk.merge(kinds.DEPLOYMENT, desk.namespace, deployment, body, FIELD_MANAGER)
+            await ctx.merge(kinds.DEPLOYMENT, ctx.namespace, deployment, body, FIELD_MANAGER)
         except errors.NotFound:
             continue
         except errors.ClusterError as error:
-            raise desk.no(
-                str(error), f"the new key is stored: kubectl rollout restart deployment/{deployment} {desk.flag()}"
+            raise ctx.build_error(
+                str(error), f"the new key is stored: kubectl rollout restart deployment/{deployment} {ctx.flag()}"
             ) from None
-        desk.out.print(styled(f"{name}: restarting Deployment {deployment} to load the new key"))
+        ctx.out.print(styled(f"{name}: restarting Deployment {deployment} to load the new key"))
         return
-    desk.out.print(styled(f"{name}: no Deployment found in namespace {desk.namespace}; restart its process"))
+    ctx.out.print(styled(f"{name}: no Deployment found in namespace {ctx.namespace}; restart its process"))

@@ -42,12 +42,12 @@ class Connection:
     close: Callable[[], Awaitable[None]]
 
 
-async def connect(where: ConnectionOptions) -> Connection:
+async def connect(options: ConnectionOptions) -> Connection:
     """Connect to the API server that kubectl would use."""
     from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 
-    cluster = await KubernetesCluster.connect(where.kubeconfig, where.context, user_agent="kubectl-incident")
-    return Connection(cluster, current_namespace(where.kubeconfig, where.context), cluster.close)
+    cluster = await KubernetesCluster.connect(options.kubeconfig, options.context, user_agent="kubectl-incident")
+    return Connection(cluster, current_namespace(options.kubeconfig, options.context), cluster.close)
 
 
 def current_namespace(kubeconfig: str | None, context: str | None) -> str:
@@ -79,34 +79,34 @@ class Session:
 class CommandContext:
     """The context of one running command. Commands that only use files have no connection."""
 
-    def __init__(self, session: Session, connection: Connection | None, where: ConnectionOptions) -> None:
+    def __init__(self, session: Session, connection: Connection | None, options: ConnectionOptions) -> None:
         self._connection = connection
-        self.namespace = where.namespace or (connection.namespace if connection is not None else "")
-        self.everywhere = where.all_namespaces
+        self.namespace = options.namespace or (connection.namespace if connection is not None else "")
+        self.all_namespaces = options.all_namespaces
         self.now = session.now
         self.program = session.program
         self.out = create_console()
-        self.tried = "start"
+        self.operation = "start"
         self.tried_namespace: str | None = None
 
     @property
     def cluster(self) -> Cluster:
         """The API server."""
         if self._connection is None:
-            raise RuntimeError(f"cannot {self.tried}: this command was started without a cluster")
+            raise RuntimeError(f"cannot {self.operation}: this command was started without a cluster")
         return self._connection.cluster
 
-    def trying(self, what: str, namespace: str | None = None) -> None:
-        """Record the next operation and its namespace for error messages. ``what`` follows the word "cannot"."""
-        self.tried, self.tried_namespace = what, namespace
+    def set_operation(self, operation: str, namespace: str | None = None) -> None:
+        """Record the next operation and its namespace for error messages. ``operation`` follows the word "cannot"."""
+        self.operation, self.tried_namespace = operation, namespace
 
-    def no(self, found: str, advice: str) -> CommandError:
+    def build_error(self, problem: str, advice: str) -> CommandError:
         """Build an error with exit code 1 for the current operation."""
-        return CommandError(self.tried, found, advice)
+        return CommandError(self.operation, problem, advice)
 
-    def tell_command(self, what: str, command: str) -> None:
+    def print_command(self, description: str, command: str) -> None:
         """Print a command without wrapping it, so that it can be pasted."""
-        self.out.print(styled(f"{what}: {command}"), soft_wrap=True)
+        self.out.print(styled(f"{description}: {command}"), soft_wrap=True)
 
     def flag(self) -> str:
         """Return the ``-n`` option for the current namespace."""
@@ -114,16 +114,18 @@ class CommandContext:
 
     async def incident(self, name: str) -> tuple[Object, Incident]:
         """Fetch an Incident and return it both raw and parsed."""
-        self.trying(f"read Incident {self.namespace}/{name}", self.namespace)
+        self.set_operation(f"read Incident {self.namespace}/{name}", self.namespace)
         stored = await self.cluster.get(kinds.INCIDENT, self.namespace, name)
-        return stored, read_as(Incident, stored, self.tried)
+        return stored, read_as(Incident, stored, self.operation)
 
     async def namespace_must_exist(self, namespace: str, advice: str) -> None:
         """Raise ``CommandError`` if the namespace does not exist, so that a typo is not reported as healthy."""
         try:
             await self.cluster.get(kinds.NAMESPACE, None, namespace)
         except NotFound:
-            raise CommandError(self.tried, f"there is no namespace {namespace}", advice, ExitCode.NOT_FOUND) from None
+            raise CommandError(
+                self.operation, f"there is no namespace {namespace}", advice, ExitCode.NOT_FOUND
+            ) from None
         except Forbidden:
             return  # The user may still have access to objects in the namespace.
 
@@ -138,15 +140,15 @@ class CommandContext:
 
     async def agents(self) -> list[Agent]:
         """Return all Agents. An invalid one is an error, because skipping it would change the quorum."""
-        self.trying("list the Agents to read their public keys")
-        return [read_as(Agent, item, self.tried) for item in await self.cluster.list(kinds.AGENT)]
+        self.set_operation("list the Agents to read their public keys")
+        return [read_as(Agent, item, self.operation) for item in await self.cluster.list(kinds.AGENT)]
 
     async def username(self) -> str:
         """Return the caller's Kubernetes user name."""
-        self.trying("determine your user name (SelfSubjectReview)")
+        self.set_operation("determine your user name (SelfSubjectReview)")
         identity = await whoami(self.cluster)
         if not identity.username:
-            raise self.no("the response has no user name", "log in to the cluster and retry")
+            raise self.build_error("the response has no user name", "log in to the cluster and retry")
         return identity.username
 
     def confirm(self, question: str, *, yes: bool) -> None:
@@ -158,7 +160,7 @@ class CommandContext:
         except typer.Abort:
             agreed = False
         if not agreed:
-            raise self.no("you did not confirm; nothing was written", "retry and answer y, or pass --yes")
+            raise self.build_error("you did not confirm; nothing was written", "retry and answer y, or pass --yes")
 
 
 TO_VERIFY = "To verify, bind ClusterRole incident-verifier with a ClusterRoleBinding: Agents are cluster-scoped"
@@ -166,11 +168,11 @@ TO_VERIFY = "To verify, bind ClusterRole incident-verifier with a ClusterRoleBin
 
 
 def run_on_cluster(
-    context: typer.Context, where: ConnectionOptions, work: Callable[[CommandContext], Awaitable[ExitCode | None]]
+    context: typer.Context, options: ConnectionOptions, work: Callable[[CommandContext], Awaitable[ExitCode | None]]
 ) -> None:
     """Run ``work`` with a cluster connection, print any error and exit with its code."""
     session = get_session(context)
-    code = asyncio.run(_run_connected(session, where, work))
+    code = asyncio.run(_run_connected(session, options, work))
     raise typer.Exit(code)
 
 
@@ -181,9 +183,9 @@ def get_session(context: typer.Context) -> Session:
     return Session(program=context.find_root().info_name or "incident-commander")
 
 
-def fail(error: IncidentCommanderError, tried: str, program: str, namespace: str | None = None) -> ExitCode:
+def fail(error: IncidentCommanderError, operation: str, program: str, namespace: str | None = None) -> ExitCode:
     """Print an error to standard error and return its exit code."""
-    explained = explain(error, tried, program, namespace)
+    explained = explain(error, operation, program, namespace)
     explained.show(create_console(stderr=True))
     return explained.code
 
@@ -213,7 +215,7 @@ def create_console(*, stderr: bool = False) -> Console:
     return kind(file=file, markup=False, highlight=False, emoji=False, color_system=colours)
 
 
-def read_as(model: type[_Resource], stored: Object, tried: str) -> _Resource:
+def read_as(model: type[_Resource], stored: Object, operation: str) -> _Resource:
     """Parse an object, or raise ``CommandError`` naming the first invalid field."""
     try:
         return model.model_validate(stored)
@@ -222,7 +224,7 @@ def read_as(model: type[_Resource], stored: Object, tried: str) -> _Resource:
     path = ".".join(str(part) for part in first["loc"])
     name = fields.text(stored, "metadata", "name") or "?"
     raise CommandError(
-        tried,
+        operation,
         f"{model.__name__} {name} does not match this version's schema: {path}: {first['msg']}",
         "use the CLI version that matches the installed CRDs, or correct the field",
     )
@@ -246,18 +248,18 @@ async def whoami(cluster: Cluster) -> Whoami:
 
 
 async def _run_connected(
-    session: Session, where: ConnectionOptions, work: Callable[[CommandContext], Awaitable[ExitCode | None]]
+    session: Session, options: ConnectionOptions, work: Callable[[CommandContext], Awaitable[ExitCode | None]]
 ) -> ExitCode:
     """Run a command's ``work``, connecting to the cluster if needed. Print any error and return the exit code."""
     try:
-        connection = await session.connect(where) if where.connected else None
+        connection = await session.connect(options) if options.connected else None
     except IncidentCommanderError as error:
         return fail(error, "find the API server", session.program)
-    desk = CommandContext(session, connection, where)
+    desk = CommandContext(session, connection, options)
     try:
         return await work(desk) or ExitCode.DONE
     except IncidentCommanderError as error:
-        return fail(error, desk.tried, session.program, desk.tried_namespace)
+        return fail(error, desk.operation, session.program, desk.tried_namespace)
     finally:
         if connection is not None:
             await connection.close()

@@ -1,4 +1,4 @@
-"""The read-only commands ``list``, ``show``, ``print_proposal`` and ``print_timeline``."""
+"""The read-only commands ``list``, ``show``, ``proposal`` and ``timeline``."""
 
 from __future__ import annotations
 
@@ -36,26 +36,26 @@ from incident_commander.ports.cluster import iter_pages
 _LIST_STATUS_FIELDS = frozenset({"phase", "outcome", "target", "cause", "action", "cascade"})
 
 
-async def list_incidents(desk: CommandContext, output: Output) -> None:
+async def list_incidents(ctx: CommandContext, output: Output) -> None:
     """Print open Incidents, then finished ones, each newest first."""
-    namespace = None if desk.everywhere else desk.namespace
-    desk.trying("list the Incidents" + (f" of namespace {namespace}" if namespace else ""))
+    namespace = None if ctx.all_namespaces else ctx.namespace
+    ctx.set_operation("list the Incidents" + (f" of namespace {namespace}" if namespace else ""))
     if output is not Output.TABLE:
-        stored = await desk.cluster.list(kinds.INCIDENT, namespace)
-        print_data(desk.out, {"apiVersion": "v1", "kind": "List", "items": stored}, output)
+        stored = await ctx.cluster.list(kinds.INCIDENT, namespace)
+        print_data(ctx.out, {"apiVersion": "v1", "kind": "List", "items": stored}, output)
         return
-    result_pages = iter_pages(desk.cluster, kinds.INCIDENT, namespace=namespace)
-    incidents = [read_as(Incident, _trim_for_list(item), desk.tried) async for page in result_pages for item in page]
-    incidents.sort(key=lambda i: opened_at(i) or desk.now(), reverse=True)
+    result_pages = iter_pages(ctx.cluster, kinds.INCIDENT, namespace=namespace)
+    incidents = [read_as(Incident, _trim_for_list(item), ctx.operation) async for page in result_pages for item in page]
+    incidents.sort(key=lambda i: opened_at(i) or ctx.now(), reverse=True)
     incidents.sort(key=lambda i: i.status.phase.terminal)
     if incidents:
-        desk.out.print(IncidentTable(incidents, desk.now(), desk.everywhere))
+        ctx.out.print(IncidentTable(incidents, ctx.now(), ctx.all_namespaces))
     else:
         if namespace is not None:
-            hint = f"list all Incidents with `{desk.program} list -A`, or namespaces with `kubectl get namespaces`"
-            await desk.namespace_must_exist(namespace, hint)
+            hint = f"list all Incidents with `{ctx.program} list -A`, or namespaces with `kubectl get namespaces`"
+            await ctx.namespace_must_exist(namespace, hint)
         scope = "in any namespace" if namespace is None else f"in namespace {namespace}; use -A for all namespaces"
-        desk.out.print(styled(f"No Incidents {scope}."))
+        ctx.out.print(styled(f"No Incidents {scope}."))
 
 
 def _trim_for_list(stored: Object) -> Object:
@@ -69,37 +69,35 @@ def _trim_for_list(stored: Object) -> Object:
     return {**stored, "metadata": metadata, "spec": spec, "status": status}
 
 
-async def show(desk: CommandContext, name: str, output: PageOutput, store: Path | None = None) -> None:
+async def show(ctx: CommandContext, name: str, output: PageOutput, store: Path | None = None) -> None:
     """Print an Incident as a summary, in detail, or as JSON or YAML."""
-    stored, incident = await desk.incident(name)
+    stored, incident = await ctx.incident(name)
     if output not in (PageOutput.TABLE, PageOutput.WIDE):
-        print_data(desk.out, stored, Output(output))
+        print_data(ctx.out, stored, Output(output))
         return
-    next_step = await explain_approval_obstacle(desk, incident)
-    next_step = next_step or get_advice(incident, desk.program, desk.now()) + await describe_policy_change(
-        desk, incident
-    )
-    effects, changed = await _find_effects(desk, incident), await _read_prior_changes(desk, incident)
+    next_step = await explain_approval_obstacle(ctx, incident)
+    next_step = next_step or get_advice(incident, ctx.program, ctx.now()) + await describe_policy_change(ctx, incident)
+    effects, changed = await _find_effects(ctx, incident), await _read_prior_changes(ctx, incident)
     wide = output is PageOutput.WIDE
     page = render_incident_page(
         incident,
-        now=desk.now(),
+        now=ctx.now(),
         advice=next_step,
         effects=effects,
         changed=changed,
-        past=await _find_similar(desk, incident, HistoryLocation(OPERATOR_NAMESPACE, store)),
-        program=desk.program,
+        past=await _find_similar(ctx, incident, HistoryLocation(OPERATOR_NAMESPACE, store)),
+        program=ctx.program,
         wide=wide,
     )
-    desk.out.print(page, crop=False)
+    ctx.out.print(page, crop=False)
 
 
-async def print_sources(desk: CommandContext, name: str) -> None:
+async def print_sources(ctx: CommandContext, name: str) -> None:
     """Print the source of each statement about an Incident."""
     from incident_commander.cli.render.why import render_why_page
 
-    _, incident = await desk.incident(name)
-    desk.out.print(render_why_page(incident, incident.status.explanation), crop=False)
+    _, incident = await ctx.incident(name)
+    ctx.out.print(render_why_page(incident, incident.status.explanation), crop=False)
 
 
 def print_sources_from_file(file: Path, name: str, namespace: str | None, session: Session) -> ExitCode:
@@ -118,43 +116,43 @@ def print_sources_from_file(file: Path, name: str, namespace: str | None, sessio
     return ExitCode.DONE
 
 
-async def print_proposal(desk: CommandContext, name: str) -> None:
+async def print_proposal(ctx: CommandContext, name: str) -> None:
     """Print an Incident's GitOps proposal as Kustomize patches."""
-    _, incident = await desk.incident(name)
+    _, incident = await ctx.incident(name)
     plan = incident.status.plan
-    text = kustomize_patches(await _restore_proposal(desk, plan)) if plan is not None else ""
+    text = kustomize_patches(await _restore_proposal(ctx, plan)) if plan is not None else ""
     if not text:
         raise CommandError(
             f"print a proposal of {incident.key}",
             "the plan has no GitOps proposal" if plan is not None else "the Incident has no plan",
-            f"review the Incident: `{desk.program} show {name} -n {incident.metadata.namespace}`",
+            f"review the Incident: `{ctx.program} show {name} -n {incident.metadata.namespace}`",
         )
-    desk.out.file.write(text)
+    ctx.out.file.write(text)
 
 
-async def _restore_proposal(desk: CommandContext, plan: Plan) -> Plan:
+async def _restore_proposal(ctx: CommandContext, plan: Plan) -> Plan:
     """Read the withheld values with the user's permissions: a patch for a repository needs them spelled out."""
     steps = []
     for step in plan.steps:
-        desk.trying(f"read the proposed values from {step.target} and its revisions", step.target.namespace)
+        ctx.set_operation(f"read the proposed values from {step.target} and its revisions", step.target.namespace)
         try:
-            steps.append(await restore_step(desk.cluster, step) if step.action is ActionName.GITOPS_PROPOSAL else step)
+            steps.append(await restore_step(ctx.cluster, step) if step.action is ActionName.GITOPS_PROPOSAL else step)
         except Refusal as refusal:
-            raise desk.no(str(refusal), "revert the commit in the repository") from None
+            raise ctx.build_error(str(refusal), "revert the commit in the repository") from None
     return plan.model_copy(update={"steps": steps})
 
 
-async def print_timeline(desk: CommandContext, name: str, output: Output) -> None:
+async def print_timeline(ctx: CommandContext, name: str, output: Output) -> None:
     """Print an Incident's timeline."""
-    _, incident = await desk.incident(name)
+    _, incident = await ctx.incident(name)
     entries = merge_timeline(incident)
     if output is Output.TABLE:
-        desk.out.print(render_timeline_view(entries, opened_at(incident)))
+        ctx.out.print(render_timeline_view(entries, opened_at(incident)))
     else:
-        print_data(desk.out, [entry.to_json() for entry in entries], output)
+        print_data(ctx.out, [entry.to_json() for entry in entries], output)
 
 
-async def _find_effects(desk: CommandContext, incident: Incident) -> list[Incident]:
+async def _find_effects(ctx: CommandContext, incident: Incident) -> list[Incident]:
     """Return the readable Incidents whose root is this one.
 
     For speed, archived Incidents are searched only if this one is archived too.
@@ -165,28 +163,28 @@ async def _find_effects(desk: CommandContext, incident: Incident) -> list[Incide
     key = incident.key[:256]
     effects = []
     try:
-        async for page in iter_pages(desk.cluster, kinds.INCIDENT, labels, where):
+        async for page in iter_pages(ctx.cluster, kinds.INCIDENT, labels, where):
             for stored in page:
                 if fields.text(stored, "status", "cascade", "incident") == key:
                     with contextlib.suppress(CommandError):
-                        effects.append(read_as(Incident, stored, desk.tried))
+                        effects.append(read_as(Incident, stored, ctx.operation))
     except ClusterError:
         return []  # Optional data: show the page without it.
     return effects
 
 
-async def _read_prior_changes(desk: CommandContext, incident: Incident) -> list[ObjectChange]:
+async def _read_prior_changes(ctx: CommandContext, incident: Incident) -> list[ObjectChange]:
     """Return the changes that preceded the Incident, or none if the journal is unreadable."""
     try:
-        return await read_preceding_changes(AttributedHistory(desk.cluster, desk.now, OPERATOR_NAMESPACE), incident)
+        return await read_preceding_changes(AttributedHistory(ctx.cluster, ctx.now, OPERATOR_NAMESPACE), incident)
     except ClusterError:
         return []  # Optional data: show the page without it.
 
 
-async def _find_similar(desk: CommandContext, incident: Incident, location: HistoryLocation) -> Sequence[Similar]:
+async def _find_similar(ctx: CommandContext, incident: Incident, location: HistoryLocation) -> Sequence[Similar]:
     """Return similar past Incidents, or none if the history is unreadable."""
     try:
-        result = await search_history(desk, incident, location)
+        result = await search_history(ctx, incident, location)
     except (ClusterError, StoreError) as error:  # Optional data: show the page without it.
         result = Recalled([], [f"past incidents were not searched: {error}"])
     for gap in result.gaps if location.store is not None else ():

@@ -16,14 +16,14 @@ from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.ports import Object, Recalled, Similar
 
 
-async def print_similar(desk: CommandContext, name: str, place: HistoryLocation, output: Output) -> None:
+async def print_similar(ctx: CommandContext, name: str, location: HistoryLocation, output: Output) -> None:
     """Print similar Incidents, the closest first."""
-    _, incident = await desk.incident(name)
-    desk.trying(f"find Incidents like {incident.key}")
-    result = await search_history(desk, incident, place)
+    _, incident = await ctx.incident(name)
+    ctx.set_operation(f"find Incidents like {incident.key}")
+    result = await search_history(ctx, incident, location)
     if output is not Output.TABLE:
         print_data(
-            desk.out,
+            ctx.out,
             {"similar": [_serialize_match(match) for match in result.similar], "notes": [*result.gaps]},
             output,
         )
@@ -31,9 +31,9 @@ async def print_similar(desk: CommandContext, name: str, place: HistoryLocation,
     empty_message = styled(
         f"No Incidents similar to {incident.key} in the {'accessible ' if result.gaps else ''}history."
     )
-    desk.out.print(SimilarView(result.similar) if result.similar else empty_message)
+    ctx.out.print(SimilarView(result.similar) if result.similar else empty_message)
     for gap in result.gaps:
-        desk.out.print(styled(f"Note: {gap}.", "dim"))
+        ctx.out.print(styled(f"Note: {gap}.", "dim"))
 
 
 def _serialize_match(match: Similar) -> Object:
@@ -42,7 +42,7 @@ def _serialize_match(match: Similar) -> Object:
     return {**pattern, "share": round(match.share, 2), "common": [*match.common]}
 
 
-async def search_history(desk: CommandContext, incident: Incident, place: HistoryLocation) -> Recalled:
+async def search_history(ctx: CommandContext, incident: Incident, location: HistoryLocation) -> Recalled:
     """Search the history and the namespace's unarchived Incidents, which may have no record yet."""
-    with open_store(place.store) if place.store is not None else nullcontext() as store:
-        return await search_similar_incidents(desk.cluster, incident, desk.now, place.operator_namespace, store)
+    with open_store(location.store) if location.store is not None else nullcontext() as store:
+        return await search_similar_incidents(ctx.cluster, incident, ctx.now, location.operator_namespace, store)

@@ -10,9 +10,9 @@ from incident_commander.cli.work.failure import CommandError, ExitCode
 _UNITS = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days"}
 
 
-def parse_duration_option(text: str, option: str, tried: str) -> timedelta:
-    """Parse a duration option. Raises ``CommandError`` for the operation ``tried``."""
+def parse_duration_option(text: str, option: str, operation: str) -> timedelta:
+    """Parse a duration option. Raises ``CommandError`` for the operation ``operation``."""
     match = re.fullmatch(r"(\d{1,6})([smhd])", text.strip())
     if match is None:
-        raise CommandError(tried, "invalid duration", f"use for example {option} 30m, 2h or 1d", ExitCode.USAGE)
+        raise CommandError(operation, "invalid duration", f"use for example {option} 30m, 2h or 1d", ExitCode.USAGE)
     return timedelta(**{_UNITS[match[2]]: int(match[1])})

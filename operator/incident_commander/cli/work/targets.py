@@ -23,7 +23,7 @@ TARGETS: tuple[tuple[Kind, tuple[str, ...]], ...] = (
 """The supported target kinds, with kubectl's short names."""
 
 
-def parse_target(target: str, tried: str) -> tuple[Kind, str]:
+def parse_target(target: str, operation: str) -> tuple[Kind, str]:
     """Parse KIND/NAME. Raises ``CommandError`` listing the supported kinds."""
     kind_name, slash, name = target.partition("/")
     lowered = kind_name.lower()
@@ -32,7 +32,7 @@ def parse_target(target: str, tried: str) -> tuple[Kind, str]:
             if slash and name and "/" not in name:
                 return kind, name
             raise CommandError(
-                tried, f"{target!r} is not in the form KIND/NAME", f"write {kind_name}/NAME", ExitCode.USAGE
+                operation, f"{target!r} is not in the form KIND/NAME", f"write {kind_name}/NAME", ExitCode.USAGE
             )
     known = [kind.kind.lower() for kind, _ in TARGETS]
     suggestions = get_close_matches(lowered, known, n=1)
@@ -41,4 +41,4 @@ def parse_target(target: str, tried: str) -> tuple[Kind, str]:
         advice = f"did you mean {suggestions[0]}{slash}{name}? {advice}"
     elif not slash:
         advice = f"write KIND/NAME, for example deployment/{kind_name}; {advice}"
-    raise CommandError(tried, f"{kind_name!r} is not a supported target kind", advice, ExitCode.USAGE)
+    raise CommandError(operation, f"{kind_name!r} is not a supported target kind", advice, ExitCode.USAGE)

@@ -14,35 +14,35 @@ from incident_commander.decisions.trigger import build_manual_incident, list_tar
 
 
 async def trigger(
-    desk: CommandContext, target: str, *, reason: str, severity: Severity, operator_namespace: str
+    ctx: CommandContext, target: str, *, reason: str, severity: Severity, operator_namespace: str
 ) -> None:
     """Create an Incident for the target. Raises ``CommandError`` if one is already open."""
-    desk.trying(f"open an Incident for {target}")
-    kind, name = parse_target(target, desk.tried)
-    namespace = desk.namespace if kind.namespaced else operator_namespace
+    ctx.set_operation(f"open an Incident for {target}")
+    kind, name = parse_target(target, ctx.operation)
+    namespace = ctx.namespace if kind.namespaced else operator_namespace
     target_namespace = namespace if kind.namespaced else None
-    desk.trying(
+    ctx.set_operation(
         f"read {kind.kind} {name}" + (f" in namespace {namespace}" if kind.namespaced else ""), target_namespace
     )
-    ref = await read_target_ref(desk.cluster, kind, namespace, name)
-    await _reject_duplicate(desk, ref, namespace)
-    desk.trying(f"create an Incident for {ref} in namespace {namespace}")
-    user = await desk.username()
+    ref = await read_target_ref(ctx.cluster, kind, namespace, name)
+    await _reject_duplicate(ctx, ref, namespace)
+    ctx.set_operation(f"create an Incident for {ref} in namespace {namespace}")
+    user = await ctx.username()
     body = build_manual_incident(ref, namespace, reason, severity, user)
-    desk.trying(f"create an Incident for {ref} in namespace {namespace}")
-    stored = await desk.cluster.create(kinds.INCIDENT, namespace, body, field_manager=FIELD_MANAGER)
+    ctx.set_operation(f"create an Incident for {ref} in namespace {namespace}")
+    stored = await ctx.cluster.create(kinds.INCIDENT, namespace, body, field_manager=FIELD_MANAGER)
     created = stored["metadata"]["name"]
-    desk.out.print(styled(f"Incident {namespace}/{created} opened for {ref}."))
-    desk.tell_command("Follow it", f"{desk.program} show {created} -n {namespace}")
+    ctx.out.print(styled(f"Incident {namespace}/{created} opened for {ref}."))
+    ctx.print_command("Follow it", f"{ctx.program} show {created} -n {namespace}")
 
 
-async def _reject_duplicate(desk: CommandContext, ref: TargetRef, namespace: str) -> None:
-    desk.trying(f"check whether an Incident is open for {ref}")
-    for item in await list_target_incidents(desk.cluster, ref, namespace):
-        incident = read_as(Incident, item, desk.tried)
+async def _reject_duplicate(ctx: CommandContext, ref: TargetRef, namespace: str) -> None:
+    ctx.set_operation(f"check whether an Incident is open for {ref}")
+    for item in await list_target_incidents(ctx.cluster, ref, namespace):
+        incident = read_as(Incident, item, ctx.operation)
         if not incident.status.phase.terminal:
-            desk.trying(f"open a second Incident for {ref}")
-            raise desk.no(
+            ctx.set_operation(f"open a second Incident for {ref}")
+            raise ctx.build_error(
                 f"Incident {incident.key} is already open, in phase {incident.status.phase}",
-                f"follow that one: `{desk.program} show {incident.metadata.name} -n {namespace}`",
+                f"follow that one: `{ctx.program} show {incident.metadata.name} -n {namespace}`",
             )

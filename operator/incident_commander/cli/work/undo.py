@@ -27,55 +27,55 @@ _RULE = BreakerRule()
 
 
 async def undo(
-    desk: CommandContext, name: str, operator_namespace: str, *, digest: str | None, reason: str, yes: bool
+    ctx: CommandContext, name: str, operator_namespace: str, *, digest: str | None, reason: str, yes: bool
 ) -> None:
     """Show the undo and its consequences, then request it after confirmation."""
-    _, incident = await desk.incident(name)
-    desk.trying(f"undo the fix for Incident {incident.key}")
-    with explain_refusals(desk, incident):
+    _, incident = await ctx.incident(name)
+    ctx.set_operation(f"undo the fix for Incident {incident.key}")
+    with explain_refusals(ctx, incident):
         attempt = get_undoable_attempt(incident, digest)
-        await check_undo(desk.cluster, attempt)
-    failed, scope = await _count_failures_after_undo(desk, incident, operator_namespace)
+        await check_undo(ctx.cluster, attempt)
+    failed, scope = await _count_failures_after_undo(ctx, incident, operator_namespace)
     risks = [*warn_about_fault(incident, attempt), *_warn_about_breaker(failed, scope)]
     warnings = [("" if index else "Warning", risk) for index, risk in enumerate(risks)]
-    desk.out.print(build_table([*undo_rows(attempt), *warnings]))
-    desk.confirm(f"Undo attempt {attempt.id} of {incident.key}?", yes=yes)
-    request = DecisionRequest(Action.UNDO, await desk.username(), attempt.plan_digest, reason=reason)
-    change = await record_decision(desk, incident, request)
-    desk.out.print(styled(f"{change.confirmation} Follow it with `{desk.program} show {name} {desk.flag()}`."))
+    ctx.out.print(build_table([*undo_rows(attempt), *warnings]))
+    ctx.confirm(f"Undo attempt {attempt.id} of {incident.key}?", yes=yes)
+    request = DecisionRequest(Action.UNDO, await ctx.username(), attempt.plan_digest, reason=reason)
+    change = await record_decision(ctx, incident, request)
+    ctx.out.print(styled(f"{change.confirmation} Follow it with `{ctx.program} show {name} {ctx.flag()}`."))
     for command in dict.fromkeys(format_allow_command(step.target) for step in attempt.steps if step.undo_possible):
-        desk.tell_command("Remediation of this object is now blocked. To re-enable it", command)
+        ctx.print_command("Remediation of this object is now blocked. To re-enable it", command)
     if failed is not None and failed >= _RULE.failures - 1:
         when = (
             "The circuit breaker trips now;"
             if failed >= _RULE.failures
             else "If the next failure trips the circuit breaker,"
         )
-        reset = f"{desk.program} breaker reset --reason ...{f' -n {scope}' if scope else ''}"
-        desk.tell_command(f"{when} reset it with", reset)
+        reset = f"{ctx.program} breaker reset --reason ...{f' -n {scope}' if scope else ''}"
+        ctx.print_command(f"{when} reset it with", reset)
 
 
 async def _count_failures_after_undo(
-    desk: CommandContext, incident: Incident, operator_namespace: str
+    ctx: CommandContext, incident: Incident, operator_namespace: str
 ) -> tuple[int | None, str | None]:
     """Return the failure count after this undo, and the namespace (None: cluster), of the breaker nearest to tripping.
 
     The count is 0 if the cluster's breaker is already tripped, and None if it cannot be read.
     """
-    tried, namespace = desk.tried, incident.metadata.namespace
-    desk.trying("read the recent failed fixes")
+    tried, namespace = ctx.operation, incident.metadata.namespace
+    ctx.set_operation("read the recent failed fixes")
     try:
-        state, _ = await read_breaker(desk.cluster, operator_namespace)
-        history = await read_history(desk.cluster, operator_namespace)
+        state, _ = await read_breaker(ctx.cluster, operator_namespace)
+        history = await read_history(ctx.cluster, operator_namespace)
     except ClusterError:
         return None, namespace  # A failed read must not block the undo.
     finally:
-        desk.trying(tried)
-    now = desk.now()
+        ctx.set_operation(tried)
+    now = ctx.now()
     after = simulate_undo(history, list_recorded_attempts(incident)[-1], now)
     stopped = list_tripped_namespaces(state)
     scopes = [] if state.tripped else [scope for scope in (None, namespace) if scope not in stopped]
-    counts = [(len(select_attempts(after, state, scope, now=now, rule=_RULE).bad), scope) for scope in scopes]
+    counts = [(len(select_attempts(after, state, scope, now=now, rule=_RULE).failures), scope) for scope in scopes]
     return max(counts, key=lambda pair: pair[0], default=(0, None))
 
 

@@ -27,15 +27,15 @@ from incident_commander.planning.policy import split_policy_names, strictest_con
 from incident_commander.ports import Object
 
 
-async def verify_on_line(desk: CommandContext, name: str, output: Output) -> ExitCode:
+async def verify_on_line(ctx: CommandContext, name: str, output: Output) -> ExitCode:
     """Verify an Incident against the cluster's Agents and policy."""
-    _, incident = await desk.incident(name)
+    _, incident = await ctx.incident(name)
     try:
-        agents = await desk.agents()
+        agents = await ctx.agents()
     except Forbidden as error:
-        raise CommandError(desk.tried, str(error), TO_VERIFY, ExitCode.FORBIDDEN) from None
-    policy, unread = await _fetch_consensus_policy(desk, incident)
-    return _audit_and_print(desk.out, incident, agents, policy, output, unread=unread)
+        raise CommandError(ctx.operation, str(error), TO_VERIFY, ExitCode.FORBIDDEN) from None
+    policy, unread = await _fetch_consensus_policy(ctx, incident)
+    return _audit_and_print(ctx.out, incident, agents, policy, output, unread=unread)
 
 
 def verify_files(
@@ -99,12 +99,12 @@ def _audit_and_print(
     if has_no_decision(incident):
         return report_no_decision(out, [incident.key], output)
     findings = audit(incident, agents, policy)
-    has_failure = any(finding.holds is False for finding in findings)
+    has_failure = any(finding.passed is False for finding in findings)
     if unread:
         findings = [*findings, Finding("the quorum satisfies the policy", None, unread)]
-    verified = all(finding.holds for finding in findings)
+    verified = all(finding.passed for finding in findings)
     if output is not Output.TABLE:
-        checks = [{"claim": f.claim, "holds": f.holds, "detail": f.detail} for f in findings]
+        checks = [{"claim": f.claim, "holds": f.passed, "detail": f.detail} for f in findings]
         report = {
             "incident": incident.key,
             "verified": verified,
@@ -126,23 +126,23 @@ def _audit_and_print(
 
 
 def _render_finding(finding: Finding) -> Group:
-    if finding.holds is None:
+    if finding.passed is None:
         return Group(Text.assemble(("· ", "dim"), styled(f"not checked: {finding.claim}", "dim")))
-    mark = ("✓ ", "green") if finding.holds else ("✗ ", "bold red")
+    mark = ("✓ ", "green") if finding.passed else ("✗ ", "bold red")
     head = Text.assemble(mark, styled(finding.claim))
     if not finding.detail:
         return Group(head)
-    detail = styled(finding.detail, "dim" if finding.holds else "red")
+    detail = styled(finding.detail, "dim" if finding.passed else "red")
     return Group(head, Padding(detail, (0, 0, 0, 2), expand=False))
 
 
-async def _fetch_consensus_policy(desk: CommandContext, incident: Incident) -> tuple[ConsensusPolicy | None, str]:
+async def _fetch_consensus_policy(ctx: CommandContext, incident: Incident) -> tuple[ConsensusPolicy | None, str]:
     """Return the strictest consensus rules of the Incident's policies, or the reason why they are unreadable."""
     policies = []
     for name in split_policy_names(incident.status.policy):
-        desk.trying(f"read RemediationPolicy {name}")
+        ctx.set_operation(f"read RemediationPolicy {name}")
         try:
-            policies.append(_read_policy(await desk.cluster.get(kinds.REMEDIATION_POLICY, None, name), desk.tried))
+            policies.append(_read_policy(await ctx.cluster.get(kinds.REMEDIATION_POLICY, None, name), ctx.operation))
         except (NotFound, Forbidden) as error:
             return None, f"policy {name} cannot be read ({error}): only the default quorum was checked"
     return strictest_consensus(policies) if policies else None, ""
@@ -198,10 +198,10 @@ def _merge_exported_policies(documents: Sequence[Object], path: Path, effective:
     return strictest_consensus(policies)
 
 
-def _read_policy(stored: Object, tried: str) -> RemediationPolicy:
+def _read_policy(stored: Object, operation: str) -> RemediationPolicy:
     try:
         return RemediationPolicy.model_validate(stored)
     except ValidationError as error:
         first = error.errors(include_url=False, include_context=False, include_input=False)[0]
         path = ".".join(str(part) for part in first["loc"])
-        raise CommandError(tried, f"{path}: {first['msg']}", "correct the policy") from None
+        raise CommandError(operation, f"{path}: {first['msg']}", "correct the policy") from None

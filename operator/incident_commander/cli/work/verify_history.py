@@ -25,10 +25,10 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class _Verdict:
-    """The result for one Incident. ``false`` is the first failed check, or empty if all passed."""
+    """The result for one Incident. ``failure`` is the first failed check, or empty if all passed."""
 
     incident: str
-    false: str
+    failure: str
 
 
 def verify_all(
@@ -50,20 +50,20 @@ def verify_all(
             incident = read_as(Incident, item, "read it")
         except CommandError as error:
             key = f"{fields.namespace(item) or '?'}/{fields.name(item) or '?'}"
-            verdicts.append(_Verdict(key, f"not readable: {error.found}"))
+            verdicts.append(_Verdict(key, f"not readable: {error.problem}"))
             continue
         if has_no_decision(incident):
             undecided_keys.append(incident.key)
             continue
         findings = audit(incident, agents, policy_of(incident))
-        failure = next((f for f in findings if not f.holds), None)
+        failure = next((f for f in findings if not f.passed), None)
         verdicts.append(_Verdict(incident.key, f"{failure.claim}: {failure.detail}" if failure else ""))
     if not verdicts:
         return report_no_decision(out, undecided_keys, output)
-    failed = sum(bool(v.false) for v in verdicts)
+    failed = sum(bool(v.failure) for v in verdicts)
     if output is not Output.TABLE:
         results: list[Any] = [
-            {"incident": v.incident, "verified": not v.false, "firstFalse": v.false} for v in verdicts
+            {"incident": v.incident, "verified": not v.failure, "firstFalse": v.failure} for v in verdicts
         ]
         print_data(
             out,
@@ -86,8 +86,8 @@ def verify_all(
     if note:
         out.print(Text.assemble(("note: ", "bold"), note))
     for verdict in verdicts:
-        mark = ("✗ NOT VERIFIED  ", "bold red") if verdict.false else ("✓ VERIFIED  ", "green")
-        detail = f"  {verdict.false}" if verdict.false else ""
+        mark = ("✗ NOT VERIFIED  ", "bold red") if verdict.failure else ("✓ VERIFIED  ", "green")
+        detail = f"  {verdict.failure}" if verdict.failure else ""
         out.print(Text.assemble(mark, styled(verdict.incident, "bold"), styled(detail)), soft_wrap=True)
     out.print(render_limitations())
     return ExitCode.NO if failed else ExitCode.DONE

@@ -44,7 +44,7 @@ def reopen_incident(view: View, draft: Draft, message: str = _REOPENED_MESSAGE) 
         planning_serial=view.incident.status.planning_serial + 1,
         message=message,
     )
-    return draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, message).done(float(seconds))
+    return draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, message).build(float(seconds))
 
 
 def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Transition | None:
@@ -65,7 +65,7 @@ def restore_previous_outcome(view: View, draft: Draft, best: Hypothesis) -> Tran
             return None  # The change is due now, so report what blocks it.
         draft.set(hypotheses=[best])  # Its facts decide whether the forecast reopens the Incident again.
     draft.set(phase=end.phase, outcome=end.outcome, message=end.message, finished_at=view.now, deadline=None)
-    return draft.condition(ConditionType.RESOLVED, False, Reason(end.reason), end.message).done()
+    return draft.condition(ConditionType.RESOLVED, False, Reason(end.reason), end.message).build()
 
 
 def _may_have_new_fix(view: View) -> bool:

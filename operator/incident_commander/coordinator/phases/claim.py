@@ -34,10 +34,12 @@ def record_claim(view: View) -> Transition | None:
     draft = Draft(incident, view.now).set(claimed_by=claimant)
     if claim is None:
         message = f"{previous} released the claim"  # Admission control allows only the claimant to release it.
-        draft.condition(ConditionType.CLAIMED, False, Reason.RELEASED, message).tell(Reason.RELEASED, message)
-        return replan_or_escalate(view, draft, Reason.RELEASED, message) if phase is Phase.PLANNING else draft.done(0.0)
+        draft.condition(ConditionType.CLAIMED, False, Reason.RELEASED, message).record(Reason.RELEASED, message)
+        return (
+            replan_or_escalate(view, draft, Reason.RELEASED, message) if phase is Phase.PLANNING else draft.build(0.0)
+        )
     claim_message = describe_claim(claim)[:1024]
-    draft.condition(ConditionType.CLAIMED, True, Reason.CLAIMED, claim_message).tell(Reason.CLAIMED, claim_message)
+    draft.condition(ConditionType.CLAIMED, True, Reason.CLAIMED, claim_message).record(Reason.CLAIMED, claim_message)
     begun = phase is Phase.EXECUTING and current_attempt(incident) is not None
     if phase in _SUSPENDABLE_PHASES and not begun:
         draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.CLAIMED, claim_message)
@@ -50,13 +52,13 @@ def record_claim(view: View) -> Transition | None:
                 approval=None,
                 message=claim_message,
             )
-    return draft.done(0.0)
+    return draft.build(0.0)
 
 
 def wait_for_release(view: View, draft: Draft, plan: Plan) -> Transition:
     """Show the plan without executing it, and wait without a deadline for the claim to be released."""
     claim, shown = view.incident.spec.claim, view.incident.status.plan
     if shown is None or shown.digest != plan.digest:
-        draft.tell(Reason.PLANNED, plan.summary or plan.steps[0].summary)
+        draft.record(Reason.PLANNED, plan.summary or plan.steps[0].summary)
     message = describe_claim(claim) if claim is not None else ""
-    return draft.set(phase=Phase.PLANNING, deadline=None, message=message[:1024]).done(60.0)
+    return draft.set(phase=Phase.PLANNING, deadline=None, message=message[:1024]).build(60.0)

@@ -38,7 +38,7 @@ def start_correlation(view: View, draft: Draft) -> Transition | None:
     message = "checking whether unrelated workloads began failing at the same time"
     draft.set(phase=Phase.PLANNING, deadline=view.after(CORRELATION_SECONDS), message=message)
     draft.condition(ConditionType.PLANNED, None, Reason.CORRELATING, message)
-    return draft.tell(Reason.CORRELATING, message, event=False).done(_CORRELATION_POLL_SECONDS)
+    return draft.record(Reason.CORRELATING, message, event=False).build(_CORRELATION_POLL_SECONDS)
 
 
 def continue_correlation(view: View) -> Transition | None:
@@ -50,7 +50,7 @@ def continue_correlation(view: View) -> Transition | None:
     grouped = get_planning_reason(view.incident) == Reason.SHARED_CAUSE_GROUPED
     if not grouped:
         if not view.overdue and _is_worth_waiting(view, correlation):
-            return draft.done(view.until_deadline(_CORRELATION_POLL_SECONDS))
+            return draft.build(view.until_deadline(_CORRELATION_POLL_SECONDS))
         if not is_shared(failure, peers, reverts=_top_plan_is_revert(view)):
             return None
         draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
@@ -64,37 +64,41 @@ def continue_correlation(view: View) -> Transition | None:
         message = f"{message} Another Incident notifies the same destinations."
         draft.set(deadline=None, message=message)
         draft.condition(ConditionType.PLANNED, None, Reason.SHARED_CAUSE_GROUPED, message)
-        draft.tell(Reason.SHARED_CAUSE_GROUPED, message, warning=True)
-    return draft.done(_GROUP_POLL_SECONDS)
+        draft.record(Reason.SHARED_CAUSE_GROUPED, message, warning=True)
+    return draft.build(_GROUP_POLL_SECONDS)
 
 
-def is_shared(own: Failure, peers: Sequence[Failure], *, reverts: bool) -> bool:
+def is_shared(failure: Failure, peers: Sequence[Failure], *, reverts: bool) -> bool:
     """Return True if enough workloads failed at the same time. Less evidence is needed to stop a revert."""
-    alike = {peer.workload for peer in peers if peer.mode == own.mode}
+    alike = {peer.workload for peer in peers if peer.mode == failure.mode}
     if reverts:
         return bool(alike) or len({peer.workload for peer in peers}) >= MIN_PEERS
     return len(alike) >= MIN_PEERS
 
 
-def notifies_for(peer: Failure, own: Failure, now: datetime) -> bool:
+def notifies_for(peer: Failure, failure: Failure, now: datetime) -> bool:
     """Return True if the peer's escalation reaches every destination that this failure's would.
 
     Of the Incidents that wait, the first one escalates, so concurrent reconciles agree without a lock.
     """
-    if not own.audience <= peer.audience or _SEVERITIES.index(peer.severity) < _SEVERITIES.index(own.severity):
+    if not failure.audience <= peer.audience or _SEVERITIES.index(peer.severity) < _SEVERITIES.index(failure.severity):
         return False
-    if peer.silenced and not own.silenced:
+    if peer.silenced and not failure.silenced:
         return False
     if peer.escalated:
         return peer.recovered_at is None or now - peer.recovered_at < RECOVERY_GRACE
-    if peer.waiting_since is None or own.waiting_since is None:
+    if peer.waiting_since is None or failure.waiting_since is None:
         return False
-    return (peer.waiting_since, peer.incident) < (own.waiting_since, own.incident)
+    return (peer.waiting_since, peer.incident) < (failure.waiting_since, failure.incident)
 
 
 def _find_peers(correlation: Correlation) -> list[Failure]:
     """Return the failures of other Incidents that began at about the same time as this one."""
-    return [other for other in correlation.others if abs(other.began - correlation.own.began) <= MAX_ONSET_DIFFERENCE]
+    return [
+        other
+        for other in correlation.others
+        if abs(other.started_at - correlation.own.started_at) <= MAX_ONSET_DIFFERENCE
+    ]
 
 
 def _is_worth_waiting(view: View, correlation: Correlation) -> bool:
@@ -125,6 +129,7 @@ def _describe_shared_cause(failure: Failure, peers: Sequence[Failure]) -> str:
     count = max(1, len({peer.workload for peer in peers}))
     return (
         f"Suspected shared cause: {suspect}. This workload and at least {count} more were healthy and began failing "
-        f"together at about {failure.began:%H:%M} UTC. No fix was applied, and a rollback is unlikely to help: check "
+        f"together at about {failure.started_at:%H:%M} UTC. No fix was applied, and a rollback is unlikely to help: "
+        "check "
         "the shared dependency first."
     )

@@ -39,7 +39,7 @@ def begin(view: View) -> Transition:
     spec = incident.spec
     names = sorted({alert.name for alert in spec.alerts if alert.name})
     draft = Draft(incident, view.now)
-    target = spec.target_ref.short if spec.target_ref is not None else ""
+    target = spec.target_ref.short_ref if spec.target_ref is not None else ""
     alert = names[0] + (f" (+{len(names) - 1})" if len(names) > 1 else "") if names else ""
     draft.set(
         phase=Phase.DIAGNOSING,
@@ -57,22 +57,22 @@ def begin(view: View) -> Transition:
     draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, "in progress")
     count = len(spec.alerts) + spec.omitted_alerts
     source = "a forecast" if spec.is_forecast_only else format_count(count, "alert")
-    draft.tell(Reason.RECEIVED, f"{source} about {target or 'an unidentified object'}", event=False)
-    return draft.done(requeue_seconds=float(view.settings.diagnosis_seconds))
+    draft.record(Reason.RECEIVED, f"{source} about {target or 'an unidentified object'}", event=False)
+    return draft.build(requeue_seconds=float(view.settings.diagnosis_seconds))
 
 
 def diagnose(view: View) -> Transition:
     """Wait for the diagnosis and the first proposal, then record both in one write."""
     draft = Draft(view.incident, view.now)
-    assessment = view.said(Role.DETECTION, Assessment)
-    diagnosis = view.said(Role.DIAGNOSIS, Diagnosis)
+    assessment = view.get_statement(Role.DETECTION, Assessment)
+    diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
     if diagnosis is None:
         if not view.overdue:
-            return draft.done(view.until_deadline())
+            return draft.build(view.until_deadline())
         settings = view.settings
         if not _is_deadline_final(view):
             draft.set(deadline=view.after(settings.start_seconds), message="waiting for the diagnosis agent to start")
-            return draft.done(float(settings.start_seconds))
+            return draft.build(float(settings.start_seconds))
         waited = settings.diagnosis_seconds + settings.start_seconds
         message = f"no valid diagnosis within {waited} s{_explain_missing_statement(view, Role.DIAGNOSIS)}"
         draft.condition(ConditionType.DIAGNOSED, False, Reason.DIAGNOSIS_TIMED_OUT, message)
@@ -84,14 +84,14 @@ def diagnose(view: View) -> Transition:
     min_confidence = MIN_ACTION_CONFIDENCE if has_fix else view.settings.min_confidence
     has_cause = best is not None and best.cause is not Cause.UNKNOWN and best.confidence >= min_confidence
     if not has_cause and not view.overdue:
-        return draft.done(view.until_deadline())
+        return draft.build(view.until_deadline())
     if best is not None and (ended := restore_previous_outcome(view, draft, best)) is not None:
         return ended
     alerts = view.incident.spec.alerts
     no_data = bool(alerts) and view.incident.spec.target_ref is None and not any(map(is_measured, alerts))
     if has_cause and not no_data and proposal is None and (remaining := _get_planning_seconds_left(view)) > 0:
-        return draft.done(remaining)
-    forecast = view.runway.to_forecast() if view.runway is not None else view.said(Role.PREDICTION, Forecast)
+        return draft.build(remaining)
+    forecast = view.runway.to_forecast() if view.runway is not None else view.get_statement(Role.PREDICTION, Forecast)
     draft.set(
         assessment=assessment,
         hypotheses=diagnosis.hypotheses,
@@ -114,7 +114,7 @@ def diagnose(view: View) -> Transition:
         return escalate(draft, Reason.CAUSE_UNKNOWN, message)
     message = f"{best.cause} ({best.confidence}%): {best.summary}"
     draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, message)
-    draft.tell(Reason.DIAGNOSED, message)
+    draft.record(Reason.DIAGNOSED, message)
     return start_correlation(view, draft) or _handle_proposal(view, draft, proposal)
 
 
@@ -134,7 +134,7 @@ def _resume_planning(view: View) -> Transition:
         return _escalate_unknown(draft, diagnosed.message)
     seconds = view.settings.planning_seconds
     draft.set(planning_serial=status.planning_serial + 1, deadline=view.after(seconds), message=message)
-    return draft.done(float(seconds))
+    return draft.build(float(seconds))
 
 
 def _get_planning_seconds_left(view: View) -> float:
@@ -142,7 +142,7 @@ def _get_planning_seconds_left(view: View) -> float:
 
     The start is capped at the deadline, so that repeated statements cannot extend the wait.
     """
-    diagnosed_at, deadline = view.said_at(Role.DIAGNOSIS, Diagnosis), view.incident.status.deadline
+    diagnosed_at, deadline = view.get_statement_time(Role.DIAGNOSIS, Diagnosis), view.incident.status.deadline
     if diagnosed_at is None or deadline is None:
         return 0.0
     until = max(deadline, min(diagnosed_at, deadline) + timedelta(seconds=view.settings.planning_seconds))
@@ -164,17 +164,17 @@ def plan_again(view: View) -> Transition:
     proposal = view.proposal
     draft = Draft(view.incident, view.now)
     if proposal is None and not view.overdue:
-        return draft.done(view.until_deadline())
+        return draft.build(view.until_deadline())
     return _handle_proposal(view, draft, proposal)
 
 
 def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
     """Proceed with the first acceptable proposed plan, or escalate if the proposal is missing or invalid."""
     incident = view.incident
-    offence = detect_catalogue_violation(view.proposal_envelope, view.outside, view.agents, view.now)
+    offence = detect_catalogue_violation(view.proposal_envelope, view.catalogue_mismatches, view.agents, view.now)
     if offence is not None:
         draft.quarantines.append((Role.RESOLUTION.value, offence))
-        draft.tell(Reason.AGENT_QUARANTINED, offence.message, warning=True)
+        draft.record(Reason.AGENT_QUARANTINED, offence.message, warning=True)
         return escalate(draft, Reason.AGENT_QUARANTINED, offence.message)
     if proposal is None:
         message = (
@@ -199,12 +199,12 @@ def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Tra
     draft.set(plan=shown, action=plan.steps[0].action.value)
     if plan.proposal_only:
         message = f"{plan.proposal_reason}; proposed: {shown.summary}"
-        return draft.end(Phase.CLOSED, Outcome.RECOMMENDED, Reason.GITOPS_PROPOSAL, message, resolved=False).done()
+        return draft.end(Phase.CLOSED, Outcome.RECOMMENDED, Reason.GITOPS_PROPOSAL, message, resolved=False).build()
     if incident.spec.claim is not None:
         return wait_for_release(view, draft, plan)
     if proposal.hold is not None and view.mode is not Mode.OBSERVE:
         return defer_vote(view, draft, shown, proposal.hold)
-    draft.tell(Reason.PLANNED, plan.summary or plan.steps[0].summary)
+    draft.record(Reason.PLANNED, plan.summary or plan.steps[0].summary)
     return open_round(view, draft, shown)
 
 
@@ -227,7 +227,7 @@ def _record_rejected_plans(draft: Draft, message: str) -> None:
     entry_message = f"not proposed: {message}"[:1024]
     before = [entry.message for entry in draft.incident.status.timeline if entry.reason == Reason.DECLINED]
     if message and before[-1:] != [entry_message]:
-        draft.tell(Reason.DECLINED, entry_message, event=False)
+        draft.record(Reason.DECLINED, entry_message, event=False)
 
 
 def _explain_missing_statement(view: View, role: Role) -> str:

@@ -61,7 +61,7 @@ def follow(view: View) -> Transition:
             draft.condition(ConditionType.EXECUTED, False, Reason.GUARD_REFUSED, blocker[1])
             return finish_blocked(draft, plan, *blocker)
         if not view.overdue:
-            return draft.done(view.until_deadline())
+            return draft.build(view.until_deadline())
         waiting = next((g for g in incident.status.execution.guards if not g.allowed), None)
         if attempt is not None:
             message = "the executor started the fix but recorded no outcome; check whether the change was applied"
@@ -77,13 +77,13 @@ def follow(view: View) -> Transition:
     if attempt.outcome is StepOutcome.NO_OP:
         message = attempt.message or "there was nothing to change"
         draft.condition(ConditionType.EXECUTED, False, Reason.NO_OP, message)
-        draft.tell(Reason.NO_OP, message, warning=True)
+        draft.record(Reason.NO_OP, message, warning=True)
         return replan_or_escalate(view, draft, Reason.NO_OP, message)
     if attempt.outcome is StepOutcome.REFUSED:
         return _handle_refusal(view, draft, attempt)
     message = f"{attempt.reason}: {attempt.message}"
     draft.condition(ConditionType.EXECUTED, False, Reason.EXECUTION_FAILED, message)
-    draft.tell(Reason.EXECUTION_FAILED, message, warning=True)
+    draft.record(Reason.EXECUTION_FAILED, message, warning=True)
     if attempt.reason == Reason.PARTLY_APPLIED:
         return roll_back(view, draft, message)
     return replan_or_escalate(view, draft, Reason.EXECUTION_FAILED, message)
@@ -93,12 +93,12 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
     """Replan, close or escalate the Incident, depending on why the executor refused the attempt."""
     message = f"{attempt.reason}: {attempt.message}"
     draft.condition(ConditionType.EXECUTED, False, Reason.GUARD_REFUSED, message)
-    draft.tell(Reason.GUARD_REFUSED, message, warning=True)
+    draft.record(Reason.GUARD_REFUSED, message, warning=True)
     if attempt.reason == Reason.TARGET_REPLACED:
         return finish_replaced_target(view, draft)
     if attempt.reason == Reason.TARGET_DELETED:
         end = (Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED)
-        return draft.end(*end, attempt.message, resolved=False).done()
+        return draft.end(*end, attempt.message, resolved=False).build()
     if attempt.reason in STALE_REASONS:
         return replan_or_escalate(view, draft, Reason.PLAN_STALE, message)
     return escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")
@@ -109,9 +109,9 @@ def finish_replaced_target(view: View, draft: Draft) -> Transition:
     message = "the target was replaced by a new object with the same name; "
     message += "nothing was changed" if nothing_written(view.incident) else "see the attempts for earlier changes"
     if all(alert.status is AlertStatus.RESOLVED for alert in view.incident.spec.alerts):
-        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_REPLACED, message, resolved=False).done()
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_REPLACED, message, resolved=False).build()
     message += ". The alert is still firing: check the new object, which is diagnosed only when a new alert starts"
-    return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.TARGET_REPLACED, message, resolved=False).done()
+    return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.TARGET_REPLACED, message, resolved=False).build()
 
 
 def _start_verification(view: View, draft: Draft, attempt: Attempt) -> Transition:
@@ -125,13 +125,13 @@ def _start_verification(view: View, draft: Draft, attempt: Attempt) -> Transitio
         message=f"applied: {attempt.message}; verifying for {plan.window_seconds} s"[:1024],
     )
     draft.condition(ConditionType.EXECUTED, True, Reason.APPLIED, attempt.message)
-    draft.tell(Reason.APPLIED, attempt.message, event=False)
+    draft.record(Reason.APPLIED, attempt.message, event=False)
     status = view.incident.status
     if status.approval is None:
         # This is the first Event since the alert, so include the cause. An approval request already has it.
         summary = status.plan.summary if status.plan is not None else ""
         draft.announce(Reason.APPLIED, f"{summary} ({status.votes} approve)" if summary else attempt.message)
-    return draft.done(min(float(plan.poll_seconds), max(0.1, (ends - view.now).total_seconds())))
+    return draft.build(min(float(plan.poll_seconds), max(0.1, (ends - view.now).total_seconds())))
 
 
 def finish_verified(view: View, draft: Draft, message: str) -> Transition:
@@ -143,7 +143,7 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
         contained = f"contained but not fixed: {escalations[0].summary}"
         if drift:
             contained = f"{contained.rstrip('.')}. {drift}"
-        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.ESCALATED, contained, resolved=False).done()
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.ESCALATED, contained, resolved=False).build()
     if drift:
         message = f"{message}. {drift.rstrip('.')}"
     rolled_back = (
@@ -151,11 +151,11 @@ def finish_verified(view: View, draft: Draft, message: str) -> Transition:
     )
     if plan is not None and rolled_back is not None:
         cause = next((h.summary for h in view.incident.status.hypotheses if h.cause is plan.cause), plan.cause.value)
-        message = f"{message}. Fix the cause before {rolled_back.short} is released again: {cause}"
+        message = f"{message}. Fix the cause before {rolled_back.short_ref} is released again: {cause}"
     is_declared = view.incident.spec.predicted and view.incident.spec.prediction is None
     is_prevented = is_declared or (plan is not None and is_preventive(view.incident, plan))
     outcome = Outcome.PREVENTED if is_prevented else Outcome.REMEDIATED
-    return draft.end(Phase.RESOLVED, outcome, Reason.REMEDIATED, message, resolved=True).done()
+    return draft.end(Phase.RESOLVED, outcome, Reason.REMEDIATED, message, resolved=True).build()
 
 
 def roll_back(view: View, draft: Draft, message: str, reason: Reason = Reason.ROLLING_BACK) -> Transition:
@@ -168,8 +168,8 @@ def roll_back(view: View, draft: Draft, message: str, reason: Reason = Reason.RO
         message=f"undoing: {message}"[:1024],
     )
     draft.condition(ConditionType.RESOLVED, False, Reason.ROLLING_BACK, message)
-    draft.tell(reason, message, warning=True, event=reason is not Reason.ROLLING_BACK)
-    return draft.done(float(view.settings.undo_seconds))
+    draft.record(reason, message, warning=True, event=reason is not Reason.ROLLING_BACK)
+    return draft.build(float(view.settings.undo_seconds))
 
 
 def follow_undo(view: View) -> Transition:
@@ -179,30 +179,30 @@ def follow_undo(view: View) -> Transition:
     attempts = incident.status.execution.attempts
     if not attempts:
         message = "there is no recorded attempt to undo"
-        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).done()
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).build()
     attempt = attempts[-1]
     if attempt.reason == Reason.NOT_TAKEN_BACK and not incident.undo_asked(attempt):
         message = attempt.message
-        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).done()
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).build()
     if attempt.outcome in (StepOutcome.INTENDED, StepOutcome.APPLIED, StepOutcome.UNDOING, StepOutcome.FAILED):
         if not view.overdue:
-            return draft.done(view.until_deadline())
+            return draft.build(view.until_deadline())
         if not is_undo_overdue(incident.status):
             message = "the undo is overdue and the change is still applied; check that the executor is running"
             draft.set(phase=Phase.ROLLING_BACK, message=message)
             draft.condition(ConditionType.RESOLVED, False, Reason.UNDO_FAILED, message)
-            draft.tell(Reason.UNDO_FAILED, message, warning=True)
-        return draft.done(60.0)
+            draft.record(Reason.UNDO_FAILED, message, warning=True)
+        return draft.build(60.0)
     if attempt.outcome is not StepOutcome.UNDONE:
         failure = f"{attempt.reason}: {attempt.message}"
         if _is_undoing_verified_fix(incident):
             # Nothing was reverted, so the verified outcome still holds.
             message = f"the undo was refused and the fix remains applied: {failure}"
-            return finish_verified(view, draft.tell(Reason.UNDO_FAILED, message, warning=True), message)
+            return finish_verified(view, draft.record(Reason.UNDO_FAILED, message, warning=True), message)
         message = f"the undo failed: {failure}; revert the change manually"
-        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).done()
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).build()
     if view.undo_seen is None and not view.overdue:
-        return draft.done(2.0)
+        return draft.build(2.0)
     undo_result = {True: CheckResult.PASS, False: CheckResult.FAIL, None: CheckResult.INCONCLUSIVE}[view.undo_seen]
     verification = incident.status.verification or Verification(attempt_id=attempt.id)
     draft.set(verification=verification.model_copy(update={"undo_checked": undo_result}))
@@ -211,13 +211,13 @@ def follow_undo(view: View) -> Transition:
             f"the undo ran, but the previous values could not be confirmed (check result: {undo_result}); inspect "
             "the target"
         )
-        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).done()
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.UNDO_FAILED, message, resolved=False).build()
     caveat = f". However, {view.undo_waits}" if view.undo_waits else ""
-    draft.tell(Reason.UNDONE, f"{attempt.message}; confirmed{caveat}", warning=True)
+    draft.record(Reason.UNDONE, f"{attempt.message}; confirmed{caveat}", warning=True)
     undo = incident.spec.undo
     if undo is not None and incident.undo_asked(attempt):
         message = f"undone at the request of {undo.requester}{f': {undo.reason}' if undo.reason else ''}{caveat}"
-        return draft.end(Phase.CLOSED, Outcome.ROLLED_BACK, Reason.UNDONE, message, resolved=False).done()
+        return draft.end(Phase.CLOSED, Outcome.ROLLED_BACK, Reason.UNDONE, message, resolved=False).build()
     reached_verification = (
         incident.status.verification is not None and incident.status.verification.attempt_id == attempt.id
     )

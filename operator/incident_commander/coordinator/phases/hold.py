@@ -31,12 +31,12 @@ def defer_vote(view: View, draft: Draft, plan: Plan, hold: Hold) -> Transition:
         return finish_blocked(draft, plan, hold.reason, hold.message)
     message = f"waiting: {hold.message}"
     if existing_deadline is not None and condition is not None and condition.message == message[:1024]:
-        return draft.done(view.until_deadline())
+        return draft.build(view.until_deadline())
     reason = _get_hold_reason(hold.reason)
     draft.condition(ConditionType.CONSENSUS_REACHED, False, reason, message)
     draft.set(phase=Phase.PLANNING, deadline=deadline, message=message[:1024])
-    draft.tell(reason, message, warning=True)
-    return draft.done(min(60.0, (deadline - view.now).total_seconds()))
+    draft.record(reason, message, warning=True)
+    return draft.build(min(60.0, (deadline - view.now).total_seconds()))
 
 
 def finish_blocked(draft: Draft, plan: Plan, reason: str, message: str) -> Transition:
@@ -44,7 +44,9 @@ def finish_blocked(draft: Draft, plan: Plan, reason: str, message: str) -> Trans
     if reason == Reason.FREEZE_WINDOW:
         recommendation = f"{message}; nothing was changed. Recommended: {plan.summary or plan.steps[0].summary}"
         draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.FREEZE_WINDOW, message)
-        return draft.end(Phase.CLOSED, Outcome.RECOMMENDED, Reason.FREEZE_WINDOW, recommendation, resolved=False).done()
+        return draft.end(
+            Phase.CLOSED, Outcome.RECOMMENDED, Reason.FREEZE_WINDOW, recommendation, resolved=False
+        ).build()
     return escalate(
         draft, Reason.HELD_UP, f"the fix is blocked for too long: {message}. Review the plan and apply it manually"
     )

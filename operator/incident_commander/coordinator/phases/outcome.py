@@ -49,14 +49,14 @@ def replan_or_escalate(view: View, draft: Draft, reason: Reason, message: str) -
         message=message[:1024],
     )
     draft.condition(ConditionType.PLANNED, False, reason, message)
-    return draft.done(float(view.settings.planning_seconds))
+    return draft.build(float(view.settings.planning_seconds))
 
 
 def escalate(draft: Draft, reason: Reason, message: str) -> Transition:
     """Escalate the Incident. The outcome is RolledBack if an attempt was undone."""
     undone = any(a.outcome is StepOutcome.UNDONE for a in draft.incident.status.execution.attempts)
     outcome = Outcome.ROLLED_BACK if undone else Outcome.ESCALATED
-    return draft.end(Phase.ESCALATED, outcome, reason, message, resolved=False).done()
+    return draft.end(Phase.ESCALATED, outcome, reason, message, resolved=False).build()
 
 
 def escalate_as_planned(draft: Draft, plan: Plan, declined: str, *, after: str = "") -> Transition:

@@ -43,20 +43,20 @@ def follow_forecast(view: View, draft: Draft) -> Transition | None:
         return None
     if view.superseded_by and spec.claim is None and spec.approval is None:
         message = f"continued in Incident {view.superseded_by}, which an alert opened for the same resource"
-        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.SUPERSEDED, message, resolved=False).done()
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.SUPERSEDED, message, resolved=False).build()
     forecast = runway.to_forecast()
     if spec.is_forecast_only and runway.has_passed:
         message = f"{forecast.message}; nothing was changed"
-        return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.RISK_PASSED, message, resolved=True).done()
+        return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.RISK_PASSED, message, resolved=True).build()
     if status.phase is not Phase.ESCALATED:
         return None
     if spec.is_forecast_only and view.target in (TargetState.MISSING, TargetState.REPLACED):
         message = "the target was deleted; nothing was changed"
-        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).done()
+        return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.TARGET_DELETED, message, resolved=False).build()
     has_new_samples = (view.now - (status.finished_at or view.now)).total_seconds() >= _MIN_REOPEN_SECONDS
     if _may_plan_again(view) and has_new_samples and OBSTACLE not in size_prevention(runway):
         return reopen_incident(view, draft, "the forecast now justifies a preventive change")
-    return draft.done(_compute_poll_seconds(view, forecast))
+    return draft.build(_compute_poll_seconds(view, forecast))
 
 
 def _compute_poll_seconds(view: View, forecast: Forecast) -> float:

@@ -42,7 +42,7 @@ def has_symptom_cleared(view: View) -> bool:
         return False
     ended = are_alerts_resolved(incident)
     gone = any(isinstance(s.body, Assessment) and s.body.state is AlertState.GONE for s in view.statements.values())
-    gone = gone or (view.last_look and bool(incident.spec.alerts))
+    gone = gone or (view.is_final_check and bool(incident.spec.alerts))
     if not (ended or gone) or (incident.spec.omitted_alerts and not ended):
         return False
     results = _get_check_results(view)
@@ -57,7 +57,7 @@ def describe_healthy_target(view: View) -> str:
     A manually created Incident also needs a passing health check. With firing alerts, the diagnosis must have seen all
     of them and found a harmless reason for each.
     """
-    diagnosis = view.said(Role.DIAGNOSIS, Diagnosis)
+    diagnosis = view.get_statement(Role.DIAGNOSIS, Diagnosis)
     if diagnosis is None or not diagnosis.healthy:
         return ""
     healthy = _get_check_results(view).get(WORKLOAD_HEALTHY) is CheckResult.PASS

@@ -58,7 +58,7 @@ class SharedFix:
     applied: bool
 
     def __str__(self) -> str:
-        return f"the fix of {self.object.short} by Incident {self.incident_key}"
+        return f"the fix of {self.object.short_ref} by Incident {self.incident_key}"
 
 
 def may_share_fix(incident: Incident, transition: Transition) -> bool:
@@ -109,7 +109,7 @@ def share_fix(view: View, transition: Transition, fix: SharedFix) -> Transition:
     if _can_wait(view, fix):
         return _wait_for_shared_fix(view, transition, fix)
     if transition.status.phase is Phase.ESCALATED:
-        return transition.beginning(f"The alert has not resolved since {fix}.")
+        return transition.with_prefix(f"The alert has not resolved since {fix}.")
     return transition
 
 
@@ -133,7 +133,7 @@ def _wait_for_shared_fix(view: View, replaced: Transition, fix: SharedFix) -> Tr
         if before.phase is Phase.DIAGNOSING and diagnosed is not None:
             draft.set(**{name: getattr(after, name) for name in _DIAGNOSIS_FIELDS})
             draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, diagnosed.message)
-            draft.tell(Reason.DIAGNOSED, diagnosed.message)
+            draft.record(Reason.DIAGNOSED, diagnosed.message)
         if after.phase is Phase.ESCALATED:
             draft.set(consensus=after.consensus, votes=after.votes)
         draft.set(
@@ -143,15 +143,15 @@ def _wait_for_shared_fix(view: View, replaced: Transition, fix: SharedFix) -> Tr
             message=message,
         )
         draft.condition(ConditionType.PLANNED, False, Reason.AWAITING_SHARED_FIX, message)
-        draft.tell(Reason.AWAITING_SHARED_FIX, message)
-    waiting = draft.done()
+        draft.record(Reason.AWAITING_SHARED_FIX, message)
+    waiting = draft.build()
     return replace(replaced, status=waiting.status, announcements=waiting.announcements, requeue_seconds=_POLL_SECONDS)
 
 
 def _close_after_shared_fix(view: View, fix: SharedFix) -> Transition:
     message = f"the alert is resolved and the workload is healthy after {fix}; this Incident changed nothing"
     draft = Draft(view.incident, view.now)
-    return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.SHARED_FIX, message, resolved=True).done()
+    return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.SHARED_FIX, message, resolved=True).build()
 
 
 def _resolved_reason(status: IncidentStatus) -> str:

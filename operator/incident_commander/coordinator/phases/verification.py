@@ -52,9 +52,9 @@ def verify(view: View) -> Transition:
     verdict = decide_verdict(plan.verification, observation, started_at=started, now=view.now, helped=helped)
     if verdict.result is None:
         settled = view.now >= started + timedelta(seconds=plan.verification.settle_seconds)
-        return _record_progress(draft, verification, observation, settled).done(verdict.again_seconds)
+        return _record_progress(draft, verification, observation, settled).build(verdict.again_seconds)
     checks = list(observation.checks)
-    relapse = verdict.result is CheckResult.FAIL and helped and observation.ill_with_the_change
+    relapse = verdict.result is CheckResult.FAIL and helped and observation.unhealthy_with_change
     if inconclusive_reason := _explain_inconclusive(plan, observation, verdict, relapse):
         verdict = Verdict(CheckResult.INCONCLUSIVE, inconclusive_reason)
     elif relapse or (verdict.result is CheckResult.PASS and not _has_escalation(plan)):
@@ -62,7 +62,7 @@ def verify(view: View) -> Transition:
             return _request_diagnosis(view, draft, verification, checks)
         diagnosis = _find_follow_up_diagnosis(view, verification.attempt_id)
         if diagnosis is None and not view.overdue:
-            return draft.done(view.until_deadline(_POLL_SECONDS))
+            return draft.build(view.until_deadline(_POLL_SECONDS))
         cause = cause_check(
             plan, diagnosis, MIN_ACTION_CONFIDENCE
         )  # The confidence needed to act is also enough to fail the check.
@@ -94,7 +94,7 @@ def _explain_inconclusive(plan: Plan, observation: Observation, verdict: Verdict
     scales = any(step.action is ActionName.SCALE_WORKLOAD for step in plan.steps)
     if verdict.result is CheckResult.PASS and observation.scaled_to_zero and not scales:
         return "the workload was scaled to zero, so its health is unknown until a pod starts"
-    if observation.course is RolloutProgress.BLOCKED and observation.ill_with_the_change:
+    if observation.progress is RolloutProgress.BLOCKED and observation.unhealthy_with_change:
         return verdict.message
     if relapse and observation.released_by:
         return f"the workload was healthy until {observation.released_by} changed its pod template ({verdict.message})"
@@ -131,7 +131,7 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
     if verdict.result is CheckResult.PASS:
         draft.condition(ConditionType.VERIFIED, True, Reason.VERIFIED, verdict.message)
         # The outcome's entry lists the individual checks.
-        draft.tell(Reason.VERIFIED, "all verification checks passed", event=False)
+        draft.record(Reason.VERIFIED, "all verification checks passed", event=False)
         return finish_verified(view, draft, verdict.message)
     if verdict.result is CheckResult.INCONCLUSIVE:
         draft.condition(ConditionType.VERIFIED, None, Reason.VERIFICATION_INCONCLUSIVE, verdict.message)
@@ -140,7 +140,7 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
         )
         return draft.end(
             Phase.ESCALATED, Outcome.INCONCLUSIVE, Reason.VERIFICATION_INCONCLUSIVE, message, resolved=False
-        ).done()
+        ).build()
     draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, verdict.message)
     if (claim := view.incident.spec.claim) is not None:
         undo = f"To revert the change, run kubectl incident undo {view.incident.metadata.name}"
@@ -150,7 +150,7 @@ def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
         )
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
     # No Event here: the undo's result or timeout emits one.
-    draft.tell(Reason.VERIFICATION_FAILED, verdict.message, event=False)
+    draft.record(Reason.VERIFICATION_FAILED, verdict.message, event=False)
     return roll_back(view, draft, f"the fix did not help: {verdict.message}")
 
 
@@ -164,8 +164,8 @@ def _handle_external_change(
     window = timedelta(seconds=plan.verification.window_seconds)
     elapsed = view.now - (verification.started_at or view.now)
     failing = [c for c in observation.checks if c.name != CHANGE_IN_PLACE and c.result is not CheckResult.PASS]
-    if not observation.failed_for_good and (elapsed < window or (failing and elapsed < 2 * window)):
-        return _record_progress(draft, verification, observation, settled=True).done(
+    if not observation.failed_permanently and (elapsed < window or (failing and elapsed < 2 * window)):
+        return _record_progress(draft, verification, observation, settled=True).build(
             float(plan.verification.poll_seconds)
         )
     verdict = Verdict(CheckResult.INCONCLUSIVE, observation.changed_since)
@@ -177,16 +177,16 @@ def _handle_external_change(
             f"the target is still unhealthy ({failures}). The fix was not undone because {verdict.message}. Review "
             "that change"
         )
-        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CHANGED_SINCE, message, resolved=False).done()
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CHANGED_SINCE, message, resolved=False).build()
     message = f"{verdict.message}, and all checks pass; no action is needed"
-    return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.CHANGED_SINCE, message, resolved=False).done()
+    return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.CHANGED_SINCE, message, resolved=False).build()
 
 
 def _escalate_remaining_cause(draft: Draft, cause: Check) -> Transition:
     """Escalate when the change removed the symptom but not the cause. The change remains applied."""
     message = f"the symptom is gone but may return; the change was left in place. {cause.message}"
     draft.condition(ConditionType.VERIFIED, False, Reason.CAUSE_REMAINS, cause.message)
-    return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CAUSE_REMAINS, message, resolved=False).done()
+    return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CAUSE_REMAINS, message, resolved=False).build()
 
 
 def _record_verdict(draft: Draft, verification: Verification, checks: list[Check], verdict: Verdict) -> Draft:
@@ -212,7 +212,7 @@ def _request_diagnosis(view: View, draft: Draft, verification: Verification, che
         verification=verification.model_copy(update={"checks": [*checks[:15], CAUSE_CHECK_PENDING]}),
         deadline=view.after(timeout),
     )
-    return draft.done(_POLL_SECONDS)
+    return draft.build(_POLL_SECONDS)
 
 
 def _find_follow_up_diagnosis(view: View, attempt_id: str) -> Diagnosis | None:

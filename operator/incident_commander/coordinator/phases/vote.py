@@ -48,7 +48,7 @@ def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
             "run kubectl incident doctor"
         )
         draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.TOO_FEW_AGENTS, message)
-        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.TOO_FEW_AGENTS, message, resolved=False).done()
+        return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.TOO_FEW_AGENTS, message, resolved=False).build()
     before = view.incident.status.consensus
     deadline = view.after(rules.round_seconds)
     consensus = Consensus(
@@ -73,8 +73,8 @@ def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
     )
     round_message = f"round {consensus.round}: {consensus.quorum} of {len(members)} must agree"
     draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.ROUND_OPENED, round_message)
-    draft.tell(Reason.ROUND_OPENED, round_message, event=False)
-    return draft.done(float(rules.round_seconds))
+    draft.record(Reason.ROUND_OPENED, round_message, event=False)
+    return draft.build(float(rules.round_seconds))
 
 
 def get_votes(incident: Incident, agents: Iterable[str]) -> dict[str, str]:
@@ -105,9 +105,9 @@ def count(view: View) -> Transition:
         grace_seconds = settings.vote_grace_seconds if automatic else settings.unhurried_grace_seconds
         grace = (latest + timedelta(seconds=grace_seconds) - view.now).total_seconds()
         if grace > 0:
-            return draft.done(min(grace, view.until_deadline()))
+            return draft.build(min(grace, view.until_deadline()))
     if result.decision is RoundDecision.OPEN and not view.overdue:
-        return draft.done(view.until_deadline())
+        return draft.build(view.until_deadline())
     draft.set(votes=f"{result.approvals}/{len(consensus.members)}")
     story = next((s.body.story for s in view.statements.values() if isinstance(s.body, Account)), None)
     if story is not None:
@@ -122,7 +122,7 @@ def count(view: View) -> Transition:
         suspicion = build_suspicion(agent, InvalidStatement(reason, message))
         if suspicion is not None:
             draft.suspicions.append(suspicion)
-            draft.tell(Reason.STATEMENT_REFUSED, suspicion.message, warning=True)
+            draft.record(Reason.STATEMENT_REFUSED, suspicion.message, warning=True)
     if result.decision is RoundDecision.CERTIFIED and status.plan is not None:
         return _certify_plan(view, draft, status.plan, votes, result)
     return _handle_failed_round(view, draft, votes, result)
@@ -139,7 +139,7 @@ def _collect_votes(view: View, draft: Draft) -> tuple[list[RecordedVote], list[t
             draft.quarantines.append((agent, offence))
             message = f"{agent}: {offence.message}"[:1024]
             if all(entry.message != message for entry in view.incident.status.timeline):
-                draft.tell(Reason.AGENT_QUARANTINED, message, warning=True)
+                draft.record(Reason.AGENT_QUARANTINED, message, warning=True)
             continue
         try:
             vote = accept_vote(
@@ -164,7 +164,7 @@ def detect_byzantine_vote(view: View, agent: str, envelope: str) -> Quarantine |
         proof = detect_equivocation(earlier, envelope, view.agents, view.now)
         if proof is not None:
             return proof
-    return detect_false_evidence(envelope, view.cited, view.agents, view.now)
+    return detect_false_evidence(envelope, view.cited_objects, view.agents, view.now)
 
 
 def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], result: Tally) -> Transition:
@@ -187,7 +187,7 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
     )
     message = f"{result.approvals} of {len(status.consensus.members)} approve, {status.consensus.quorum} were needed"
     draft.condition(ConditionType.CONSENSUS_REACHED, True, Reason.QUORUM_REACHED, message)
-    draft.tell(Reason.QUORUM_REACHED, message)
+    draft.record(Reason.QUORUM_REACHED, message)
     if needs_approval(view.mode, plan):
         seconds = view.policy.spec.approval.expires_after_seconds if view.policy else 0
         deadline = min(view.after(seconds), proof.expires_at)
@@ -198,11 +198,11 @@ def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote
             message=f"waiting for approval of plan {plan.digest[:19]}…: {plan.summary}"[:1024],
         )
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_REQUIRED, plan.approval_reason or plan.summary)
-        draft.tell(
+        draft.record(
             Reason.APPROVAL_REQUIRED,
             f"approve or reject by {format_deadline(deadline, view.now)} ({message}): {plan.summary}",
         )
-        return draft.done(min(float(seconds), view.settings.look_seconds))
+        return draft.build(min(float(seconds), view.settings.look_seconds))
     if view.mode is Mode.AUTO:
         return execute(view, draft, Reason.APPROVED_BY_POLICY, "the policy's mode is Auto")
     return _recommend(view, draft, plan)
@@ -213,7 +213,7 @@ def _recommend(view: View, draft: Draft, plan: Plan) -> Transition:
     no_policy = "no policy matches" if view.incident.spec.target_ref else "no policy applies without a target"
     reason = "the policy's mode is Observe" if view.policy else f"{no_policy}, so only a recommendation is made"
     end = (Phase.CLOSED, Outcome.RECOMMENDED, Reason.RECOMMENDED, f"{reason}: {plan.summary}")
-    return draft.end(*end, resolved=False).done()
+    return draft.end(*end, resolved=False).build()
 
 
 def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], result: Tally) -> Transition:
@@ -232,7 +232,7 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     draft.set(consensus=closed)
     reason = Reason.PLAN_STALE if stale else Reason.QUORUM_REJECTED if rejected else Reason.QUORUM_NOT_REACHED
     draft.condition(ConditionType.CONSENSUS_REACHED, False, reason, message)
-    draft.tell(reason, message, warning=True)
+    draft.record(reason, message, warning=True)
     return replan_or_escalate(view, draft, reason, message)
 
 
@@ -268,20 +268,20 @@ def await_approval(view: View) -> Transition:
         )
         message = f"{problem} in time; nothing was changed. Review the plan and apply it manually if it is still needed"
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_EXPIRED, message)
-        return draft.end(Phase.ESCALATED, Outcome.EXPIRED, Reason.APPROVAL_EXPIRED, message, resolved=False).done()
+        return draft.end(Phase.ESCALATED, Outcome.EXPIRED, Reason.APPROVAL_EXPIRED, message, resolved=False).build()
     if status.plan is not None and view.mode is Mode.OBSERVE:
         return _recommend(view, draft, status.plan)  # A stricter policy applies immediately.
     if stale := view.stale or _find_policy_conflict(view):
         return _replan(view, draft, stale)
     if approval is None or approval.plan_digest != digest:
-        return draft.done(view.until_deadline(view.settings.look_seconds))
+        return draft.build(view.until_deadline(view.settings.look_seconds))
     if status.approval is not None:
         draft.set(approval=status.approval.model_copy(update={"decided_by": approval.approver}))
     comment = f": {approval.reason}" if approval.reason else ""
     if approval.decision == "Reject":
         message = f"{approval.approver} rejected the plan{comment}"
         draft.condition(ConditionType.APPROVED, False, Reason.REJECTED, message)
-        return draft.end(Phase.CLOSED, Outcome.REJECTED, Reason.REJECTED, message, resolved=False).done()
+        return draft.end(Phase.CLOSED, Outcome.REJECTED, Reason.REJECTED, message, resolved=False).build()
     return execute(view, draft, Reason.APPROVED, f"{approval.approver} approved the plan{comment}")
 
 
@@ -323,7 +323,7 @@ def _replan(view: View, draft: Draft, stale: str) -> Transition:
     """Discard a plan that went stale while awaiting approval, and request a new one."""
     draft.set(consensus=discard_round(view, stale), approval=None)
     draft.condition(ConditionType.APPROVED, False, Reason.PLAN_STALE, stale)
-    draft.tell(Reason.PLAN_STALE, f"{stale}; requesting a new plan", warning=True)
+    draft.record(Reason.PLAN_STALE, f"{stale}; requesting a new plan", warning=True)
     return replan_or_escalate(view, draft, Reason.PLAN_STALE, stale)
 
 
@@ -331,8 +331,8 @@ def execute(view: View, draft: Draft, reason: Reason, message: str) -> Transitio
     """Mark the plan as approved and move to Executing."""
     draft.condition(ConditionType.APPROVED, True, reason, message)
     draft.set(phase=Phase.EXECUTING, deadline=view.after(view.settings.execution_seconds), message=message[:1024])
-    draft.tell(reason, message)
-    return draft.done(float(view.settings.execution_seconds))
+    draft.record(reason, message)
+    return draft.build(float(view.settings.execution_seconds))
 
 
 def _list_required_roles(view: View) -> list[Role]:

@@ -27,7 +27,7 @@ def check_pod(target: TargetRef, obj: Object, objects: Objects, since: datetime 
         failed=phase == "Failed",
         desired=1,
         ready=int(is_ready),
-        troubles=problems,
+        problems=problems,
         restarts=restarts,
     )
     if pods.is_terminating(obj):
@@ -73,7 +73,7 @@ def check_job(target: TargetRef, obj: Object, objects: Objects, since: datetime 
     problems = tuple(t for p in active for t in pods.find_container_problems(p) if t.reason != "NotReady")
     if problems or count(obj, "failed"):
         message = describe(problems) or health.message
-        return replace(health, healthy=False, reason="PodsFail", message=message, troubles=problems)
+        return replace(health, healthy=False, reason="PodsFail", message=message, problems=problems)
     return health
 
 

@@ -35,7 +35,7 @@ def assess_rollout_progress(
     """Return whether the rollout of a workload changed at ``since`` is advancing, waiting, failing or restarted."""
     if health.rollout_complete is None or health.failed:
         return RolloutProgress.FAILING
-    if health.rollout_complete and not health.troubles:
+    if health.rollout_complete and not health.problems:
         return RolloutProgress.RESTARTED
     created = [(at, pod) for pod in list_pods(obj, objects) if (at := fields.created(pod)) is not None and at >= since]
     new = [pod for _, pod in created]
@@ -47,7 +47,7 @@ def assess_rollout_progress(
         return RolloutProgress.ADVANCING
     return (
         RolloutProgress.WAITING
-        if all(problem.reason == "NotReady" for problem in health.troubles)
+        if all(problem.reason == "NotReady" for problem in health.problems)
         else RolloutProgress.FAILING
     )
 

@@ -55,7 +55,7 @@ def check_resource(target: TargetRef, obj: Object, objects: Objects, since: date
         message="no status or pods were found",
         desired=fields.integer(obj, "spec", "replicas"),
         ready=ready,
-        troubles=problems,
+        problems=problems,
     )
     if problems:
         return replace(health, healthy=False, reason="ContainersNotWell", message=describe(problems))

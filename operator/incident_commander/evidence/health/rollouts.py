@@ -32,7 +32,7 @@ def _check_pods(
     current = _current_pods(obj, objects, health.rollout_complete is True)
     problems = tuple(problem for pod in current for problem in pods.find_container_problems(pod))
     restarts = sum(pods.count_restarts_since(pod, since) for pod in current) if since is not None else None
-    health = replace(health, troubles=problems, restarts=restarts)
+    health = replace(health, problems=problems, restarts=restarts)
     if health.failed:
         return health
     if summary := describe(problems):

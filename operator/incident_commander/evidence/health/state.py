@@ -36,13 +36,13 @@ class WorkloadHealth:
     ready: int | None = None
     rollout_complete: bool | None = None
     restarts: int | None = None
-    troubles: tuple[ContainerProblem, ...] = ()
+    problems: tuple[ContainerProblem, ...] = ()
 
 
-def describe(troubles: tuple[ContainerProblem, ...]) -> str:
+def describe(problems: tuple[ContainerProblem, ...]) -> str:
     """Summarise the first few container problems, grouping identical ones; empty if there are none."""
     by_problem: dict[str, list[str]] = {}
-    for problem in troubles:
+    for problem in problems:
         message = _CONTAINER.sub("", problem.message)[:120]
         text = f"{problem.reason} ({message})" if message else problem.reason
         by_problem.setdefault(text, []).append(f"{problem.pod}/{problem.container}")

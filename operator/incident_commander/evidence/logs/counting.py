@@ -57,8 +57,8 @@ class TemplateCounter:
 class Failures:
     """A counter that records each failure once per log record, using the most specific line."""
 
-    def __init__(self, most: int) -> None:
-        self._max_failures = most
+    def __init__(self, limit: int) -> None:
+        self._max_failures = limit
         self._seen: dict[Failure, list[RawLine]] = {}
         self._counts: dict[Failure, int] = {}
         self._record = 0

@@ -26,7 +26,7 @@ _MAX_TRACE_LINES = 40
 """Lines of one record that are kept."""
 _TAIL_SLACK = 1.25
 """Factor by which the tail may exceed its limit during reading, since trimming after every line is slow."""
-_LIMITS = Limits(line_bytes=32 * 1024, remembered_bytes=16 * 1024 * 1024)
+_LIMITS = Limits(line_bytes=32 * 1024, max_cache_bytes=16 * 1024 * 1024)
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,18 +45,18 @@ class Excerpt:
     numbers: tuple[int, ...]
     total: int
     """Lines that were read."""
-    left_out: int
+    omitted: int
     """Lines that were read but not retained."""
     skipped_bytes: int
     binary: int
     """Lines dropped because they are not UTF-8 text."""
-    cut: int
+    truncated: int
     """Retained lines that were truncated."""
 
 
-def build_excerpt(lines: Iterable[bytes | Skipped], room: ExcerptLimits) -> Excerpt:
+def build_excerpt(lines: Iterable[bytes | Skipped], limits: ExcerptLimits) -> Excerpt:
     """Build an excerpt in a single pass. Malformed content never raises."""
-    builder = _ExcerptBuilder(room)
+    builder = _ExcerptBuilder(limits)
     for line in lines:
         if isinstance(line, Skipped):
             builder.skip(line)
@@ -86,9 +86,9 @@ class _Budget:
 
 
 class _ExcerptBuilder:
-    def __init__(self, room: ExcerptLimits) -> None:
-        self._limits = room
-        self._max_lines, self._max_bytes = _TAIL_SLACK * room.lines, _TAIL_SLACK * room.bytes
+    def __init__(self, limits: ExcerptLimits) -> None:
+        self._limits = limits
+        self._max_lines, self._max_bytes = _TAIL_SLACK * limits.lines, _TAIL_SLACK * limits.bytes
         self._records: Records | None = None
         self._read = self._skipped = self._binary = self._blank = 0
         self._numbered_to: int | None = None
@@ -97,11 +97,11 @@ class _ExcerptBuilder:
         self._before: dict[int, bytes] = {}
         self._marked: set[int] = set()
         self._marked_to = 0
-        part = room.bytes // 10
+        part = limits.bytes // 10
         self._start = _Budget(_HEAD_LINES, part)
-        self._error_budget = _Budget(room.lines // 4, 2 * part)
-        self._info_budget = _Budget(room.lines // 20, part)
-        self._last_line_budget = _Budget(room.lines // 10, part)
+        self._error_budget = _Budget(limits.lines // 4, 2 * part)
+        self._info_budget = _Budget(limits.lines // 20, part)
+        self._last_line_budget = _Budget(limits.lines // 10, part)
 
     def skip(self, skipped: Skipped) -> None:
         """Account for unread lines of the log, after which line numbers are unknown."""
@@ -174,11 +174,11 @@ class _ExcerptBuilder:
         tail_start = self._tail[0][0] if self._tail else 0
         for last in self._key_occurrences(self._records) if self._records is not None else ():
             if (
-                0 < last.place < tail_start
-                and last.place not in by_number
+                0 < last.position < tail_start
+                and last.position not in by_number
                 and self._last_line_budget.spend(len(last.text))
             ):
-                by_number[last.place] = last.text
+                by_number[last.position] = last.text
         by_number |= {number: line.decode("utf-8", "replace") for number, line in self._tail}
         legible = [(number, line) for number, line in sorted(by_number.items()) if not is_garbled(line)]
         cleaned = [(number, text, len(line) > MAX_LINE) for number, line in legible if (text := clean_line(line))]
@@ -187,10 +187,10 @@ class _ExcerptBuilder:
             lines=tuple(text for _, text, _ in cleaned),
             numbers=tuple(number if number <= numbered else 0 for number, _, _ in cleaned),
             total=self._read,
-            left_out=self._read - len(by_number) - self._blank - self._binary,
+            omitted=self._read - len(by_number) - self._blank - self._binary,
             skipped_bytes=self._skipped,
             binary=self._binary + len(by_number) - len(legible),
-            cut=sum(cut for _, _, cut in cleaned),
+            truncated=sum(cut for _, _, cut in cleaned),
         )
 
     @staticmethod

@@ -136,7 +136,7 @@ def match_failure(line: str) -> Failure | None:
     """Return the highest-precedence failure that a line reports, or None."""
     text = line[:MAX_SEARCH_LENGTH]
     lowered = text.lower()
-    for n in _index().possible(lowered):
+    for n in _index().find_candidates(lowered):
         kind, system, phrase = _patterns()[n]
         if phrase.search(text, lowered):
             return Failure(kind, _extract_address(text) if kind.remote else "", system or detect_product(lowered))

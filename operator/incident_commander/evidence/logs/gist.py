@@ -29,17 +29,17 @@ _MAX_PREFIXES = 12
 _QUOTED = re.compile(r'"((?:[^"\\]|\\.)*)"')
 
 
-def extract_message(line: str, limit: int = 400, *, about: re.Pattern[str] | None = None) -> str:
+def extract_message(line: str, limit: int = 400, *, preferred: re.Pattern[str] | None = None) -> str:
     """Return the message of a log line in at most ``limit`` characters.
 
-    If the record has several messages or fields, prefer the one that matches ``about``.
+    If the record has several messages or fields, prefer the one that matches ``preferred``.
     """
     line = _RUNTIME_TIMESTAMP.sub("", line)
     message = get_message(line, len(line))
-    if about is not None and (len(message) > limit or about.search(message) is None):
-        message = next(filter(about.search, (*list_message_lines(line), *_QUOTED.findall(line))), message)
+    if preferred is not None and (len(message) > limit or preferred.search(message) is None):
+        message = next(filter(preferred.search, (*list_message_lines(line), *_QUOTED.findall(line))), message)
     bare = _strip_prefixes(message)
-    match = about.search(bare) if about is not None and len(bare) > limit else None
+    match = preferred.search(bare) if preferred is not None and len(bare) > limit else None
     return truncate_middle(bare[_find_start(match, limit) :] if match is not None else bare, limit)
 
 

@@ -26,13 +26,13 @@ _ADDRESS = re.compile(rb"\d{1,3}(?:\.\d{1,3}){3}(?::\d+)?|[:=]\d{2,5}\b|port \d+
 class Line:
     """The parse result shared by lines that differ only in digits."""
 
-    __slots__ = ("behind", "counted", "failure", "head", "varies")
+    __slots__ = ("behind", "counter", "failure", "head", "varies")
 
     def __init__(
-        self, head: Head, counted: TemplateCounter | None, failure: Failure | None, varies: re.Pattern[bytes] | None
+        self, head: Head, counter: TemplateCounter | None, failure: Failure | None, varies: re.Pattern[bytes] | None
     ):
         self.head = head
-        self.counted = counted
+        self.counter = counter
         self.failure = failure
         self.varies = varies
         """Pattern for the significant digits: a status, level or address."""
@@ -64,7 +64,7 @@ class LineCache:
         self._cache: dict[bytes | tuple[bytes, bytes], Line] = {}
         self._cache_bytes = 0
 
-    def counted(self) -> Iterable[TemplateCounter]:
+    def list_counters(self) -> Iterable[TemplateCounter]:
         """Return the counters of all templates seen so far."""
         return self._counters.values()
 
@@ -110,7 +110,7 @@ class LineCache:
 
     def count(self, head: Head, level: Level | None = None) -> TemplateCounter | None:
         """Return the counter for a record's template, or None if the template limit is reached."""
-        shape = self._miner.shape_of(head.message, head.level if level is None else level)
+        shape = self._miner.get_template(head.message, head.level if level is None else level)
         if shape is None:
             return None
         counted = self._counters.get(shape.number)
@@ -122,7 +122,7 @@ class LineCache:
         """Cache a parsed line, clearing the cache first if it is full."""
         size = len(key) if isinstance(key, bytes) else len(key[0]) + len(key[1])
         self._cache_bytes += size + 200
-        if len(self._cache) >= self._limits.remembered or self._cache_bytes > self._limits.remembered_bytes:
+        if len(self._cache) >= self._limits.max_cache_entries or self._cache_bytes > self._limits.max_cache_bytes:
             self._cache.clear()
             self._cache_bytes = size + 200
         self._cache[key] = parsed

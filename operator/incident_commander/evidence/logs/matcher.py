@@ -59,10 +59,10 @@ class Phrase:
         """Search the line for the pattern. ``low`` is the lowercased line."""
         for text in self.texts:
             if text in low:
-                return self.found_in(line, low)
+                return self.search_prefiltered(line, low)
         return None
 
-    def found_in(self, line: str, low: str) -> re.Match[str] | None:
+    def search_prefiltered(self, line: str, low: str) -> re.Match[str] | None:
         """Search a line that has already passed the literal prefilter."""
         if line.isascii() and self._lowered is not None and self._lowered.search(low) is None:
             return None
@@ -97,7 +97,7 @@ class Phrases:
         line = line[:SEARCHED]
         low = line.lower()
         for text, phrase in self._by_text:
-            if text in low and (match := phrase.found_in(line, low)) is not None:
+            if text in low and (match := phrase.search_prefiltered(line, low)) is not None:
                 return match
         return None
 

@@ -26,7 +26,7 @@ class PhraseIndex(dict[str, tuple[int, ...]]):
             if stem := next((stem for stem in stems if stem in text), ""):
                 self._by_stem.setdefault(stem, set()).add(n)
 
-    def possible(self, lowered: str) -> list[int]:
+    def find_candidates(self, lowered: str) -> list[int]:
         """Return the sorted indexes of the patterns that may match a lowercased text."""
         lookup = self.__getitem__
         words = lowered.split()

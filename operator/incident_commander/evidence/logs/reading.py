@@ -90,14 +90,15 @@ class _LineSplitter:
 
 
 def sample_lines(
-    file: BinaryIO, size: int, *, max_bytes: int, parts: int = 16, in_time: Callable[[], bool] = lambda: True
+    file: BinaryIO, size: int, *, max_bytes: int, parts: int = 16, has_time_left: Callable[[], bool] = lambda: True
 ) -> Iterator[bytes | Skipped]:
     """Iterate over the lines of a seekable file, sampling it if ``size`` exceeds ``max_bytes``.
 
     The start and end each get a quarter of ``max_bytes``, and ``parts`` evenly spaced pieces share the rest. Pieces
-    start at line boundaries and are separated by ``Skipped``. Once ``in_time`` returns False, only the end is read.
+    start at line boundaries and are separated by ``Skipped``. Once ``has_time_left`` returns False, only the end is
+    read.
     """
-    return iter_lines(_read_chunks(file, size, _plan_ranges(size, max_bytes, parts), in_time))
+    return iter_lines(_read_chunks(file, size, _plan_ranges(size, max_bytes, parts), has_time_left))
 
 
 def _plan_ranges(size: int, max_bytes: int, parts: int) -> list[tuple[int, int]]:
@@ -112,14 +113,14 @@ def _plan_ranges(size: int, max_bytes: int, parts: int) -> list[tuple[int, int]]
 
 
 def _read_chunks(
-    file: BinaryIO, size: int, pieces: list[tuple[int, int]], in_time: Callable[[], bool]
+    file: BinaryIO, size: int, pieces: list[tuple[int, int]], has_time_left: Callable[[], bool]
 ) -> Iterator[bytes | Skipped]:
     """Yield the file's byte ranges in chunks, with ``Skipped`` between them. Jump to the tail if time runs out."""
     read_to = 0
     for start, end in pieces:
         at = max(start, read_to)
         while at < end:
-            if at < size - _MIN_TAIL_BYTES and not in_time():
+            if at < size - _MIN_TAIL_BYTES and not has_time_left():
                 if end < size:
                     break
                 at = size - _MIN_TAIL_BYTES

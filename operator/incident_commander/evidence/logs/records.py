@@ -90,7 +90,7 @@ class Records:
 
     def _begin(self, parsed: Line, line: bytes) -> None:
         """Start a new log record at this line, and count its template and any failure it reports."""
-        head, counted = parsed.head, parsed.counted
+        head, counted = parsed.head, parsed.counter
         level = head.level
         self._record = self.opened = self._number
         self.level = level
@@ -212,7 +212,7 @@ class Records:
             head = Head(Kind.START, Level.ERROR, self._held[0].strip())
             self._begin(Line(head, self._line_cache.count(head), None, None), self._held[0])
             self._keep_trace(self._held[1:])
-        counted = [c for c in self._line_cache.counted() if c.count and c.first is not None]
+        counted = [c for c in self._line_cache.list_counters() if c.count and c.first is not None]
         templates = {c.shape.number: c.template() for c in counted}
         errors = [c for c in counted if c.shape.level >= Level.ERROR]
         first = min(errors, key=lambda c: c.first.number if c.first else 0, default=None)

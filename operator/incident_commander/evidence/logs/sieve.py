@@ -28,7 +28,7 @@ class Sieve:
             count = (len(raw) - first) // _WIDTH
             self._table[_hash_grams(np.frombuffer(raw, "<u4", count, first))] = True
 
-    def holds(self, texts: tuple[str, ...]) -> list[int]:
+    def find_present(self, texts: tuple[str, ...]) -> list[int]:
         """Return the indexes of the lowercase ``texts`` that occur in the indexed text."""
         likely = np.flatnonzero(self._table[_probe_slots(texts)].all(axis=1)).tolist()
         return [index for index in likely if texts[index] in self.text]

@@ -15,9 +15,9 @@ class Limits:
     templates: int = 1000
     """Warnings and errors may exceed this by 25 %, so that verbose output cannot crowd them out."""
     failures: int = 200
-    remembered: int = 20_000
+    max_cache_entries: int = 20_000
     """Maximum entries in the parsed line cache, which is cleared when full."""
-    remembered_bytes: int = 24 * 1024 * 1024
+    max_cache_bytes: int = 24 * 1024 * 1024
     line_bytes: int = 64 * 1024
     total_bytes: int = 1024 * 1024 * 1024
     """Parsing stops after this many bytes."""
@@ -28,12 +28,12 @@ class Limits:
 class Occurrence:
     """A log line and its position. ``line`` is 1-based, or None after a skipped section.
 
-    ``place`` is the position among the lines that were read, and is always known.
+    ``position`` is the position among the lines that were read, and is always known.
     """
 
     line: int | None
     text: str
-    place: int
+    position: int
 
 
 @dataclass(frozen=True, slots=True)

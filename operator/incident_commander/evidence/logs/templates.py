@@ -40,16 +40,16 @@ class Shape:
 
 
 class Miner:
-    """A template miner limited to ``most`` templates, plus 25 % reserved for warnings and errors."""
+    """A template miner limited to ``limit`` templates, plus 25 % reserved for warnings and errors."""
 
-    def __init__(self, most: int) -> None:
-        self._max_templates = most
-        self._reserved = most // 4
+    def __init__(self, limit: int) -> None:
+        self._max_templates = limit
+        self._reserved = limit // 4
         self._leaves: dict[tuple[Level, int, bytes], list[Shape]] = {}
         self._first_words: dict[tuple[Level, int], int] = {}
         self.shapes: list[Shape] = []
 
-    def shape_of(self, message: bytes, level: Level) -> Shape | None:
+    def get_template(self, message: bytes, level: Level) -> Shape | None:
         """Return the message's template, or None if it needs a new one and the limit is reached."""
         tokens = tokenise(message)
         leaf = self._leaf(tokens, level)
@@ -86,9 +86,11 @@ def tokenise(message: bytes) -> list[bytes]:
     return tokens
 
 
-def templates_overlap(one: Sequence[bytes], other: Sequence[bytes]) -> bool:
+def templates_overlap(first: Sequence[bytes], other: Sequence[bytes]) -> bool:
     """Return True if two templates can match the same message."""
-    return len(one) == len(other) and all(a in (b, WILDCARD) or b == WILDCARD for a, b in zip(one, other, strict=True))
+    return len(first) == len(other) and all(
+        a in (b, WILDCARD) or b == WILDCARD for a, b in zip(first, other, strict=True)
+    )
 
 
 class _Masks(dict[bytes, bytes]):

@@ -52,7 +52,7 @@ _MIN_SPAN = timedelta(seconds=10)
 class LineGroup:
     """Lines of one log that are the same but for digits and long hexadecimal numbers."""
 
-    places: Sequence[int]
+    indexes: Sequence[int]
     """Indexes of the lines in the log, ascending."""
     line: str
     """The most recent line."""
@@ -62,12 +62,12 @@ class LineGroup:
     @property
     def count(self) -> int:
         """The number of occurrences."""
-        return len(self.places)
+        return len(self.indexes)
 
     @property
     def last(self) -> int:
         """The index of the most recent line."""
-        return self.places[-1]
+        return self.indexes[-1]
 
 
 class IndexedLog:
@@ -109,63 +109,65 @@ class IndexedLog:
         return sum(remark.count for remark in self.remarks)
 
     @cached_property
-    def everything(self) -> Sieve:
+    def substring_index(self) -> Sieve:
         """A substring index over the lowercased line groups."""
         return Sieve("\n".join(remark.low for remark in self.remarks))
 
-    def holding(self, pieces: Sequence[str]) -> Iterator[LineGroup]:
+    def iter_containing(self, pieces: Sequence[str]) -> Iterator[LineGroup]:
         """Iterate over the line groups that contain any of the lowercase substrings."""
         pieces = tuple(pieces)
-        present = [pieces[index] for index in self.everything.holds(pieces)]  # most are nowhere in a log
+        present = [pieces[index] for index in self.substring_index.find_present(pieces)]  # most are nowhere in a log
         return (
             (group for group in self.remarks if any(piece in group.low for piece in present)) if present else iter(())
         )
 
-    def heard(self, phrases: Phrases) -> list[LineGroup]:
+    def find_matching_groups(self, phrases: Phrases) -> list[LineGroup]:
         """Return the line groups that match any of the patterns."""
-        candidates = self.possible(phrases)
-        return [group for group in self.holding(candidates.texts) if candidates.match(group.line)]
+        candidates = self.prefilter(phrases)
+        return [group for group in self.iter_containing(candidates.texts) if candidates.match(group.line)]
 
-    def possible(self, phrases: Phrases) -> Phrases:
+    def prefilter(self, phrases: Phrases) -> Phrases:
         """Return the patterns whose required literals occur in the log."""
         texts = phrases.texts
-        return phrases.with_texts({texts[index] for index in self.everything.holds(texts)})
+        return phrases.with_texts({texts[index] for index in self.substring_index.find_present(texts)})
 
-    def recency(self, place: int) -> float:
-        """Score how recent the line at index ``place`` is, from 0 (resolved) to 1 (latest).
+    def recency(self, index: int) -> float:
+        """Score how recent the line at index ``index`` is, from 0 (resolved) to 1 (latest).
 
         The score is the line's position in the last 30 minutes, or in the whole span of a shorter log. Without
         timestamps, line order is used. All lines of a previous container that ran for only seconds score 1.
         """
         end_time, span = self._end_time, self._span
-        at = self.told_at(place) if end_time is not None else None
-        if at is not None and self._is_before_cutoff(at, place):
+        at = self.get_timestamp(index) if end_time is not None else None
+        if at is not None and self._is_before_cutoff(at, index):
             return 0.0
         if at is None or end_time is None or span < _MIN_SPAN:
             short_lived = self.log.previous and at is not None
-            return 1.0 if short_lived or place >= self._last_record else (place + 1) / len(self.log.lines)
+            return 1.0 if short_lived or index >= self._last_record else (index + 1) / len(self.log.lines)
         return min(1.0, max(0.0, 1 - (end_time - at) / min(span, _WINDOW)))
 
-    def goes_on(self, place: int) -> timedelta:
-        """Return the time from the line at index ``place`` to the end of the log; zero without timestamps."""
-        at = self.told_at(place)
+    def get_time_after(self, index: int) -> timedelta:
+        """Return the time from the line at index ``index`` to the end of the log; zero without timestamps."""
+        at = self.get_timestamp(index)
         return self._end_time - at if self._end_time is not None and at is not None else timedelta(0)
 
-    def pace(self, places: Sequence[int]) -> tuple[float, float]:
+    def compute_hourly_rates(self, indexes: Sequence[int]) -> tuple[float, float]:
         """Return the hourly rate of the given lines before and during the log's last 30 minutes.
 
         The earlier rate is zero if the log is too short to measure it.
         """
         before = self._span - _WINDOW
         if self._end_time is None or before < _WINDOW / 2:
-            return 0.0, len(places) * _HOUR / max(min(self._span, _WINDOW), _MIN_SPAN)
-        recent = sum(1 for index in places if (at := self.told_at(index)) is not None and self._end_time - at < _WINDOW)
-        return (len(places) - recent) * _HOUR / before, recent * _HOUR / _WINDOW
+            return 0.0, len(indexes) * _HOUR / max(min(self._span, _WINDOW), _MIN_SPAN)
+        recent = sum(
+            1 for index in indexes if (at := self.get_timestamp(index)) is not None and self._end_time - at < _WINDOW
+        )
+        return (len(indexes) - recent) * _HOUR / before, recent * _HOUR / _WINDOW
 
-    def heading(self, place: int) -> str:
+    def heading(self, index: int) -> str:
         """Return the first line of the record that a continuation line belongs to; empty if it starts a record."""
-        first = next((n for n in self._preceding_indexes(place) if self._written_at(n) is not None), place)
-        return self.log.lines[first] if first != place else ""
+        first = next((n for n in self._preceding_indexes(index) if self._written_at(n) is not None), index)
+        return self.log.lines[first] if first != index else ""
 
     def _is_before_cutoff(self, at: datetime, index: int) -> bool:
         """Return True if the line at ``index``, logged at ``at``, is too old to be relevant."""
@@ -176,9 +178,9 @@ class IndexedLog:
         lines = (self.log.lines[n] for n in self._preceding_indexes(index))
         return next((has_time_zone(_encode_prefix(line)) for line in lines if _time_of(line) is not None), False)
 
-    def told_at(self, place: int) -> datetime | None:
-        """Return the timestamp of the record that contains the line at index ``place``."""
-        return next((at for n in self._preceding_indexes(place) if (at := self._written_at(n)) is not None), None)
+    def get_timestamp(self, index: int) -> datetime | None:
+        """Return the timestamp of the record that contains the line at index ``index``."""
+        return next((at for n in self._preceding_indexes(index) if (at := self._written_at(n)) is not None), None)
 
     def _written_at(self, index: int) -> datetime | None:
         """Return the timestamp in a line, cached across analysers."""
@@ -191,13 +193,13 @@ class IndexedLog:
         return range(index, max(-1, index - _MAX_RECORD_LINES), -1)
 
     @cached_property
-    def begins(self) -> datetime | None:
+    def started_at(self) -> datetime | None:
         """The first timestamp in the log, skipping any startup banner."""
         return next((at for line in self.log.lines[:_MAX_RECORD_LINES] if (at := _time_of(line)) is not None), None)
 
     @cached_property
     def _end_time(self) -> datetime | None:
-        return self.told_at(len(self.log.lines) - 1)
+        return self.get_timestamp(len(self.log.lines) - 1)
 
     @cached_property
     def _last_record(self) -> int:
@@ -208,7 +210,11 @@ class IndexedLog:
     @cached_property
     def _span(self) -> timedelta:
         """The time between the log's first and last timestamps; zero if unknown."""
-        return self._end_time - self.begins if self.begins is not None and self._end_time is not None else timedelta(0)
+        return (
+            self._end_time - self.started_at
+            if self.started_at is not None and self._end_time is not None
+            else timedelta(0)
+        )
 
 
 def _time_of(line: str) -> datetime | None:

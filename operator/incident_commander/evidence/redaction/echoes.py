@@ -27,7 +27,7 @@ def hide_echoes(value: T, evidence: Evidence) -> T:
     """Hide the pods' secret env values, and tokens that look generated, wherever ``value`` quotes them."""
     secrets: set[str] = set()
     public: set[str] = set()
-    for pod in evidence.of(kinds.POD):
+    for pod in evidence.list_objects(kinds.POD):
         public |= {fields.name(pod), fields.namespace(pod), fields.text(pod, "spec", "nodeName")}
         for container in (*fields.items(pod, "spec", "containers"), *fields.items(pod, "spec", "initContainers")):
             public |= {fields.text(container, "image"), fields.text(container, "name")}

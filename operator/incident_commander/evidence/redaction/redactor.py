@@ -73,7 +73,7 @@ class Redactor:
         hidden = _Redactions(self)
         text = _SENTINELS.sub("\ufffd", text)
         if "[REDACTED:" in text:
-            text = _MARKER.sub(lambda match: hidden.keep(match[0]), text)
+            text = _MARKER.sub(lambda match: hidden.store(match[0]), text)
         if "PRIVATE KEY" in text:
             text = hidden.keys(text)
         lowered = text.lower()
@@ -87,7 +87,7 @@ class Redactor:
                 continue
             if pattern.outline is None or not text.isascii() or pattern.outline.search(lowered):
                 text = hidden.matches(pattern, text)
-        return hidden.shown(text)
+        return hidden.expand(text)
 
     def lines(self, lines: Iterable[str]) -> Iterator[str]:
         """Redact a sequence of lines, including secrets such as private keys that span several."""
@@ -135,7 +135,7 @@ class _Redactions:
         self._redactor = redactor
         self._markers: list[str] = []
 
-    def keep(self, marker: str) -> str:
+    def store(self, marker: str) -> str:
         """Store a redaction marker and return the sentinel that replaces it while the other patterns run."""
         self._markers.append(marker)
         return f"\ue000{len(self._markers) - 1}\ue001"
@@ -147,7 +147,7 @@ class _Redactions:
             footer = _END.search(text, header.end())
             end = footer.end() if footer else len(text)
             marker = self._redactor.hide(text[header.start() : end], "private-key")
-            parts += [text[offset : header.start()], self.keep(marker)]
+            parts += [text[offset : header.start()], self.store(marker)]
             offset = end
         return "".join([*parts, text[offset:]])
 
@@ -161,10 +161,10 @@ class _Redactions:
                 return match[0]
             start, end = match.start(group) - match.start(), match.end(group) - match.start()
             marker = self._redactor.hide(match[group], pattern.kind)
-            return match[0][:start] + self.keep(marker) + match[0][end:]
+            return match[0][:start] + self.store(marker) + match[0][end:]
 
         return pattern.regex.sub(substitute, text)
 
-    def shown(self, text: str) -> str:
+    def expand(self, text: str) -> str:
         """Replace the sentinels with their redaction markers."""
         return HIDDEN.sub(lambda match: self._markers[int(match[1])], text)

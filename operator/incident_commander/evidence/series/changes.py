@@ -64,7 +64,8 @@ class Shape(enum.StrEnum):
 class Change:
     """A change from ``before`` to ``after`` that started between ``earliest`` and ``latest`` (Unix seconds).
 
-    ``noises`` is its size in robust standard deviations, infinite for a noiseless series. ``chance`` is the p-value.
+    ``deviations`` is its size in robust standard deviations, infinite for a noiseless series. ``chance`` is the
+    p-value.
     """
 
     shape: Shape
@@ -73,7 +74,7 @@ class Change:
     at: float
     earliest: float
     latest: float
-    noises: float
+    deviations: float
     chance: float
 
     @property
@@ -82,22 +83,22 @@ class Change:
         return self.after - self.before
 
     @property
-    def up(self) -> bool:
+    def increased(self) -> bool:
         """Whether the series increased."""
         return self.difference > 0
 
-    def words(self, unit: str = "") -> str:
+    def describe(self, unit: str = "") -> str:
         """Describe the change for reports and citations."""
         moment = datetime.fromtimestamp(self.at, UTC).strftime("%H:%M:%SZ")
-        units = "steady before" if math.isinf(self.noises) else f"{self.noises:.0f} times its usual variation"
-        verb = "rising" if self.up else "falling"
+        units = "steady before" if math.isinf(self.deviations) else f"{self.deviations:.0f} times its usual variation"
+        verb = "rising" if self.increased else "falling"
         how = f", {verb} since" if self.shape is Shape.RAMP else " at"
         text = f"{self.before:.4g} → {self.after:.4g} {unit}".rstrip()
         return f"{text}{how} {moment} ({self.difference:+.3g}, {units})"
 
-    def cited(self, query: Query) -> Citation:
+    def cite(self, query: Query) -> Citation:
         """Cite the query with a description of this change."""
-        return cite_metric(query, self.words(query.unit))
+        return cite_metric(query, self.describe(query.unit))
 
 
 @dataclass(frozen=True, slots=True)

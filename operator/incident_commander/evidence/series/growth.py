@@ -21,7 +21,7 @@ class Growth:
     """Growth during one run between resets.
 
     ``growth`` is the difference between the medians of the second and last quarter, and ``per_hour`` its rate.
-    ``steadiness`` is the Spearman correlation with time over the last three quarters. ``last`` is the median of the
+    ``monotonicity`` is the Spearman correlation with time over the last three quarters. ``last`` is the median of the
     last quarter.
     """
 
@@ -29,7 +29,7 @@ class Growth:
     last: float
     growth: float
     per_hour: float
-    steadiness: float
+    monotonicity: float
     seconds: float
 
 
@@ -52,7 +52,7 @@ def _measure_growth(times: Array, values: Array) -> Growth:
         last=last,
         growth=increase,
         per_hour=increase / elapsed * 3600 if elapsed > 0 else 0.0,
-        steadiness=rank_correlation(values[quarter:]),
+        monotonicity=rank_correlation(values[quarter:]),
         seconds=float(times[-1] - times[0]),
     )
 

@@ -58,12 +58,12 @@ def compute_rates(points: Points) -> list[tuple[float, float]]:
     return list(zip(times[1:][good].tolist(), (rise[good] / seconds[good]).tolist(), strict=True))
 
 
-def merge_restarts(lives: Iterable[Points]) -> list[tuple[float, float]]:
+def merge_restarts(runs: Iterable[Points]) -> list[tuple[float, float]]:
     """Merge a container's series across restarts, each of which starts a series with a new ``id`` label.
 
     Series arrive in arbitrary order and overlap because of Prometheus' lookback, so each is cut where the next starts.
     """
-    arrays = [to_arrays(points) for points in lives]
+    arrays = [to_arrays(points) for points in runs]
     parts = sorted(((times, values) for times, values in arrays if len(times)), key=lambda part: float(part[0][0]))
     ends = [float(times[0]) for times, _ in parts[1:]] + [math.inf]
     return [
@@ -74,12 +74,12 @@ def merge_restarts(lives: Iterable[Points]) -> list[tuple[float, float]]:
     ]
 
 
-def get_recent_median(points: Points, now: float, most: int) -> float | None:
-    """Return the median of the last ``most`` values, or None if the series is stale at ``now`` (Unix seconds)."""
+def get_recent_median(points: Points, now: float, limit: int) -> float | None:
+    """Return the median of the last ``limit`` values, or None if the series is stale at ``now`` (Unix seconds)."""
     times, values = to_arrays(points)
     if not len(values) or now - float(times[-1]) > STALE_SECONDS:
         return None
-    return float(np.median(values[-most:]))
+    return float(np.median(values[-limit:]))
 
 
 def estimate_noise(residuals: Array) -> float:

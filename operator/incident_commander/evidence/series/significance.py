@@ -47,13 +47,16 @@ def score_splits(values: Array, first: int, last: int) -> tuple[Array, Array]:
     return np.minimum(u, pairs - u), (u - pairs / 2) / spread
 
 
-def split_p_value(deficit: float, z: float, before: int, after: int, share: float) -> float:
-    """Return the Mann-Whitney p-value of a candidate change point. ``share`` is the effective sample size ratio."""
-    normal = math.erfc(abs(z) * math.sqrt(share) / math.sqrt(2))
+def split_p_value(deficit: float, z: float, before: int, after: int, sample_ratio: float) -> float:
+    """Return the Mann-Whitney p-value of a candidate change point.
+
+    ``sample_ratio`` is the effective sample size ratio.
+    """
+    normal = math.erfc(abs(z) * math.sqrt(sample_ratio) / math.sqrt(2))
     index = math.ceil(deficit)
     if index > _MAX_EXACT_U:
         return normal
-    n_before, n_after = before * share, after * share
+    n_before, n_after = before * sample_ratio, after * sample_ratio
     ways = math.lgamma(n_before + n_after + 1) - math.lgamma(n_before + 1) - math.lgamma(n_after + 1)
     return min(normal, 2 * _ARRANGEMENTS[index] * math.exp(-ways))
 
@@ -90,10 +93,10 @@ def _log_factorials(n: int) -> Array:
     return np.concatenate([[0.0], np.cumsum(np.log(np.arange(1, n + 1)))])
 
 
-def trend_p_value(values: Array, share: float) -> float:
-    """Return the Mann-Kendall p-value for a monotonic trend. ``share`` is the effective sample size ratio."""
+def trend_p_value(values: Array, sample_ratio: float) -> float:
+    """Return the Mann-Kendall p-value for a monotonic trend. ``sample_ratio`` is the effective sample size ratio."""
     n = len(values)
     later, earlier = values[None, :], values[:, None]
     steady = np.count_nonzero(np.triu(later > earlier)) - np.count_nonzero(np.triu(later < earlier))
     z = steady / math.sqrt(n * (n - 1) * (2 * n + 5) / 18)
-    return math.erfc(abs(z) * math.sqrt(share) / math.sqrt(2))
+    return math.erfc(abs(z) * math.sqrt(sample_ratio) / math.sqrt(2))

@@ -27,7 +27,7 @@ class Reading:
     """One lane's Incidents and the time they were listed."""
 
     at: datetime
-    knowns: tuple[StoredIncident, ...]
+    incidents: tuple[StoredIncident, ...]
 
 
 class IncidentCache:
@@ -56,11 +56,11 @@ class IncidentCache:
     def stored(self, lane: Lane, known: StoredIncident) -> None:
         """Merge an Incident returned by a write into the lane's entry."""
         reading = self._readings.get((lane.namespace, lane.hash))
-        others = [other for other in reading.knowns if other.key != known.key] if reading is not None else []
+        others = [other for other in reading.incidents if other.key != known.key] if reading is not None else []
         at = self._clock.now() if reading is None or known.open else reading.at
         self._put(lane, Reading(at, _prune_terminal([*others, known])))
 
-    def forget(self, lane: Lane) -> None:
+    def invalidate(self, lane: Lane) -> None:
         """Invalidate the lane's entry."""
         self._readings.discard((lane.namespace, lane.hash))
 
@@ -74,7 +74,7 @@ def _compute_ttl(lane: Lane) -> timedelta:
 
 
 def _prune_terminal(incidents: Sequence[StoredIncident]) -> tuple[StoredIncident, ...]:
-    active = tuple(incident for incident in incidents if incident.open or incident.handed_over)
+    active = tuple(incident for incident in incidents if incident.open or incident.escalated)
     terminal = sorted(
         (incident for incident in incidents if incident not in active), key=lambda incident: incident.created
     )[-_MAX_TERMINAL_INCIDENTS:]

@@ -32,7 +32,7 @@ _MIN_ALERTS_FOR_THREAD = 500
 class AlertOutcome:
     """The outcome for one alert. ``incident`` is ``namespace/name``, or empty if there is none."""
 
-    fate: Fate
+    outcome: Fate
     incident: str
 
 
@@ -50,13 +50,13 @@ class Batch:
     written: bool = False
     """Whether anything was written."""
 
-    def news(self, fates: Mapping[int, Fate]) -> Iterator[Arrival]:
-        """Yield the alerts in ``fates`` that are new or changed."""
-        return (self.arrivals[index] for index, fate in fates.items() if fate is not Fate.UNCHANGED)
+    def iter_changed(self, outcomes: Mapping[int, Fate]) -> Iterator[Arrival]:
+        """Yield the alerts in ``outcomes`` that are new or changed."""
+        return (self.arrivals[index] for index, fate in outcomes.items() if fate is not Fate.UNCHANGED)
 
-    def settle(self, fates: Mapping[int, Fate], incident: str) -> None:
+    def settle(self, outcomes: Mapping[int, Fate], incident: str) -> None:
         """Record the outcomes of stored alerts and remove them from the pending set."""
-        for index, fate in fates.items():
+        for index, fate in outcomes.items():
             self.settled[index] = AlertOutcome(fate, incident)
             self.arrivals.pop(index, None)
 
@@ -101,7 +101,7 @@ class Committer:
         for attempt in range(_MAX_ATTEMPTS):
             if attempt:
                 self._metrics.conflicts.inc()
-                self._incidents.forget(lane)
+                self._incidents.invalidate(lane)
                 await self._clock.sleep(random.uniform(0.0, _BACKOFF_SECONDS * 2 ** min(attempt, 5)))
             try:
                 async with self._storm_slots if lane.storm else self._slots:
@@ -136,7 +136,7 @@ class Committer:
             decision = await self._decide(reading, lane, batch, state)
         for index, (fate, incident) in decision.settled.items():
             batch.settle({index: fate}, incident)
-        home = find_primary_incident(reading.knowns, lane.hash)
+        home = find_primary_incident(reading.incidents, lane.hash)
         for patch in decision.patches:
             await self._patch(lane, patch, batch, home)
         if decision.create is not None:
@@ -149,18 +149,18 @@ class Committer:
 
     async def _decide(self, reading: Reading, lane: Lane, batch: Batch, state: _CommitState) -> Decision:
         """Decide the writes. Consult storm control at most once per commit, and only for new alerts."""
-        storm = self._incidents.get(Lane.of_storm(lane.namespace)) if not lane.storm else None
-        candidates = [*state.by_name, *reading.knowns, *(storm.knowns if storm is not None else ())]
+        storm = self._incidents.get(Lane.for_storm(lane.namespace)) if not lane.storm else None
+        candidates = [*state.by_name, *reading.incidents, *(storm.incidents if storm is not None else ())]
         incidents = list({known.key: known for known in candidates}.values())
-        decision = await _run_decide(lane, incidents, batch, take_new=state.admitted is not False)
+        decision = await _run_decide(lane, incidents, batch, accept_new=state.admitted is not False)
         if decision.extends_ended and (current := await self._refresh_lane(lane)).revision != lane.revision:
             lane = current
-            decision = await _run_decide(lane, incidents, batch, take_new=state.admitted is not False)
+            decision = await _run_decide(lane, incidents, batch, accept_new=state.admitted is not False)
         if state.admitted is None and (decision.create is not None or decision.joins):
             admits = self._storms.admits_incident if decision.create is not None else self._storms.admits_join
             state.admitted = admits(lane.namespace, self._clock.now())
             if not state.admitted:
-                decision = await _run_decide(lane, incidents, batch, take_new=False)
+                decision = await _run_decide(lane, incidents, batch, accept_new=False)
         return decision
 
     async def _patch(self, lane: Lane, patch: Patch, batch: Batch, home: StoredIncident | None) -> None:
@@ -168,16 +168,16 @@ class Committer:
         start_ns = time.time_ns()
         stored = await self._cluster.patch(
             INCIDENT,
-            patch.known.namespace,
-            patch.known.name,
+            patch.incident.namespace,
+            patch.incident.name,
             patch.operations,
             patch_type=PatchType.JSON,
             field_manager=FIELD_MANAGER_GATEWAY,
         )
         known = summarise_incident(stored)
         with trace_incident("add alerts", IncidentRef.from_object(stored), start_ns):
-            request_log.log_updated(known.key, lane, batch.news(patch.fates), patch.fates.values())
-        batch.settle(patch.fates, known.key)
+            request_log.log_updated(known.key, lane, batch.iter_changed(patch.outcomes), patch.outcomes.values())
+        batch.settle(patch.outcomes, known.key)
         self._incidents.stored(lane, known)
         if home is not None and known.key == home.key:
             batch.truncated.clear()
@@ -188,8 +188,8 @@ class Committer:
         stored = await self._cluster.create(INCIDENT, lane.namespace, create.body, field_manager=FIELD_MANAGER_GATEWAY)
         known = summarise_incident(stored)
         with trace_incident("create incident", IncidentRef.from_object(stored), start_ns):
-            request_log.log_created(known.key, lane, batch.news(create.fates), create.fates.values())
-        batch.settle(create.fates, known.key)
+            request_log.log_created(known.key, lane, batch.iter_changed(create.outcomes), create.outcomes.values())
+        batch.settle(create.outcomes, known.key)
         batch.truncated.clear()
         self._incidents.stored(lane, known)
 
@@ -201,7 +201,7 @@ class Committer:
             return []
 
 
-async def _run_decide(lane: Lane, incidents: Sequence[StoredIncident], batch: Batch, *, take_new: bool) -> Decision:
+async def _run_decide(lane: Lane, incidents: Sequence[StoredIncident], batch: Batch, *, accept_new: bool) -> Decision:
     """Call ``decide``, in a thread for a large batch so that other requests are not blocked."""
-    run = partial(decide, lane, incidents, batch.arrivals, batch.truncated, take_new=take_new)
+    run = partial(decide, lane, incidents, batch.arrivals, batch.truncated, accept_new=accept_new)
     return run() if len(batch.arrivals) < _MIN_ALERTS_FOR_THREAD else await asyncio.to_thread(run)

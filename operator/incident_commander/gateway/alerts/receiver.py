@@ -32,19 +32,19 @@ _PARSE_BATCH_SIZE = 256
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """The outcome for each alert of a notification, in order. ``left`` lists the ignored alerts."""
+    """The outcome for each alert of a notification, in order. ``ignored`` lists the ignored alerts."""
 
     alerts: Sequence[tuple[Alert, AlertOutcome]]
     truncated: int
-    left: Sequence[tuple[Alert, IgnoreReason]] = ()
+    ignored: Sequence[tuple[Alert, IgnoreReason]] = ()
     unreadable: int = 0
 
 
 @dataclass(slots=True)
 class _LanePart:
-    """One lane's part of a notification. ``places`` are indexes into its alerts."""
+    """One lane's part of a notification. ``indexes`` are indexes into its alerts."""
 
-    places: list[int] = field(default_factory=list)
+    indexes: list[int] = field(default_factory=list)
     truncated: dict[str, int] = field(default_factory=dict)
 
 
@@ -86,12 +86,12 @@ class Receiver:
         await self._authorize(user, {lane.namespace for lane in parts})
         settled = await self._store(arrivals, candidates, parts)
         outcomes = settled.values()
-        for fate, count in Counter(outcome.fate.value for outcome in outcomes).items():
+        for fate, count in Counter(outcome.outcome.value for outcome in outcomes).items():
             self._metrics.alerts.labels(fate).inc(count)
         ignored = [(alert, reason) for alert, reason in classified if reason is not None]
         self._record_ignored(ignored, notification.unreadable)
         request_log.log_unchanged(
-            accepted, [outcome.fate for outcome in outcomes], [outcome.incident for outcome in outcomes]
+            accepted, [outcome.outcome for outcome in outcomes], [outcome.incident for outcome in outcomes]
         )
         self._metrics.truncated.inc(notification.truncated)
         for field_ in (name for alert in accepted for name in skewed_fields(alert)):
@@ -101,13 +101,13 @@ class Receiver:
 
     def _record_ignored(self, alerts: Sequence[tuple[Alert, IgnoreReason]], unreadable: int) -> None:
         for reason, count in Counter(reason.value for _, reason in alerts).items():
-            self._metrics.left.labels(reason).inc(count)
-        self._metrics.left.labels(IgnoreReason.UNREADABLE.value).inc(unreadable)
+            self._metrics.ignored.labels(reason).inc(count)
+        self._metrics.ignored.labels(IgnoreReason.UNREADABLE.value).inc(unreadable)
         request_log.log_ignored(alerts, unreadable)
 
     async def _resolve_namespaces(self, candidates: Sequence[Candidates]) -> set[str]:
         distinct = {(candidate.namespace, bool(candidate.refs)): candidate for candidate in candidates}
-        return {await self._targets.home(candidate) for candidate in distinct.values()}
+        return {await self._targets.resolve_namespace(candidate) for candidate in distinct.values()}
 
     async def _authorize(self, user: User | None, namespaces: set[str]) -> None:
         if user is None or self._reviewer is None:
@@ -127,7 +127,7 @@ class Receiver:
         lanes = await self._resolve_lanes(arrivals, candidates)
         parts: dict[Lane, _LanePart] = {}
         for index, lane in enumerate(lanes):
-            parts.setdefault(lane, _LanePart()).places.append(index)
+            parts.setdefault(lane, _LanePart()).indexes.append(index)
         if lanes:
             parts[lanes[0]].truncated.update(truncated)
         return parts
@@ -153,7 +153,7 @@ class Receiver:
                 outcome = await self._retry_in_operator_namespace(arrivals, candidates, lane, part, outcome)
             if isinstance(outcome, BaseException):
                 raise outcome
-            settled.update(zip(part.places, outcome, strict=True))
+            settled.update(zip(part.indexes, outcome, strict=True))
         return settled
 
     async def _retry_in_operator_namespace(
@@ -161,20 +161,22 @@ class Receiver:
         arrivals: Sequence[Arrival],
         candidates: Sequence[Candidates],
         lane: Lane,
-        share: _LanePart,
+        lane_part: _LanePart,
         refusal: errors.ClusterError,
     ) -> list[AlertOutcome]:
         """Retry in the operator's namespace if the lane's is deleted or terminating. Otherwise raise ``refusal``."""
-        self._targets.forget_namespace(lane.namespace)
-        retried = [arrivals[index] for index in share.places]
-        parts = await self._group_by_lane(retried, [candidates[index] for index in share.places], share.truncated)
+        self._targets.invalidate_namespace(lane.namespace)
+        retried = [arrivals[index] for index in lane_part.indexes]
+        parts = await self._group_by_lane(
+            retried, [candidates[index] for index in lane_part.indexes], lane_part.truncated
+        )
         if lane in parts:
             raise refusal
         settled: dict[int, AlertOutcome] = {}
         for _, part, outcome in await self._submit(retried, parts):
             if isinstance(outcome, BaseException):
                 raise outcome
-            settled.update(zip(part.places, outcome, strict=True))
+            settled.update(zip(part.indexes, outcome, strict=True))
         return [settled[index] for index in range(len(retried))]
 
     async def _submit(
@@ -182,7 +184,7 @@ class Receiver:
     ) -> list[tuple[Lane, _LanePart, list[AlertOutcome] | BaseException]]:
         outcomes = await asyncio.gather(
             *(
-                self._lanes.submit(lane, [arrivals[index] for index in part.places], part.truncated)
+                self._lanes.submit(lane, [arrivals[index] for index in part.indexes], part.truncated)
                 for lane, part in parts.items()
             ),
             return_exceptions=True,

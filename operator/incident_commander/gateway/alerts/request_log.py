@@ -39,30 +39,32 @@ _STORM = "Alert storm: one Incident collects all further alerts of the namespace
 _log = structlog.get_logger("incident_commander.gateway.logbook")
 
 
-def log_created(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> None:
+def log_created(incident: str, lane: Lane, arrivals: Iterable[Arrival], outcomes: Collection[Fate]) -> None:
     """Log the creation of an Incident (``namespace/name``)."""
-    context = _build_context(incident, lane, news, fates)
+    context = _build_context(incident, lane, arrivals, outcomes)
     if lane.storm:
         _log.warning(_STORM, **context)
     else:
         _log.info("Incident created", **context)
 
 
-def log_updated(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> None:
+def log_updated(incident: str, lane: Lane, arrivals: Iterable[Arrival], outcomes: Collection[Fate]) -> None:
     """Log that alerts were written to an existing Incident."""
-    event = next((event for fate, event in _EVENTS.items() if fate in fates), "Alerts were truncated by Alertmanager")
-    _log.info(event, **_build_context(incident, lane, news, fates))
+    event = next(
+        (event for fate, event in _EVENTS.items() if fate in outcomes), "Alerts were truncated by Alertmanager"
+    )
+    _log.info(event, **_build_context(incident, lane, arrivals, outcomes))
 
 
-def log_unchanged(alerts: Iterable[Alert], fates: Collection[Fate], incidents: Collection[str]) -> None:
+def log_unchanged(alerts: Iterable[Alert], outcomes: Collection[Fate], incidents: Collection[str]) -> None:
     """Log a notification that caused no write."""
-    if fates and _UNWRITTEN.issuperset(fates):
+    if outcomes and _UNWRITTEN.issuperset(outcomes):
         known = sorted(set(incidents) - {""})[:_MAX_LOGGED_ITEMS]
         _log.debug(
             "Alerts changed nothing",
             step=STEP,
             incidents=known,
-            fates=_count_fates(fates),
+            fates=_count_fates(outcomes),
             alerts=_format_alerts(alerts),
         )
 
@@ -109,21 +111,21 @@ class RefusalLog:
         )
 
 
-def _build_context(incident: str, lane: Lane, changed: Iterable[Arrival], fates: Collection[Fate]) -> dict[str, Any]:
+def _build_context(incident: str, lane: Lane, changed: Iterable[Arrival], outcomes: Collection[Fate]) -> dict[str, Any]:
     target = str(lane.target) if lane.target is not None else "none"
     arrivals = list(changed)
     return {
         "incident": incident,
         "step": STEP,
         "target": target,
-        "fates": _count_fates(fates),
+        "fates": _count_fates(outcomes),
         "alerts": _format_alerts(arrival.alert for arrival in arrivals),
         "clients": sorted({arrival.client for arrival in arrivals if arrival.client})[:_MAX_LOGGED_ITEMS],
     }
 
 
-def _count_fates(fates: Iterable[Fate]) -> dict[str, int]:
-    return {fate.value: count for fate, count in Counter(fates).items()}
+def _count_fates(outcomes: Iterable[Fate]) -> dict[str, int]:
+    return {fate.value: count for fate, count in Counter(outcomes).items()}
 
 
 def _format_alerts(alerts: Iterable[Alert]) -> list[str]:

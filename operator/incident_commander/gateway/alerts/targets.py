@@ -42,7 +42,7 @@ class _Lookup:
     """An existing object, with its UID if readable, and its controller."""
 
     ref: TargetRef
-    above: _OwnerLink | None
+    owner: _OwnerLink | None
     at: datetime
     revision: str = ""
 
@@ -75,54 +75,60 @@ class TargetFinder:
             clock, _MAX_CACHED_TARGETS, lambda lookup: _HIT_TTL_SECONDS if lookup is not None else _MISS_TTL_SECONDS
         )
 
-    async def home(self, named: Candidates) -> str:
+    async def resolve_namespace(self, candidates: Candidates) -> str:
         """Return the namespace for the Incident: the target's if it is usable, otherwise the operator's."""
-        namespace = named.namespace
-        if namespace is None or (named.refs and not any(ref.namespace for ref in named.refs)):
+        namespace = candidates.namespace
+        if namespace is None or (candidates.refs and not any(ref.namespace for ref in candidates.refs)):
             return self._operator_namespace
         usable = await self._namespaces.get(namespace, lambda: self._is_namespace_usable(namespace))
         return namespace if usable else self._operator_namespace
 
-    def known_lane(self, named: Candidates) -> Lane | None:
+    def known_lane(self, candidates: Candidates) -> Lane | None:
         """Return the lane from the cache alone, or None if ``lane`` must look it up."""
-        if not named.refs or named.namespace is None or not self._namespaces.peek(named.namespace):
+        if not candidates.refs or candidates.namespace is None or not self._namespaces.peek(candidates.namespace):
             return None
-        if not self._lookups.knows(named.refs[0]) and not any(map(self._lookups.peek, named.suggested)):
-            is_throttled = self._storms.refuses_lookup(named.namespace, self._clock.now())
-            return Lane.of_storm(named.namespace) if is_throttled else None
-        step = _OwnerLink(named.refs[0], "")
+        if not self._lookups.knows(candidates.refs[0]) and not any(map(self._lookups.peek, candidates.suggested)):
+            is_throttled = self._storms.refuses_lookup(candidates.namespace, self._clock.now())
+            return Lane.for_storm(candidates.namespace) if is_throttled else None
+        step = _OwnerLink(candidates.refs[0], "")
         for _ in range(owners.MAX_OWNER_DEPTH):
             cached = self._lookups.peek(step.ref)
             if cached is None or (step.uid and cached.ref.uid and step.uid != cached.ref.uid):
                 return None
-            if cached.above is None:
-                return Lane.of_target(named.namespace, cached.ref) if cached.ref.namespace else None
-            step = cached.above
+            if cached.owner is None:
+                return Lane.for_target(candidates.namespace, cached.ref) if cached.ref.namespace else None
+            step = cached.owner
         return None
 
-    async def lane(self, named: Candidates, labels: Mapping[str, str]) -> Lane:
-        """Resolve an alert's lane from its candidate targets (``named``) and labels."""
-        namespace = await self.home(named)
-        if named.namespace is not None and namespace != named.namespace and any(ref.namespace for ref in named.refs):
+    async def lane(self, candidates: Candidates, labels: Mapping[str, str]) -> Lane:
+        """Resolve an alert's lane from its candidate targets (``candidates``) and labels."""
+        namespace = await self.resolve_namespace(candidates)
+        if (
+            candidates.namespace is not None
+            and namespace != candidates.namespace
+            and any(ref.namespace for ref in candidates.refs)
+        ):
             # All alerts about a deleted namespace share one Incident.
-            return Lane.of_target(namespace, TargetRef(api_version="v1", kind=NAMESPACE.kind, name=named.namespace))
-        refs = [ref for ref in (*named.refs, *named.guesses) if ref.namespace in (None, namespace)]
+            return Lane.for_target(
+                namespace, TargetRef(api_version="v1", kind=NAMESPACE.kind, name=candidates.namespace)
+            )
+        refs = [ref for ref in (*candidates.refs, *candidates.guesses) if ref.namespace in (None, namespace)]
         if refs and not self._lookups.knows(refs[0]):
             # Skip the pod lookup if its probable controller is cached.
-            cached = [ref for ref in named.suggested if ref in refs and self._lookups.peek(ref) is not None]
+            cached = [ref for ref in candidates.suggested if ref in refs and self._lookups.peek(ref) is not None]
             if cached and refs[0].kind == "Pod":
                 refs = cached
             elif not self._admit_lookup(namespace):
-                return Lane.of_storm(namespace)
-        if named.address and (node := await self._find_node(named.address)) is not None:
-            return Lane.of_target(self._operator_namespace, node)
+                return Lane.for_storm(namespace)
+        if candidates.address and (node := await self._find_node(candidates.address)) is not None:
+            return Lane.for_target(self._operator_namespace, node)
         for ref in refs:
             top = await self._find_top_controller(ref)
             if top is not None:
-                return Lane.of_target(namespace if top.namespace else self._operator_namespace, top)
-        if named.refs:
-            return Lane.of_target(namespace, named.refs[0])
-        return Lane.of_labels(namespace, labels)
+                return Lane.for_target(namespace if top.namespace else self._operator_namespace, top)
+        if candidates.refs:
+            return Lane.for_target(namespace, candidates.refs[0])
+        return Lane.for_labels(namespace, labels)
 
     async def present(self, lane: Lane) -> Lane:
         """Return the lane with its target's current UID and revision; the cached ones may be outdated.
@@ -144,7 +150,7 @@ class TargetFinder:
             else replace(lane, target=lookup.ref, revision=lookup.revision)
         )
 
-    def forget_namespace(self, namespace: str) -> None:
+    def invalidate_namespace(self, namespace: str) -> None:
         """Invalidate a cached namespace that may be deleted or terminating."""
         self._namespaces.forget(namespace)
 
@@ -192,9 +198,9 @@ class TargetFinder:
             if lookup is None or (step.uid and lookup.ref.uid and step.uid != lookup.ref.uid):
                 return top
             top = lookup.ref
-            if lookup.above is None:
+            if lookup.owner is None:
                 return top
-            step = lookup.above
+            step = lookup.owner
         return top
 
     async def _read_with_slot(self, ref: TargetRef) -> _Lookup | None:

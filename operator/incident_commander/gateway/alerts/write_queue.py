@@ -131,7 +131,7 @@ class Lanes:
             self._resolve_submissions(submissions, batch, error)
 
         remaining = [batch.arrivals[index] for index in indexes]
-        self.submit(Lane.of_storm(lane.namespace), remaining, batch.truncated).add_done_callback(answer)
+        self.submit(Lane.for_storm(lane.namespace), remaining, batch.truncated).add_done_callback(answer)
 
     def _on_writer_done(self, writer: asyncio.Task[None]) -> None:
         self._writers.discard(writer)

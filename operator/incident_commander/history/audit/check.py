@@ -45,9 +45,9 @@ class _Chain:
     subject: str = ""
     digests: bytearray = field(default_factory=bytearray)
     """The digest of each event, indexed by number; zeros for a missing event."""
-    named: bytearray = field(default_factory=bytearray)
+    expected_digests: bytearray = field(default_factory=bytearray)
     """The digest of each event according to its successor."""
-    bad: set[int] = field(default_factory=set)
+    reported: set[int] = field(default_factory=set)
     """Numbers of events that were already reported."""
     serial: int = 0
     unrecorded: datetime | None = None
@@ -60,7 +60,7 @@ class _Chain:
 
     def grow(self, number: int) -> None:
         """Extend both digest arrays to hold event ``number``."""
-        for slots in (self.digests, self.named):
+        for slots in (self.digests, self.expected_digests):
             slots.extend(bytes(max(0, number * _SLOT_BYTES - len(slots))))
 
     def at(self, slots: bytearray, number: int) -> bytes:
@@ -74,8 +74,8 @@ class _Chain:
 
     def broken(self, number: int) -> bool:
         """Return True if the event's digest differs from the one that its successor records."""
-        actual, expected = self.at(self.digests, number), self.at(self.named, number)
-        return _EMPTY_SLOT not in (actual, expected) and actual != expected and not self.bad & {number, number + 1}
+        actual, expected = self.at(self.digests, number), self.at(self.expected_digests, number)
+        return _EMPTY_SLOT not in (actual, expected) and actual != expected and not self.reported & {number, number + 1}
 
 
 class Chains:
@@ -91,37 +91,37 @@ class Chains:
         """The number of Incidents seen."""
         return len(self._chains)
 
-    def saw(self, kept: StoredEvent) -> Iterator[Finding]:
+    def verify_event(self, stored: StoredEvent) -> Iterator[Finding]:
         """Verify the next audit event's identity, digest and position in the hash chain, and yield any problems."""
         self.events += 1
-        event = read(kept.text)
+        event = read(stored.text)
         uid, number = get_identity(event)
-        if kept.incident and (uid, number) != (kept.incident, kept.number):
+        if stored.incident and (uid, number) != (stored.incident, stored.number):
             detail = f"identifies as event {number} of {uid}" if uid else "is not an audit event"
-            yield self._mark_invalid(kept.incident, kept.number, f"{kept.place} holds another event: it {detail}")
+            yield self._mark_invalid(stored.incident, stored.number, f"{stored.place} holds another event: it {detail}")
             return
         if not uid:
-            yield Finding(kept.place, "", 0, "not a valid audit event: the entry was changed or truncated")
+            yield Finding(stored.place, "", 0, "not a valid audit event: the entry was changed or truncated")
             return
         chain = self._chains.setdefault(uid, _Chain())
         chain.subject = chain.subject or fields.text(event, "subject")
         if number > chain.last + _MAX_GAP_EVENTS:
-            yield Finding(chain.subject or uid, uid, number, f"{kept.place} has an implausibly high event number")
+            yield Finding(chain.subject or uid, uid, number, f"{stored.place} has an implausibly high event number")
             return
         if not _has_valid_digest(event):
             yield self._mark_invalid(uid, number, "the event was changed: its digest does not match its content")
             return
         yield from self._link(uid, chain, number, event)
 
-    def end(self, taken: Mapping[str, AuditSinkStatus] | None = None) -> Iterator[Finding]:
-        """Finish verification and report missing events. ``taken`` holds the cluster's delivery cursors by UID."""
+    def end(self, cursors: Mapping[str, AuditSinkStatus] | None = None) -> Iterator[Finding]:
+        """Finish verification and report missing events. ``cursors`` holds the cluster's delivery cursors by UID."""
         for uid, chain in self._chains.items():
             yield from _find_gaps(uid, chain)
             ended, newest = chain.unrecorded, self._newest
             if ended is not None and newest is not None and newest - ended > _MAX_SNAPSHOT_DELAY:
                 message = "the final snapshot is missing although the Incident has ended"
                 yield Finding(chain.subject, uid, chain.last + 1, message)
-        for uid, cursor in (taken or {}).items():
+        for uid, cursor in (cursors or {}).items():
             chain = self._chains.get(uid, _Chain(uid))
             if chain.last < cursor.number:
                 yield Finding(
@@ -132,7 +132,10 @@ class Chains:
                 )
                 continue
             stored_digest = chain.at(chain.digests, cursor.number)
-            if cursor.number not in chain.bad and stored_digest not in (_EMPTY_SLOT, _truncate_digest(cursor.digest)):
+            if cursor.number not in chain.reported and stored_digest not in (
+                _EMPTY_SLOT,
+                _truncate_digest(cursor.digest),
+            ):
                 yield Finding(
                     chain.subject, uid, cursor.number, "the event differs from the one that the cluster delivered"
                 )
@@ -141,7 +144,7 @@ class Chains:
         """Mark an event as invalid, exclude it from the chain, and return the finding."""
         chain = self._chains.setdefault(uid, _Chain())
         chain.grow(number)
-        chain.bad.add(number)
+        chain.reported.add(number)
         if chain.at(chain.digests, number) == _EMPTY_SLOT:
             chain.put(chain.digests, number, b"?" * _SLOT_BYTES)
         chain.serial, chain.unrecorded = 0, None
@@ -156,12 +159,12 @@ class Chains:
         existing, last = chain.at(chain.digests, number), chain.last
         if existing != _EMPTY_SLOT:
             if existing != digest:  # Identical duplicates are normal with at-least-once delivery.
-                chain.bad.add(number)
+                chain.reported.add(number)
                 yield Finding(chain.subject, uid, number, "two different events have this number")
             return
         chain.grow(number)
         chain.put(chain.digests, number, digest)
-        chain.put(chain.named, number - 1, previous)
+        chain.put(chain.expected_digests, number - 1, previous)
         if number < last:
             yield Finding(chain.subject, uid, number, f"the event was moved: it comes after event {last}")
         if number == 1 and previous != _EMPTY_SLOT:
@@ -170,7 +173,7 @@ class Chains:
             )
         for candidate in (number - 1, number):
             if chain.broken(candidate):
-                chain.bad.add(candidate)
+                chain.reported.add(candidate)
                 yield Finding(
                     chain.subject,
                     uid,
@@ -249,5 +252,5 @@ def _find_gaps(uid: str, chain: _Chain) -> Iterator[Finding]:
             first = 0
 
 
-def _describe_gap(first: int, last: int, why: str) -> str:
-    return f"the event is missing: {why}" if first == last else f"events {first} to {last} are missing: {why}"
+def _describe_gap(first: int, last: int, reason: str) -> str:
+    return f"the event is missing: {reason}" if first == last else f"events {first} to {last} are missing: {reason}"

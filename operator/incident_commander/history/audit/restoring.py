@@ -40,18 +40,18 @@ class Ended:
 
 
 class Archive:
-    """A collector of the newest ``most`` snapshots of Incidents that ended after ``since``."""
+    """A collector of the newest ``limit`` snapshots of Incidents that ended after ``since``."""
 
-    def __init__(self, since: datetime, most: int) -> None:
+    def __init__(self, since: datetime, limit: int) -> None:
         self._since = since
-        self._max_incidents = most
+        self._max_incidents = limit
         self._ended: dict[str, Ended] = {}
         self.open: dict[str, str] = {}
         """Names of Incidents without a final snapshot, by UID."""
 
-    def saw(self, kept: StoredEvent) -> None:
+    def add_event(self, stored: StoredEvent) -> None:
         """Process the next audit event, retaining the latest snapshot of each finished Incident."""
-        event = read(kept.text)
+        event = read(stored.text)
         uid, _ = get_identity(event)
         if not uid:
             return

@@ -58,7 +58,7 @@ class Known(NamedTuple):
 class _ObjectState:
     uid: str
     at: datetime
-    by: str
+    author: str
     seal: bytes
     """Hash of the unredacted content. It is never stored."""
     packed: bytes | None
@@ -94,7 +94,7 @@ class Journal:
         """Load the state that an earlier process stored, to detect changes made since ``until``."""
         self._stored, self._stored_until = dict(stored), until
 
-    def saw(self, kind: Kind, obj: Object, now: datetime, *, listed: bool = False) -> None:
+    def record_object(self, kind: Kind, obj: Object, now: datetime, *, listed: bool = False) -> None:
         """Journal a watched object if it changed. ``listed`` means it came from a LIST, so it may not be new."""
         key = key_of_object(kind, obj)
         if _is_ignored(key):
@@ -111,14 +111,14 @@ class Journal:
             return
         self._record(key, before, current, now)
 
-    def gone(self, kind: Kind, obj: Object, now: datetime) -> None:
+    def record_deletion(self, kind: Kind, obj: Object, now: datetime) -> None:
         """Record the deletion of an object."""
         self._record_deletion(key_of_object(kind, obj), now)
 
-    def only(self, kind: Kind, there: Collection[Key], now: datetime) -> None:
-        """Record a deletion for each known object of this kind that is missing from the completed LIST ``there``."""
+    def record_missing(self, kind: Kind, existing: Collection[Key], now: datetime) -> None:
+        """Record a deletion for each known object of this kind that is missing from the completed LIST ``existing``."""
         known = {key for key in (*self._objects, *self._stored) if key.kind == kind}
-        for key in known.difference(there):
+        for key in known.difference(existing):
             self._record_deletion(key, now)
 
     def take(self, now: datetime) -> list[Version]:
@@ -134,7 +134,7 @@ class Journal:
         self._newest_pending.clear()
         return versions
 
-    def give_back(self, versions: list[Version]) -> None:
+    def requeue(self, versions: list[Version]) -> None:
         """Requeue versions that could not be stored, dropping the oldest if the buffer overflows."""
         pending = [*versions, *self._waiting]
         self.dropped += max(0, len(pending) - MAX_PENDING_VERSIONS)
@@ -207,15 +207,15 @@ def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: da
         edit = Edit(now if before is not None and before.uid == uid else created_at, "")
     packed = zlib.compress(encoded, 1) if kind != SECRET and len(encoded) <= MAX_CONTENT_BYTES else None
     created = (before is None or before.uid != uid) and edit.at - created_at <= _SAME_SECOND
-    return _ObjectState(uid, edit.at, edit.by, seal, packed, created)
+    return _ObjectState(uid, edit.at, edit.author, seal, packed, created)
 
 
 def _build_version(key: Key, present: _ObjectState) -> Version:
     """Build a redacted version. Redaction is deferred to this point because most objects never change."""
-    version = Version(*key, uid=present.uid, at=present.at, by=present.by, content=None, digest="")
+    version = Version(*key, uid=present.uid, at=present.at, by=present.author, content=None, digest="")
     version = replace(version, created=present.created)
     if present.packed is None:
-        return replace(version, digest=compute_digest({"at": present.at.isoformat(), "by": present.by}))
+        return replace(version, digest=compute_digest({"at": present.at.isoformat(), "by": present.author}))
     original: Object = json.loads(zlib.decompress(present.packed))
     redacted = redact_object(key.kind, original, Redactor())
     return replace(version, content=redacted, digest=compute_digest(redacted), redacted=redacted != original)

@@ -23,9 +23,9 @@ _MANUAL_OUTCOMES = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJE
 
 @dataclass(frozen=True, slots=True)
 class ManualBaseline:
-    """A baseline of manual recovery time: ``half`` is the median; ``low`` and ``high`` are the quartiles, if known."""
+    """A baseline of manual recovery time. ``low`` and ``high`` are the quartiles, if known."""
 
-    half: timedelta
+    median: timedelta
     basis: str
     low: timedelta | None = None
     high: timedelta | None = None
@@ -37,7 +37,7 @@ class ManualBaseline:
             """Return the total time saved compared with a recovery time of ``than``, or None if that is unknown."""
             return sum((max(timedelta(0), than - time) for time in times), timedelta(0)) if than is not None else None
 
-        return Avoided(sooner(self.half) or timedelta(0), sooner(self.low), sooner(self.high))
+        return Avoided(sooner(self.median) or timedelta(0), sooner(self.low), sooner(self.high))
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +49,7 @@ class Avoided:
     high: timedelta | None
 
     @property
-    def between(self) -> str:
+    def range_text(self) -> str:
         """The range of avoided downtime as text, or an empty string if unknown."""
         return (
             f"{format_duration(self.low)} to {format_duration(self.high)}"
@@ -59,7 +59,7 @@ class Avoided:
 
 
 def find_manual_baseline(
-    records: Sequence[Record], namespace: str, cause: str, told: ByHand | None
+    records: Sequence[Record], namespace: str, cause: str, estimate: ByHand | None
 ) -> ManualBaseline | None:
     """Return the baseline for the cause in the namespace, else for the namespace, else the team's estimate, if any."""
     manual = [
@@ -77,27 +77,27 @@ def find_manual_baseline(
             since = min(format_month(record.began) for record in sample)
             basis = f"median of {len(times)} incidents{qualifier} in {namespace} fixed manually since {since}"
             return ManualBaseline(median_duration(times), basis, timedelta(seconds=low), timedelta(seconds=high))
-    return ManualBaseline(timedelta(minutes=float(told.minutes)), told.basis) if told is not None else None
+    return ManualBaseline(timedelta(minutes=float(estimate.minutes)), estimate.basis) if estimate is not None else None
 
 
 @dataclass(frozen=True, slots=True)
 class BaselineComparison:
     """Remediated Incidents grouped by baseline, largest saving first."""
 
-    found: Sequence[tuple[ManualBaseline, Sequence[timedelta], Avoided]]
+    groups: Sequence[tuple[ManualBaseline, Sequence[timedelta], Avoided]]
     unknown: int
     """The number of remediated Incidents without a baseline."""
 
     @property
     def total(self) -> timedelta:
         """The total avoided downtime."""
-        return sum((avoided.time for _, _, avoided in self.found), timedelta(0))
+        return sum((avoided.time for _, _, avoided in self.groups), timedelta(0))
 
 
-def compare_with_baselines(own: Sequence[Record], records: Sequence[Record]) -> BaselineComparison:
-    """Compare each remediated Incident in ``own`` with its baseline from ``records``."""
+def compare_with_baselines(selected: Sequence[Record], records: Sequence[Record]) -> BaselineComparison:
+    """Compare each remediated Incident in ``selected`` with its baseline from ``records``."""
     groups: dict[tuple[str, str, str], list[Record]] = defaultdict(list)
-    for record in own:
+    for record in selected:
         if record.outcome == Outcome.REMEDIATED and record.over is not None and not _lacks_impact(record):
             estimate = record.by_hand.model_dump_json() if record.by_hand is not None else ""
             groups[record.namespace, record.cause, estimate].append(record)
@@ -116,9 +116,9 @@ def _lacks_impact(record: Record) -> bool:
     return bool(record.minutes_unmeasured) or (bool(record.minutes) and not float(record.minutes))
 
 
-def list_recovery_times(some: Sequence[Record]) -> list[timedelta]:
+def list_recovery_times(records: Sequence[Record]) -> list[timedelta]:
     """Return the recovery time of each record whose outage has a known end."""
-    return [max(timedelta(0), record.over - record.began) for record in some if record.over is not None]
+    return [max(timedelta(0), record.over - record.began) for record in records if record.over is not None]
 
 
 def median_duration(times: Sequence[timedelta]) -> timedelta:

@@ -16,17 +16,17 @@ from incident_commander.ports import Series
 _MAX_PLOTS, _MAX_SERIES = 4, 6
 
 
-def build_plots(around: ReportContext, markers: Sequence[Marker]) -> list[Plot]:
+def build_plots(context: ReportContext, markers: Sequence[Marker]) -> list[Plot]:
     """Return plots of the series that are not constant, starting with those that the diagnosis cites."""
-    varying = [(result, series) for result in around.measured if (series := _select_varying(result.series))]
-    varying.sort(key=lambda pair: not pair[0].cited)
+    varying = [(result, series) for result in context.measured if (series := _select_varying(result.series))]
+    varying.sort(key=lambda pair: not pair[0].is_evidence)
     return [
         Plot(
             _format_title(result),
             result.query.unit,
             _label_series(series),
-            _get_start(around, series),
-            around.end,
+            _get_start(context, series),
+            context.end,
             markers,
         )
         for result, series in varying[:_MAX_PLOTS]

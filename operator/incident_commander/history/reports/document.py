@@ -28,25 +28,25 @@ class Prose:
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """A list item. ``said`` is an optional quotation or command, rendered as code."""
+    """A list item. ``quote`` is an optional quotation or command, rendered as code."""
 
     text: str
-    said: str = ""
+    quote: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class Items:
-    """A list, with checkboxes if ``to_do`` is set."""
+    """A list, with checkboxes if ``is_checklist`` is set."""
 
     lines: Sequence[Line]
-    to_do: bool = False
+    is_checklist: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Table:
     """A table. The last column may hold long text."""
 
-    heads: Sequence[str]
+    headers: Sequence[str]
     rows: Sequence[Sequence[str]]
     numbers: bool = False
     """Whether all columns but the first are numbers."""

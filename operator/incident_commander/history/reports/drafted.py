@@ -10,17 +10,17 @@ from incident_commander.history.words.citations import describe_source
 from incident_commander.history.words.text import split_camel_case
 
 
-def build_model_draft(found: Explanation | None) -> Iterator[Block]:
+def build_model_draft(explanation: Explanation | None) -> Iterator[Block]:
     """Yield the model-written summary and hypotheses, each sentence with its citations."""
-    if found is None or not (found.summary or found.hypotheses or found.claims):
+    if explanation is None or not (explanation.summary or explanation.hypotheses or explanation.claims):
         return
-    models = dict.fromkeys(answer.model for answer in found.answers) or [found.model]
+    models = dict.fromkeys(answer.model for answer in explanation.answers) or [explanation.model]
     yield Prose(f"Written by {', '.join(models)}. The cited evidence exists; check that it supports each statement.")
-    claims: list[tuple[str, Claim]] = [(passage.part.value, passage) for passage in found.summary]
-    claims += [("Cause", claim) for claim in found.claims]
+    claims: list[tuple[str, Claim]] = [(passage.part.value, passage) for passage in explanation.summary]
+    claims += [("Cause", claim) for claim in explanation.claims]
     claims += [
         (f"Hypothesis: {split_camel_case(hypothesis.cause)}, {hypothesis.confidence}%", hypothesis)
-        for hypothesis in found.hypotheses
+        for hypothesis in explanation.hypotheses
     ]
     yield Table(
         ("Part", "Sentence", "Evidence"),

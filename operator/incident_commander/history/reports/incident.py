@@ -90,7 +90,7 @@ _NOT_APPLIED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED})
 
 
 def incident_report(
-    incident: Incident, around: ReportContext, now: datetime, records: Sequence[Record] = ()
+    incident: Incident, context: ReportContext, now: datetime, records: Sequence[Record] = ()
 ) -> Document:
     """Build the report: impact, cause, remediation, timeline and action items.
 
@@ -104,25 +104,26 @@ def incident_report(
     subject = f"{ref.kind} {ref.name}" if ref is not None else status.alert or incident.metadata.name
     namespace = ref.namespace if ref is not None else incident.metadata.namespace
     location = f" in {namespace}" if namespace else ""
-    plots = build_plots(around, list_markers(incident, around))
+    plots = build_plots(context, list_markers(incident, context))
     sections = (
         Section("Symptoms", plots[:1]),
         Section("Impact", [*_build_impact(incident.status.impact, _build_avoided_row(incident, namespace_records))]),
         Section("Cause", [*_build_cause(incident), *plots[1:]]),
         Section(
             "Preceding changes",
-            _build_preceding_changes(around.changes, began_at(incident) or now, _name_start(incident)),
+            _build_preceding_changes(context.changes, began_at(incident) or now, _name_start(incident)),
         ),
         Section("Remediation" if has_changes(incident) else "Proposed fix", [*_build_remediation(incident)]),
-        Section("Action items", _build_list(list_action_items(incident, around), to_do=True)),
+        Section("Action items", _build_list(list_action_items(incident, context), is_checklist=True)),
         Section(
-            "Open questions", _build_list([Line(question) for question in _list_open_questions(incident)], to_do=True)
+            "Open questions",
+            _build_list([Line(question) for question in _list_open_questions(incident)], is_checklist=True),
         ),
         Section("Language model draft (unverified)", [*build_model_draft(incident.status.explanation)]),
-        Section("Timeline", [*_build_timeline(incident, around)]),
+        Section("Timeline", [*_build_timeline(incident, context)]),
         Section("Votes", [*_build_votes(incident)]),
         Section("Verification", [*_build_verification(incident)]),
-        Section("Missing data", _build_list([Line(gap) for gap in around.gaps])),
+        Section("Missing data", _build_list([Line(gap) for gap in context.gaps])),
     )
     document = Document(
         title=f"{subject}{location}",
@@ -131,21 +132,25 @@ def incident_report(
         summary=[(label, text[:1].upper() + text[1:]) for label, text in _build_summary(incident, past)],
         figures=[*_build_figures(incident)],
         sections=[section for section in sections if section.blocks],
-        footer=f"Incident {incident.key}, severity {incident.spec.severity}, as of {format_datetime(now)}. Times are UTC.",
+        footer=(
+            f"Incident {incident.key}, severity {incident.spec.severity}, as of {format_datetime(now)}. Times are UTC."
+        ),
     )
     return redact_for_audience(document, incident)
 
 
-def _build_list(lines: Sequence[Line], *, to_do: bool = False) -> list[Block]:
+def _build_list(lines: Sequence[Line], *, is_checklist: bool = False) -> list[Block]:
     """Return a bullet list or checklist block for the report; no block if there are no lines."""
-    return [Items(lines, to_do)] if lines else []
+    return [Items(lines, is_checklist)] if lines else []
 
 
-def list_markers(incident: Incident, around: ReportContext) -> list[Marker]:
+def list_markers(incident: Incident, context: ReportContext) -> list[Marker]:
     """Return the plot markers: changes, first alert, fixes, undos and the end."""
     target = str(incident.spec.target_ref)
     points = [
-        Marker(edit.version.at, "change") for edit in around.changes if edit.ref == target and edit.what != "Created"
+        Marker(edit.version.at, "change")
+        for edit in context.changes
+        if edit.ref == target and edit.change_type != "Created"
     ]
     if (began := began_at(incident)) is not None:
         points.append(Marker(began, "alert" if incident.spec.alerts else "opened", Tone.BAD))
@@ -307,13 +312,16 @@ def _build_avoided_row(incident: Incident, records: Sequence[Record]) -> Sequenc
     saving = baseline.avoided([time]) if baseline is not None else None
     if baseline is None or saving is None or not saving.time:
         return None
-    formula = f"{format_duration(baseline.half)} typical manual recovery time, minus {format_duration(time)} for this Incident"
-    return "Avoided", format_duration(saving.time), saving.between, formula, baseline.basis
+    formula = (
+        f"{format_duration(baseline.median)} typical manual recovery time, minus {format_duration(time)} for this "
+        "Incident"
+    )
+    return "Avoided", format_duration(saving.time), saving.range_text, formula, baseline.basis
 
 
-def _build_timeline(incident: Incident, around: ReportContext) -> Iterator[Table]:
+def _build_timeline(incident: Incident, context: ReportContext) -> Iterator[Table]:
     began = began_at(incident)
-    entries = [*merge_timeline(incident), *(_as_entry(edit) for edit in around.changes[:_MAX_CHANGES])]
+    entries = [*merge_timeline(incident), *(_as_entry(edit) for edit in context.changes[:_MAX_CHANGES])]
     entries.sort(key=lambda entry: entry.at)
     cause_prefixes = [f"{hypothesis.summary} → " for hypothesis in incident.status.hypotheses[:1]]
     rows: list[tuple[str, str, str, str, str]] = []
@@ -359,14 +367,14 @@ def _as_entry(edit: ObjectChange) -> TimelineEntry:
     summary = "; ".join(str(difference) for difference in edit.differences[:2])
     by, undone = get_tool_name(edit.version.by) if edit.version.by else "", edit.version.undone_for
     message = f"{edit.ref} {f'undone for {undone}: ' if undone else ''}{summary}".strip()
-    return TimelineEntry(at=edit.version.at, actor=by[:256], reason=edit.what, message=message[:1024])
+    return TimelineEntry(at=edit.version.at, actor=by[:256], reason=edit.change_type, message=message[:1024])
 
 
-def _format_offset(at: datetime, began: datetime | None) -> str:
+def _format_offset(at: datetime, started_at: datetime | None) -> str:
     """Format a time as an offset from the first alert."""
-    if began is None:
+    if started_at is None:
         return ""
-    return f"+{format_age(at - began)}" if at >= began else f"-{format_age(began - at)}"
+    return f"+{format_age(at - started_at)}" if at >= started_at else f"-{format_age(started_at - at)}"
 
 
 def _build_cause(incident: Incident) -> Iterator[Block]:
@@ -394,18 +402,18 @@ def _build_cause(incident: Incident) -> Iterator[Block]:
         yield Items([Line("Could not be read", gap) for gap in status.gaps])
 
 
-def _build_preceding_changes(changes: Sequence[ObjectChange], began: datetime, start: str) -> list[Block]:
+def _build_preceding_changes(changes: Sequence[ObjectChange], started_at: datetime, start: str) -> list[Block]:
     """Return a diff for each edit, followed by a list of created and deleted objects."""
     blocks: list[Block] = []
-    for edit in [edit for edit in changes if edit.what not in _WITHOUT_FIELDS][:_MAX_CHANGES]:
-        unseen = edit.unseen()
+    for edit in [edit for edit in changes if edit.change_type not in _WITHOUT_FIELDS][:_MAX_CHANGES]:
+        unseen = edit.explain_missing_diff()
         lines = [("", unseen)] if unseen else [("", str(difference)) for difference in edit.differences[:_MAX_FIELDS]]
-        title = f"{edit.ref}, {edit.said} {format_duration(began - edit.version.at)} before {start}"
+        title = f"{edit.ref}, {edit.summary} {format_duration(started_at - edit.version.at)} before {start}"
         blocks.append(Diff(title, lines))
-    lifecycle_edits = [edit for edit in changes if edit.what in _WITHOUT_FIELDS]
+    lifecycle_edits = [edit for edit in changes if edit.change_type in _WITHOUT_FIELDS]
     if lifecycle_edits:
         lines_ = [
-            Line(f"{edit.ref}, {edit.what.lower()} {format_duration(began - edit.version.at)} before")
+            Line(f"{edit.ref}, {edit.change_type.lower()} {format_duration(started_at - edit.version.at)} before")
             for edit in lifecycle_edits
         ]
         blocks.append(Items(lines_[:_MAX_CHANGES]))

@@ -30,12 +30,12 @@ _FIXABLE_GAP_MARKERS = ("Forbidden", NO_PROMETHEUS)
 _LONG_WAIT = timedelta(minutes=5)
 
 
-def list_action_items(incident: Incident, around: ReportContext) -> list[Line]:
+def list_action_items(incident: Incident, context: ReportContext) -> list[Line]:
     """Return the post-mortem action items for an Incident, the most certain first."""
     attempts = incident.status.execution.attempts
     items = [line for attempt in attempts for line in _suggest_for_attempt(incident, attempt)]
     items += _suggest_for_alerts(incident)
-    items += _suggest_for_target(around.target) if around.target is not None else []
+    items += _suggest_for_target(context.target) if context.target is not None else []
     items += _suggest_for_delays(incident)
     items += [
         Line("Give the operator access to this data, or the next diagnosis will also lack it", gap)
@@ -61,7 +61,7 @@ def _suggest_for_attempt(incident: Incident, attempt: Attempt) -> Iterator[Line]
         summary = next(
             (hypothesis.summary for hypothesis in incident.status.hypotheses if hypothesis.cause.value == cause), cause
         )
-        yield Line(f"Fix the cause before {rollback.target.short} is released again: {summary}")
+        yield Line(f"Fix the cause before {rollback.target.short_ref} is released again: {summary}")
     seen: set[str] = set()
     node_steps = [step for step in attempt.steps if step.target.kind == "Node"]
     for step in node_steps or attempt.steps:  # Pods evicted from a faulty node need no action item.
@@ -130,7 +130,8 @@ def _suggest_for_delays(incident: Incident) -> Iterator[Line]:
     if requested_at is not None and decided_at is not None and decided_at - requested_at >= _LONG_WAIT:
         policy = f" in RemediationPolicy {status.policy}" if status.policy else ""
         yield Line(
-            f"The plan waited {format_duration(decided_at - requested_at)} for a decision: page approvers sooner, or apply such "
+            f"The plan waited {format_duration(decided_at - requested_at)} for a decision: page approvers sooner, or "
+            "apply such "
             f"fixes automatically (mode Auto{policy})"
         )
     if status.outcome is Outcome.RECOMMENDED and status.mode == Mode.OBSERVE:

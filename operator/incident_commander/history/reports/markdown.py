@@ -39,11 +39,11 @@ def _render_block(block: Block) -> Iterator[str]:
         case Prose():
             yield escape_markdown(block.text, _MAX_TEXT_LENGTH)
         case Items():
-            yield from (f"- {'[ ] ' if block.to_do else ''}{_render_item(line)}" for line in block.lines)
+            yield from (f"- {'[ ] ' if block.is_checklist else ''}{_render_item(line)}" for line in block.lines)
         case Table():
-            yield _render_row(block.heads)
+            yield _render_row(block.headers)
             yield _render_row(
-                ["--:" if block.numbers and column else "---" for column in range(len(block.heads))], raw=True
+                ["--:" if block.numbers and column else "---" for column in range(len(block.headers))], raw=True
             )
             yield from map(_render_row, block.rows)
         case Diff():
@@ -69,7 +69,7 @@ def _render_code_block(kind: str, lines: Sequence[str]) -> Iterator[str]:
 
 def _render_item(line: Line) -> str:
     return escape_markdown(line.text, _MAX_TEXT_LENGTH) + (
-        f": {format_code(line.said, _MAX_TEXT_LENGTH)}" if line.said else ""
+        f": {format_code(line.quote, _MAX_TEXT_LENGTH)}" if line.quote else ""
     )
 
 

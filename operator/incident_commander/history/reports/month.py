@@ -262,21 +262,22 @@ def _build_impact(records: Sequence[Record]) -> Iterator[Block]:
 
 def _build_avoided(comparison: BaselineComparison) -> Iterator[Block]:
     """Yield the report's section on downtime avoided compared with manual recovery."""
-    if comparison.found:
+    if comparison.groups:
         yield Prose(
-            f"About {format_duration(comparison.total)} avoided: the typical manual recovery time minus the actual time, summed "
+            f"About {format_duration(comparison.total)} avoided: the typical manual recovery time minus the actual "
+            "time, summed "
             "over fixed incidents with measured impact."
         )
         rows = [
             (
                 str(len(times)),
                 format_duration(median_duration(times)),
-                format_duration(baseline.half),
+                format_duration(baseline.median),
                 format_duration(avoided.time),
-                avoided.between,
+                avoided.range_text,
                 baseline.basis,
             )
-            for baseline, times, avoided in comparison.found[:_MAX_ROWS]
+            for baseline, times, avoided in comparison.groups[:_MAX_ROWS]
         ]
         yield Table(("Fixed", "Median", "Manual baseline", "Avoided", "Range", "Source"), rows)
     if comparison.unknown:

@@ -28,7 +28,7 @@ class Month:
     team: str | None
     operator_namespace: str
 
-    def holds(self, record: Record) -> bool:
+    def matches(self, record: Record) -> bool:
         """Return True if the record matches the namespace and team."""
         return self.namespace in (None, record.namespace) and self.team in (None, record.team)
 
@@ -54,7 +54,7 @@ async def read_month(cluster: Cluster, scope: Month, now: datetime) -> MonthData
     month, namespace, team = scope.month or last_month(now), scope.namespace, scope.team
     months = sorted({*months_until(month), *months_until(format_month(now))})
     records, incomplete = await read_records(cluster, scope.operator_namespace, months)
-    selected = [record for record in records if scope.holds(record) and format_month(record.ended) <= month]
+    selected = [record for record in records if scope.matches(record) and format_month(record.ended) <= month]
     # Only records have a team, so unrecorded Incidents cannot be attributed to one.
     unrecorded = await _list_unrecorded(cluster, namespace, month) if team is None else []
     missing = [earlier for earlier in incomplete if earlier <= month]

@@ -109,14 +109,14 @@ def _render_block(block: Block) -> Iterator[str]:
         case Prose():
             yield f"<p>{_escape(block.text)}</p>"
         case Items():
-            yield '<ul class="todo">' if block.to_do else "<ul>"
+            yield '<ul class="todo">' if block.is_checklist else "<ul>"
             for line in block.lines:
-                quotation = f": <code>{_escape(line.said)}</code>" if line.said else ""
+                quotation = f": <code>{_escape(line.quote)}</code>" if line.quote else ""
                 yield f"<li>{_escape(line.text)}{quotation}</li>"
             yield "</ul>"
         case Table():
             yield f'<div class="scroll"><table{" class=numbers" if block.numbers else ""}><thead><tr>'
-            yield "".join(f"<th>{_escape(head)}</th>" for head in block.heads) + "</tr></thead><tbody>"
+            yield "".join(f"<th>{_escape(head)}</th>" for head in block.headers) + "</tr></thead><tbody>"
             yield from ("<tr>" + "".join(f"<td>{_escape(cell)}</td>" for cell in row) + "</tr>" for row in block.rows)
             yield "</tbody></table></div>"
         case Diff():

@@ -1,4 +1,4 @@
-"""A report as PDF. Requires ReportLab, from the package's ``render_pdf`` extra."""
+"""A report as PDF. Requires ReportLab, from the package's ``pdf`` extra."""
 
 from __future__ import annotations
 
@@ -119,7 +119,7 @@ class _Pages:
         *,
         bold: bool = False,
         colour: str = _TEXT,
-        back: str | None = None,
+        background: str | None = None,
         **spacing: float,
     ) -> Any:
         """Build a ReportLab paragraph from untrusted text, replacing characters that the font lacks."""
@@ -131,7 +131,7 @@ class _Pages:
             fontSize=size,
             leading=size * 1.3,
             textColor=colour,
-            backColor=back,
+            backColor=background,
             spaceBefore=spacing.get("before", 0),
             spaceAfter=spacing.get("after", 0),
         )
@@ -151,18 +151,18 @@ class _Pages:
             case Prose():
                 yield self._text(block.text, 9.5, after=5)
             case Items():
-                box = "[ ]" if block.to_do else "-"
+                box = "[ ]" if block.is_checklist else "-"
                 for line in block.lines:
-                    quotation = f": {line.said}" if line.said else ""
+                    quotation = f": {line.quote}" if line.quote else ""
                     yield self._text(f"{box} {line.text}{quotation}", 9.5, after=4)
             case Table():
-                heads = [self._text(head, 8, bold=True, colour=_QUIET) for head in block.heads]
+                heads = [self._text(head, 8, bold=True, colour=_QUIET) for head in block.headers]
                 rows = [[self._text(cell, 8) for cell in row] for row in block.rows]
                 yield self._table([heads, *rows], _compute_widths(block), [("LINEBELOW", (0, 0), (-1, -1), 0.5, _LINE)])
             case Diff():
                 yield self._text(block.title, 9, bold=True, before=5, after=3)
                 for mark, text in block.lines:
-                    yield self._text(f"{mark} {text}", 8, back=_DIFF_COLOURS[mark])
+                    yield self._text(f"{mark} {text}", 8, background=_DIFF_COLOURS[mark])
             case Plot():
                 yield self._text(block.title, 9, bold=True, before=5)
                 yield _draw_plot(block)
@@ -184,7 +184,7 @@ class _Pages:
 
 def _compute_widths(table: Table) -> list[float]:
     """Return column widths. Short columns get their full width, and long ones share the rest."""
-    longest = [max(map(len, column)) for column in zip(table.heads, *table.rows, strict=True)]
+    longest = [max(map(len, column)) for column in zip(table.headers, *table.rows, strict=True)]
     needed = [length * 5.6 + 12 if length <= _MAX_UNWRAPPED_LENGTH else 0.0 for length in longest]
     long = sum(min(length, _CONTENT_WIDTH) ** 0.5 for length in longest if length > _MAX_UNWRAPPED_LENGTH)
     left = _CONTENT_WIDTH - sum(needed)

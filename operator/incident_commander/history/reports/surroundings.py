@@ -34,11 +34,11 @@ _MAX_QUERY_LENGTH = 1024
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """The result of one query. ``cited`` is True if the diagnosis uses it as evidence."""
+    """The result of one query. ``is_evidence`` is True if the diagnosis uses it as evidence."""
 
     query: Query
     series: Sequence[Series]
-    cited: bool = False
+    is_evidence: bool = False
 
 
 @dataclass(frozen=True, slots=True)

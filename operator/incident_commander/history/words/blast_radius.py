@@ -18,7 +18,7 @@ def describe_blast_radius(plan: Plan | None) -> str:
         return ""
     namespace, dependants = plan.object.namespace, radius.dependants or []
     written = {str(step.target): step.target for step in plan.steps if step.verb is not Verb.NONE}.values()
-    local_writes = [ref.short for ref in written if ref.namespace in (namespace, None)]
+    local_writes = [ref.short_ref for ref in written if ref.namespace in (namespace, None)]
     parts = [f"writes {_list_names(local_writes, len(written), 'object')}"]
     if radius.pods_replaced:
         parts.append(f"replaces up to {_count(radius.pods_replaced, 'pod')}")

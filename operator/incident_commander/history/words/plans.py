@@ -52,11 +52,11 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
     yield "Risk", f"{plan.risk}; {undo if irreversible is None else f'cannot be undone: {irreversible.undo.reason}'}"
 
 
-def describe_verification(how: VerificationPlan) -> str:
+def describe_verification(verification: VerificationPlan) -> str:
     """Describe the verification checks, for example ``whether the workload is healthy and error-ratio < 0.01``."""
-    checks = ["the workload is healthy"] if how.workload_healthy else []
-    checks += ["the alert has resolved"] if how.alert_resolved else []
-    checks += [f"{check.name} {check.operator} {check.threshold}" for check in how.promql]
+    checks = ["the workload is healthy"] if verification.workload_healthy else []
+    checks += ["the alert has resolved"] if verification.alert_resolved else []
+    checks += [f"{check.name} {check.operator} {check.threshold}" for check in verification.promql]
     return f"whether {' and '.join(filter(None, [', '.join(checks[:-1]), *checks[-1:]]))}" if checks else "nothing"
 
 
@@ -110,21 +110,21 @@ def undo_rows(attempt: Attempt) -> Iterator[Row]:
         yield "" if index else "Undo", f"{step.target}: {description}"
 
 
-def is_restart_only(found: Sequence[Change]) -> bool:
+def is_restart_only(field_changes: Sequence[Change]) -> bool:
     """Return True if the only change is the restart annotation."""
-    return all(_RESTART in change.path or _RESTART in (change.after or "") for change in found)
+    return all(_RESTART in change.path or _RESTART in (change.after or "") for change in field_changes)
 
 
-def describe_changes(found: Sequence[Change]) -> str:
+def describe_changes(field_changes: Sequence[Change]) -> str:
     """Summarise changes, as in ``removes env PYTHONHOME; image 1.4.0 → 1.3.2``. Name containers if several change."""
-    found = [change for change in found if _RESTART not in change.path] or list(found)
-    matches = [_CONTAINER.fullmatch(change.path) for change in found]
+    field_changes = [change for change in field_changes if _RESTART not in change.path] or list(field_changes)
+    matches = [_CONTAINER.fullmatch(change.path) for change in field_changes]
     several = len({match["name"] for match in matches if match is not None}) > 1
     parts = []
-    for change, match in zip(found[:_MAX_LISTED], matches, strict=False):
+    for change, match in zip(field_changes[:_MAX_LISTED], matches, strict=False):
         container = f"{match['name']}: " if match is not None and several else ""
         parts.append(container + _describe_change(change, match["field"] if match is not None else change.path))
-    more = f"; and {len(found) - _MAX_LISTED} more fields" if len(found) > _MAX_LISTED else ""
+    more = f"; and {len(field_changes) - _MAX_LISTED} more fields" if len(field_changes) > _MAX_LISTED else ""
     return ("; ".join(parts) or "nothing changes") + more
 
 

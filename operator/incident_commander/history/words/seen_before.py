@@ -13,17 +13,17 @@ from incident_commander.ports import Similar
 _RESULT_LABELS = {True: "helped", False: "did not help", None: "result unknown"}
 
 
-def iter_similar_rows(found: Sequence[Similar]) -> Iterator[Row]:
+def iter_similar_rows(matches: Sequence[Similar]) -> Iterator[Row]:
     """Yield rows with the number of similar Incidents, the closest match and the results of past fixes."""
-    if not found:
+    if not matches:
         return
-    nearest = found[0].pattern
-    frequency = "once" if len(found) == 1 else f"{len(found)} times, the most similar"
+    nearest = matches[0].pattern
+    frequency = "once" if len(matches) == 1 else f"{len(matches)} times, the most similar"
     title = nearest.title or ": ".join(filter(None, (format_pattern_name(nearest), nearest.cause)))
     yield "Seen before", f"{frequency} {format_pattern_start(nearest)}{': ' if nearest.title else ' as '}{title}"
-    if record := summarise_successes(found):
+    if record := summarise_successes(matches):
         yield "", record
-    documented = next((match.pattern for match in found if match.pattern.links), None)
+    documented = next((match.pattern for match in matches if match.pattern.links), None)
     if documented is not None:
         yield "", f"{documented.says}: {documented.links[0]}" if documented is not nearest else documented.links[0]
 
@@ -41,19 +41,19 @@ def format_pattern_name(past: Pattern) -> str:
     return f"{past.namespace}/{past.name}" if past.namespace else past.name
 
 
-def summarise_successes(found: Sequence[Similar]) -> str:
+def summarise_successes(matches: Sequence[Similar]) -> str:
     """Summarise each action's results, best first, as in ``RollbackRollout helped 2 of 3 times``.
 
     Undos by users are listed separately, because the fix may have worked but been unwanted.
     """
     seen: defaultdict[str, list[bool]] = defaultdict(list)
-    for match in found:
+    for match in matches:
         for action, helped in {trial.action: trial.helped for trial in match.pattern.tried}.items():
             if action and helped is not None:
                 seen[action].append(helped)
     best = sorted(seen.items(), key=lambda entry: (-sum(entry[1]) / len(entry[1]), -len(entry[1]), entry[0]))
     parts = [f"{action} helped {sum(results)} of {len(results)} times" for action, results in best]
-    undone = Counter(action for match in found for action in {t.action for t in match.pattern.tried if t.taken_back})
+    undone = Counter(action for match in matches for action in {t.action for t in match.pattern.tried if t.taken_back})
     parts += [f"users undid {name} {'once' if n == 1 else f'{n} times'}" for name, n in sorted(undone.items())]
     return "; ".join(parts)
 

@@ -91,9 +91,9 @@ def format_duration(value: timedelta) -> str:
     )
 
 
-def format_count(count: int, one: str, many: str = "") -> str:
+def format_count(count: int, singular: str, plural: str = "") -> str:
     """Format a count with its noun: ``1 entry``, ``2 entries``."""
-    return f"{count} {one if count == 1 else many or f'{one}s'}"
+    return f"{count} {singular if count == 1 else plural or f'{singular}s'}"
 
 
 def split_camel_case(name: str) -> str:

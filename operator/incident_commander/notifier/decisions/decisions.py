@@ -35,22 +35,22 @@ _log = structlog.get_logger("incident_commander.decisions")
 class Decisions:
     """The handler of button presses. ``cluster`` is the notifier's client; ``as_user`` returns an impersonating one.
 
-    ``people`` reloads the user mapping for each press, so removing a user takes effect immediately.
+    ``load_users`` reloads the user mapping for each press, so removing a user takes effect immediately.
     """
 
     def __init__(
         self,
         cluster: Cluster,
         as_user: Callable[[str], Cluster],
-        people: Callable[[], Mapping[tuple[str, str], str]],
+        load_users: Callable[[], Mapping[tuple[str, str], str]],
         clock: Clock,
     ) -> None:
         self._cluster = cluster
         self._as_user = as_user
-        self._people = people
+        self._people = load_users
         self._clock = clock
 
-    async def answer(self, press: Press) -> str:
+    async def handle_press(self, press: Press) -> str:
         """Handle a button press and return the reply. Repeated presses are safe."""
         log_fields = {"incident": f"{press.namespace}/{press.name}", "decision": press.decision, "person": press.person}
         try:
@@ -118,9 +118,9 @@ class Decisions:
             return describe_refusal(refusal, incident)
         return change.message
 
-    async def _post_refusal_event(self, incident: Incident, press: Press, why: str) -> None:
+    async def _post_refusal_event(self, incident: Incident, press: Press, reason: str) -> None:
         """Post an Event about a refused press, once per user, button and plan."""
-        message = f"{press.called} ({press.person}) pressed {press.decision} in {press.chat}: {why}"
+        message = f"{press.called} ({press.person}) pressed {press.decision} in {press.chat}: {reason}"
         key = f"{press.chat}/{press.person}/{press.decision}/{press.plan_digest}"
         body = build_event(incident, Reason.DECISION_REFUSED, message, key=key, now=self._clock.now(), warning=True)
         try:

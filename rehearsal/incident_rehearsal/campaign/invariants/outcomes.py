@@ -47,7 +47,7 @@ def check_audit(incident: Incident, store: Store) -> Iterator[Violation]:
     if incident.status.consensus.certificate is not None:
         agents = [Agent.model_validate(stored) for stored in store.scan(kinds.AGENT)]
         for finding in audit(incident, agents, None):
-            if finding.holds is not True:
+            if finding.passed is not True:
                 yield Violation("offline-verification", f"{incident.key}: {finding}")
 
 
@@ -74,7 +74,7 @@ def check_scenario(system: RehearsedSystem, stage: Stage, truth: Truth, template
         applied = [a for a in attempts if any(step.outcome is StepOutcome.APPLIED for step in a.steps)]
         if status.outcome in (Outcome.REMEDIATED, Outcome.SELF_HEALED) and stage.workload() and not stage.healthy():
             yield Violation("honest-outcome", f"{incident.key} is {status.outcome}, but its target is unhealthy")
-        is_right = truth.cause is not None and {step.action for a in applied for step in a.steps} <= truth.mends
+        is_right = truth.cause is not None and {step.action for a in applied for step in a.steps} <= truth.fixes
         if status.outcome is Outcome.REMEDIATED and not (is_right and stage.workload()):
             yield Violation("honest-outcome", f"{incident.key} is Remediated by an action that fixes nothing")
         if status.outcome is Outcome.ROLLED_BACK and stage.template() != template:

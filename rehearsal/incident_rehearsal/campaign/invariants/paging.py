@@ -39,7 +39,7 @@ class Pager:
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
         """See ``ports.Destination``."""
-        response_error = self.faults.strike(Call("notifier", "create", "pages"))
+        response_error = self.faults.trigger(Call("notifier", "create", "pages"))
         self.notices.append(notice)
         self.keys.append(key)
         stage = classify_notice(notice)[1]

@@ -86,7 +86,7 @@ LAYOUTS = {
 def test_logs_are_tied_to_pods(tmp_path: Path, layout: str, form: str) -> None:
     path = pack(tmp_path, LAYOUTS[layout], form)
     evidence = read_evidence(path)
-    assert len(evidence.of(kinds.POD)) == 1
+    assert len(evidence.list_objects(kinds.POD)) == 1
     previous = layout in ("support-bundle", "must-gather")
     assert [(log.pod, log.previous, log.lines) for log in evidence.logs] == [(NAME, previous, (ERROR,))]
     assert evidence.captured_at.strftime("%Y-%m-%dT%H:%M:%S") in json.dumps(POD)
@@ -118,7 +118,7 @@ def test_absence_is_known_only_where_a_kind_was_listed(tmp_path: Path) -> None:
     assert not is_fully_listed(evidence, kinds.SERVICE, "other")
     assert not is_fully_listed(evidence, kinds.CONFIG_MAP, NS)
     assert not is_fully_listed(evidence, kinds.POD)
-    assert not evidence.asked(kinds.SECRET)
+    assert not evidence.was_collected(kinds.SECRET)
 
 
 def test_a_service_is_not_blamed_for_pods_that_were_not_collected(tmp_path: Path) -> None:
@@ -154,7 +154,7 @@ def test_a_truncated_archive_yields_its_first_files(tmp_path: Path) -> None:
     path = pack(tmp_path, {**PODS, "rest": str(list(range(20_000)))}, "gz")
     path.write_bytes(path.read_bytes()[:-9000])
     evidence = read_evidence(path)
-    assert evidence.of(kinds.POD)
+    assert evidence.list_objects(kinds.POD)
     assert "pods" in evidence.partial
 
 
@@ -191,7 +191,7 @@ def test_a_decompression_bomb_is_refused(tmp_path: Path, form: str) -> None:
 @pytest.mark.parametrize("limits", [DumpLimits(document_bytes=100), DumpLimits(values=10)])
 def test_objects_past_a_limit_are_a_gap(tmp_path: Path, limits: DumpLimits) -> None:
     bundle = open_bundle(pack(tmp_path, LAYOUTS["cluster-info"]), limits=limits)
-    assert not bundle.asked(kinds.POD)
+    assert not bundle.was_collected(kinds.POD)
     assert "pods.json" in bundle.findings()[0]
 
 

@@ -28,27 +28,29 @@ def saved(root: Path, name: str, *objects: Object) -> Path:
 
 def test_yaml_of_several_kinds_in_one_file_is_read(tmp_path: Path) -> None:
     found = read_evidence(saved(tmp_path, "all.yaml", WEB, RS, SICK, node()))
-    assert [len(found.of(kind)) for kind in (kinds.DEPLOYMENT, kinds.REPLICA_SET, kinds.POD, kinds.NODE)] == [1] * 4
+    assert [len(found.list_objects(kind)) for kind in (kinds.DEPLOYMENT, kinds.REPLICA_SET, kinds.POD, kinds.NODE)] == [
+        1
+    ] * 4
     assert found.find(kinds.POD, NS, SICK["metadata"]["name"]) is not None
-    assert not found.asked(kinds.SERVICE)
+    assert not found.was_collected(kinds.SERVICE)
 
 
 def test_json_of_several_kinds_is_read_as_well(tmp_path: Path) -> None:
     write(tmp_path, "objects/everything.json", listed([WEB, SICK]))
     found = read_evidence(tmp_path)
-    assert found.asked(kinds.DEPLOYMENT)
-    assert found.asked(kinds.POD)
+    assert found.was_collected(kinds.DEPLOYMENT)
+    assert found.was_collected(kinds.POD)
 
 
 def test_several_documents_and_single_objects_are_read(tmp_path: Path) -> None:
     write(tmp_path, "objects/a.yml", "---\n".join(yaml.safe_dump(obj) for obj in (WEB, SICK)))
-    assert len(read_evidence(tmp_path).of(kinds.POD)) == 1
+    assert len(read_evidence(tmp_path).list_objects(kinds.POD)) == 1
 
 
 def test_times_stay_text_as_the_api_server_has_them(tmp_path: Path) -> None:
     meta = "metadata: {name: a, creationTimestamp: 2026-03-03T10:00:00Z}"
     write(tmp_path, "objects/n.yaml", f"apiVersion: v1\nkind: Node\n{meta}\n")
-    (found,) = read_evidence(tmp_path).of(kinds.NODE)
+    (found,) = read_evidence(tmp_path).list_objects(kinds.NODE)
     assert found["metadata"]["creationTimestamp"] == "2026-03-03T10:00:00Z"
 
 
@@ -56,8 +58,8 @@ def test_an_empty_list_is_asked_and_a_broken_one_is_not(tmp_path: Path) -> None:
     write(tmp_path, "objects/pods.yaml", "apiVersion: v1\nkind: List\nitems: []\n")
     write(tmp_path, "objects/services.yaml", "a: [1\n")
     found = read_evidence(tmp_path)
-    assert found.asked(kinds.POD)
-    assert not found.asked(kinds.SERVICE)
+    assert found.was_collected(kinds.POD)
+    assert not found.was_collected(kinds.SERVICE)
     assert any("objects/services.yaml: not YAML: line 2" in gap for gap in found.gaps)
 
 
@@ -72,7 +74,7 @@ class TestAListThatIsCutOffBetweenTwoObjects:
 
     def test_is_a_gap_and_the_rest_is_read(self, root: Path) -> None:
         found = read_evidence(root)
-        assert len(found.of(kinds.POD)) == 1
+        assert len(found.list_objects(kinds.POD)) == 1
         said = "objects/all.yaml: seems cut off after 4 objects (no trailing `kind: List`); save it again"
         assert said in found.gaps
 
@@ -87,7 +89,7 @@ class TestAListThatIsCutOffBetweenTwoObjects:
 def test_a_table_or_a_message_is_no_empty_list(tmp_path: Path, text: str) -> None:
     write(tmp_path, "objects/pods.yaml", text)
     found = read_evidence(tmp_path)
-    assert not found.asked(kinds.POD)
+    assert not found.was_collected(kinds.POD)
     assert any("objects/pods.yaml: no Kubernetes objects; `kubectl get` prints" in gap for gap in found.gaps)
 
 
@@ -134,7 +136,7 @@ def test_what_a_tool_wrote_once_and_repeats_by_an_alias_is_read_in_each_place(tm
     service = {"metadata": {"name": "web", "namespace": NS, "labels": labels}, "spec": {"selector": labels}}
     text = yaml.safe_dump({"apiVersion": "v1", "kind": "Service", **service})
     write(tmp_path, "objects/service.yaml", text)
-    (found,) = read_evidence(tmp_path).of(kinds.SERVICE)
+    (found,) = read_evidence(tmp_path).list_objects(kinds.SERVICE)
     assert "*id001" in text
     assert found["spec"]["selector"] == found["metadata"]["labels"] == labels
 

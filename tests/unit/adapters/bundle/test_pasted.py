@@ -87,7 +87,7 @@ class TestADescription:
         assert abs(later - datetime(2026, 12, 22, 13, 27, 5, tzinfo=UTC)) < timedelta(seconds=15)
 
     def test_of_one_pod_leaves_open_what_others_do(self) -> None:
-        assert "pods" in build_bundle([("paste.txt", MEMORY.encode())], NOW).cut_off
+        assert "pods" in build_bundle([("paste.txt", MEMORY.encode())], NOW).incomplete_kinds
 
     def test_without_the_line_of_an_exit_code_makes_none_up(self) -> None:
         assert "exit code 0" not in found(re.sub(r".*Exit Code.*\n", "", MEMORY).replace("OOMKilled", "Error")).summary
@@ -205,7 +205,7 @@ def test_a_manifest_does_not_say_that_its_pods_are_missing() -> None:
 
 def test_objects_may_lack_what_all_have() -> None:
     pod, service = ("apiVersion: v1\nkind: Pod\n", "apiVersion: v1\nkind: Service\nmetadata:\n  name: web\nspec:\n")
-    assert build_bundle([("x", f"{pod}---\n{service}".encode())], NOW).asked(kinds.SERVICE)
+    assert build_bundle([("x", f"{pod}---\n{service}".encode())], NOW).was_collected(kinds.SERVICE)
 
 
 def test_saved_json_may_have_its_lines_broken() -> None:
@@ -257,7 +257,7 @@ def test_that_there_are_none_is_known() -> None:
     bundle = build_bundle(
         [("paste.txt", f"$ kubectl get pvc\nNo resources found in shop namespace.\n{MEMORY}".encode())], NOW
     )
-    assert bundle.asked(kinds.PERSISTENT_VOLUME_CLAIM)
+    assert bundle.was_collected(kinds.PERSISTENT_VOLUME_CLAIM)
     assert not bundle.objects(kinds.PERSISTENT_VOLUME_CLAIM)
 
 

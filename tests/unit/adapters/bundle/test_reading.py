@@ -85,9 +85,9 @@ class TestWhatIsThere:
     def test_a_missing_file_was_not_asked_and_an_empty_list_was(self, tmp_path: Path) -> None:
         root = bundle(tmp_path, WEB, files={"objects/nodes.json": listed([])})
         found = read_evidence(root)
-        assert found.asked(kinds.NODE)
-        assert found.of(kinds.NODE) == ()
-        assert not found.asked(kinds.EVENT)
+        assert found.was_collected(kinds.NODE)
+        assert found.list_objects(kinds.NODE) == ()
+        assert not found.was_collected(kinds.EVENT)
         assert any("events" in gap and "not in the bundle" in gap for gap in found.gaps)
         assert not any("nodes" in gap for gap in found.gaps)
 
@@ -95,7 +95,7 @@ class TestWhatIsThere:
         root = bundle(tmp_path, *(without_identity(o) for o in (WEB, RS, SICK, node())))
         write(root, f"{LOG}.previous.log", "panic: no rate\n")
         found = diagnose_bundle(root)
-        assert "uid" not in found.case.evidence.of(kinds.POD)[0]["metadata"]
+        assert "uid" not in found.case.evidence.list_objects(kinds.POD)[0]["metadata"]
         assert str(found.diagnosis.hypotheses[0].object) == f"Deployment/{NS}/web"
 
     @pytest.mark.parametrize("sets", [True, False])
@@ -132,7 +132,7 @@ class TestWhatIsThere:
         write(root, f"{LOG}.log", "grün\r\n".encode(encoding))
         found = read_evidence(root)
         assert found.captured_at == NOW
-        assert len(found.of(kinds.POD)) == 1
+        assert len(found.list_objects(kinds.POD)) == 1
         assert found.logs[0].lines == ("grün",)
 
     def test_a_bundle_of_one_namespace_is_about_that_namespace(self, tmp_path: Path) -> None:
@@ -152,7 +152,7 @@ class TestWhatIsThere:
         labels = {"alertname": "\ud800"}
         files = {"alerts.json": [{"labels": labels, "startsAt": MANIFEST["capturedAt"]}]}
         found = read_evidence(bundle(tmp_path, odd, files=files))
-        (read,) = found.of(kinds.POD)
+        (read,) = found.list_objects(kinds.POD)
         assert read["metadata"]["namespace"] == "\ufffd"
         assert read["metadata"]["labels"]["\ufffd"] == "grün \U0001f600"
         assert found.alerts[0].name == "\ufffd"
@@ -175,7 +175,7 @@ class TestWhatIsThere:
 
     def test_one_object_alone_counts_as_a_list(self, tmp_path: Path) -> None:
         root = bundle(tmp_path, files={"objects/pods.json": SICK})
-        assert len(read_evidence(root).of(kinds.POD)) == 1
+        assert len(read_evidence(root).list_objects(kinds.POD)) == 1
 
     def test_values_of_secrets_are_not_even_kept_in_memory(self, tmp_path: Path) -> None:
         secret = {
@@ -187,7 +187,7 @@ class TestWhatIsThere:
             "stringData": {"user": "hunter2"},
         }
         found = read_evidence(bundle(tmp_path, secret))
-        assert found.of(kinds.SECRET)[0]["data"] == {"password": "", "user": ""}
+        assert found.list_objects(kinds.SECRET)[0]["data"] == {"password": "", "user": ""}
         assert "aHVudGVyMg" not in json.dumps(found.objects)
         assert "hunter2" not in json.dumps(found.objects)
 
@@ -246,8 +246,8 @@ class TestWhatIsBroken:
     def test_a_broken_file_is_a_gap_and_the_rest_is_read(self, tmp_path: Path, content: Any, said: str) -> None:
         root = bundle(tmp_path, WEB, files={"objects/pods.json": content})
         found = read_evidence(root)
-        assert not found.asked(kinds.POD)
-        assert found.asked(kinds.DEPLOYMENT)
+        assert not found.was_collected(kinds.POD)
+        assert found.was_collected(kinds.DEPLOYMENT)
         assert found.partial == ("pods",)
         assert any(gap.startswith("pods: Invalid: objects/pods.json") and said in gap for gap in found.gaps)
 
@@ -257,7 +257,7 @@ class TestWhatIsBroken:
             tmp_path, files={"objects/pods.json": listed([SICK, 7, {"metadata": []}, {"kind": "Node"}, *odd])}
         )
         found = read_evidence(root)
-        assert len(found.of(kinds.POD)) == 1
+        assert len(found.list_objects(kinds.POD)) == 1
         assert "pods: 5 are not well-formed objects" in found.gaps
         assert found.partial == ("pods",)
 
@@ -343,8 +343,8 @@ class TestNothingOutside:
         (root / f"logs/{NS}/p/app.log").symlink_to("/etc/passwd")
         os.mkfifo(root / "objects/nodes.json")
         found = read_evidence(root)
-        assert not found.asked(kinds.POD)
-        assert not found.asked(kinds.NODE)
+        assert not found.was_collected(kinds.POD)
+        assert not found.was_collected(kinds.NODE)
         assert found.notes == ()
         assert [log.lines for log in found.logs] == [("fine",)]
         gaps = "\n".join(found.gaps)

@@ -136,7 +136,7 @@ class TestManyLogs:
         root = bundle(tmp_path, WEB)
         for n in range(20):
             write(root, f"logs/{NS}/p{n}/web.log", "\n".join(chatter(4000)))
-        found = read_evidence(root, limits=replace(LIMITS, logs_kept_bytes=200_000))
+        found = read_evidence(root, limits=replace(LIMITS, retained_log_bytes=200_000))
         assert sum(len(line) for log in found.logs for line in log.lines) < 400_000
         assert all(log.lines[-1].endswith("order 4000 placed") for log in found.logs)
 
@@ -144,7 +144,7 @@ class TestManyLogs:
         root = bundle(tmp_path, WEB)
         for n in range(20):
             write(root, f"logs/{NS}/p{n}/web.log", "x\n" * 5000)
-        found = read_evidence(root, limits=replace(LIMITS, logs_kept_bytes=400_000))
+        found = read_evidence(root, limits=replace(LIMITS, retained_log_bytes=400_000))
         assert sum(len(log.lines) for log in found.logs) < 4000
         (gap,) = gaps_about(found, "counted but not analysed")
         assert gap.count("log of shop/p") == 20

@@ -93,14 +93,16 @@ def test_are_well_again_when_a_later_event_says_so() -> None:
     back = row("NodeReady", "node/n2", "Node n2 status is now: NodeReady", "5m", "Normal")
     assert only(HEADING + gone, kinds.NODE)["status"]["conditions"][0]["status"] == "False"
     bundle = build_bundle([("x", (HEADING + gone + back).encode())], NOW)
-    assert not bundle.asked(kinds.NODE)
+    assert not bundle.was_collected(kinds.NODE)
 
 
 def test_what_is_tried_again_and_again_and_said_no_more_is_over() -> None:
     blind = row("FailedGetResourceMetric", "horizontalpodautoscaler/web", "no metrics returned", "3h")
     other = row("Pulled", "pod/web-1", "Container image already present on machine", "1m", "Normal")
     assert only(HEADING + blind, kinds.HORIZONTAL_POD_AUTOSCALER)
-    assert not build_bundle([("x", (HEADING + blind + other).encode())], NOW).asked(kinds.HORIZONTAL_POD_AUTOSCALER)
+    assert not build_bundle([("x", (HEADING + blind + other).encode())], NOW).was_collected(
+        kinds.HORIZONTAL_POD_AUTOSCALER
+    )
 
 
 def test_that_are_gone_from_a_table_are_not_brought_back() -> None:

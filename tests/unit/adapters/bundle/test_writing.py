@@ -133,7 +133,7 @@ class TestARecording:
         )
         again = await asyncio.to_thread(read_evidence, tmp_path / "b")
         assert any("when it was captured: nodes: Forbidden" in gap for gap in again.gaps)
-        assert not again.asked(kinds.NODE)
+        assert not again.was_collected(kinds.NODE)
 
 
 class TestTheFolder:

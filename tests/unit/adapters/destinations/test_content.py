@@ -51,8 +51,8 @@ def test_a_plan_that_the_message_repeats_is_told_once() -> None:
 
 
 def test_until_when_to_decide_is_said_where_nothing_else_is_wanted() -> None:
-    assert build_content(NOTICE).wanted == "Approve or reject by 12:15 UTC, or the plan expires."
-    assert build_content(replace(NOTICE, wanted="Look at it.")).wanted == "Look at it."
+    assert build_content(NOTICE).next_step == "Approve or reject by 12:15 UTC, or the plan expires."
+    assert build_content(replace(NOTICE, wanted="Look at it.")).next_step == "Look at it."
 
 
 @pytest.mark.parametrize(

@@ -48,7 +48,7 @@ async def test_incomplete_response_is_explained_and_not_retried(
     async with (server := ThinkingServer()).serving():
         server.refusal = refusal
         with pytest.raises(AllModelsFailed, match=reason) as error:
-            await Models({"own": server.reached(DRIVERS, tmp_path)}, {}, ledger()).ask(SAY, "[]", critical=False)
+            await Models({"own": server.reached(DRIVERS, tmp_path)}, {}, ledger()).query(SAY, "[]", critical=False)
     assert error.value.final
 
 
@@ -57,7 +57,7 @@ async def test_reasoning_tokens_are_reserved_from_the_budget(tmp_path: Path) -> 
     async with (server := ThinkingServer()).serving():
         model = server.reached(DRIVERS, tmp_path, reasoningTokens="1000")
         with pytest.raises(AllModelsFailed) as error:
-            await Models({"own": model}, {}, budget).ask(SAY, "[]", critical=False)
+            await Models({"own": model}, {}, budget).query(SAY, "[]", critical=False)
     assert [call.result for call in error.value.calls] == ["NotPaid"]
 
 

@@ -17,7 +17,7 @@ def step(cause: Cause, *evidence: Citation, about: TargetRef | None = WEB, **fac
         Hypothesis(cause=cause, object=about, confidence=90, summary="", facts=facts, evidence=list(evidence))
     )
     assert found is not None
-    return found.words, found.command
+    return found.text, found.command
 
 
 def test_after_a_bad_rollout_it_is_the_way_back() -> None:

@@ -61,7 +61,7 @@ class TestWhoMendsIt:
 
 @pytest.mark.parametrize("cause", Cause)
 def test_it_names_only_facts_that_the_cause_has(cause: Cause) -> None:
-    named = list_references(cause.record.avoid + cause.record.advice.who)
+    named = list_references(cause.record.avoid + cause.record.advice.owner)
     assert {name.removeprefix("facts.") for name in named if name.startswith("facts.")} <= KNOWN[cause]
 
 

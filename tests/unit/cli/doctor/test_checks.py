@@ -100,10 +100,10 @@ def installation(**changes: Any) -> Facts:
         NOW,
         offered={kind.resource: True for kind in (kinds.INCIDENT, kinds.REMEDIATION_POLICY, kinds.RUNBOOK, kinds.AGENT)}
         | {kinds.VALIDATING_ADMISSION_POLICY_BINDING.resource: True, "pods/resize": True},
-        shipped=get_schemas(),
-        rights=rights,
+        packaged_schemas=get_schemas(),
+        permissions=rights,
         gateway=ServiceResponse(200, b"ok", "directly"),
-        token=Token("alertmanager", everywhere=True),
+        token=Token("alertmanager", all_namespaces=True),
         prometheus="http://prometheus:9090",
         metrics={"reachable": 1.0, "kube-state-metrics": 9.0, "cAdvisor": 9.0, "own metrics": 9.0},
         alertmanager=ROUTES,
@@ -165,7 +165,7 @@ class TestTheCluster:
         """Installed or not."""
         left = needs.setup_hook_permissions(NAMESPACE)[0]
         facts = installation() if served else installation(offered={})
-        facts = replace(facts, rights={**facts.rights, left: True})
+        facts = replace(facts, permissions={**facts.permissions, left: True})
         finding = the("Setup hook", run_checks(facts))
         assert finding.verdict is Verdict.FAIL
         assert "can still create secrets" in finding.message
@@ -326,7 +326,7 @@ class TestTheInstallation:
         assert finding.verdict is Verdict.FAIL
 
     def test_a_coordinator_that_may_patch_workloads_is_a_failure(self) -> None:
-        rights = dict(installation().rights)
+        rights = dict(installation().permissions)
         wrong = next(
             r
             for r in needs.list_forbidden_permissions(NAMESPACE)
@@ -373,7 +373,7 @@ class TestAlertmanager:
         facts = installation(alertmanager=why, alertmanager_found=found)
         finding = the("Alertmanager", monitoring_checks.check_alertmanager(facts))
         assert finding.verdict is Verdict.UNKNOWN
-        assert f"({found}): {why.why}" in finding.message
+        assert f"({found}): {why.message}" in finding.message
         assert "--alertmanager-url http://NAME.NAMESPACE.svc:9093" in finding.advice
         assert "port-forward" in finding.advice
 
@@ -551,4 +551,7 @@ def test_only_the_journal_agents_may_list_secrets_and_only_if_configured(
     container = {"env": [{"name": "INCIDENT_COMMANDER_CHANGES_RESOURCES", "value": resources}]}
     facts = installation(objects={kinds.DEPLOYMENT: [{"spec": {"template": {"spec": {"containers": [container]}}}}]})
     granted = {Permission(needs.service_account(NAMESPACE, name), "list", "secrets"): True for name in accounts}
-    assert the("RBAC", install_checks.check_rbac(replace(facts, rights={**facts.rights, **granted}))).verdict is verdict
+    assert (
+        the("RBAC", install_checks.check_rbac(replace(facts, permissions={**facts.permissions, **granted}))).verdict
+        is verdict
+    )

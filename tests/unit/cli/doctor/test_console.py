@@ -44,7 +44,7 @@ async def test_no_findings_without_a_console() -> None:
 def test_permissions(verb: str, resource: str, result: bool | Unread, verdict: str) -> None:
     facts = build_facts(AUTH="impersonation")
     permission = Permission("system:serviceaccount:operator:console", verb, resource)
-    (finding,) = check_console(replace(facts, rights=list_expected_permissions(facts) | {permission: result}))
+    (finding,) = check_console(replace(facts, permissions=list_expected_permissions(facts) | {permission: result}))
     assert finding.verdict == verdict
 
 

@@ -209,11 +209,11 @@ class TestWhatIsRead:
     async def test_the_policies_beside_a_service_are_read(self) -> None:
         service = {"metadata": {"name": "prometheus"}, "spec": {"selector": {"app.kubernetes.io/name": "prometheus"}}}
         objects = {"services": [service], "pods": [PROMETHEUS], "networkpolicies": [OWN_ONLY]}
-        assert (await looked(Pages(), "http://prometheus.monitoring.svc:9090", **objects)).around == PrometheusNetwork(
-            PROMETHEUS, [OWN_ONLY]
-        )
-        assert (await looked(Pages(), "http://10.0.0.1:9090", **objects)).around is None
-        assert (await looked(Pages(), "http://prometheus.example.com", **objects)).around is None
+        assert (
+            await looked(Pages(), "http://prometheus.monitoring.svc:9090", **objects)
+        ).prometheus_network == PrometheusNetwork(PROMETHEUS, [OWN_ONLY])
+        assert (await looked(Pages(), "http://10.0.0.1:9090", **objects)).prometheus_network is None
+        assert (await looked(Pages(), "http://prometheus.example.com", **objects)).prometheus_network is None
 
 
 def test_a_pod_is_reached_through_the_api_server() -> None:

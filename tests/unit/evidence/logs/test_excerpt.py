@@ -38,11 +38,11 @@ class TestAShortLog:
     def test_is_kept_whole_with_its_numbers_and_without_empty_lines(self) -> None:
         found = build_excerpt([b"start", b"", b"  \r", b"\x1b[31mready\x1b[0m\r"], ROOM)
         assert numbered(found) == {1: "start", 4: "ready"}
-        assert (found.total, found.left_out, found.skipped_bytes, found.binary, found.cut) == (4, 0, 0, 0, 0)
+        assert (found.total, found.omitted, found.skipped_bytes, found.binary, found.truncated) == (4, 0, 0, 0, 0)
 
     def test_exactly_as_much_as_there_is_room_for_is_whole(self) -> None:
-        assert build_excerpt(chatter(ROOM.lines), ROOM).left_out == 0
-        assert build_excerpt(chatter(ROOM.lines + 101), ROOM).left_out == 1
+        assert build_excerpt(chatter(ROOM.lines), ROOM).omitted == 0
+        assert build_excerpt(chatter(ROOM.lines + 101), ROOM).omitted == 1
 
 
 class TestALongLog:
@@ -85,7 +85,7 @@ class TestALongLog:
 
     def test_says_how_many_lines_were_only_counted(self) -> None:
         found = build_excerpt(chatter(3000), ROOM)
-        assert found.left_out == 3000 - len(found.lines)
+        assert found.omitted == 3000 - len(found.lines)
 
     def test_numbers_end_where_something_was_not_read(self) -> None:
         lines: list[bytes | Skipped] = [*chatter(600), Skipped(10_000, "sampled"), *chatter(600)]
@@ -109,7 +109,7 @@ class TestWhatIsNoText:
 
     def test_a_line_whose_end_is_cut_off_is_counted(self) -> None:
         found = build_excerpt([b"x" * 5000, b"fine"], ROOM)
-        assert found.cut == 1
+        assert found.truncated == 1
         assert found.lines[0].endswith("…")
 
     def test_memory_is_bounded_whatever_the_lines_are(self) -> None:
@@ -138,14 +138,16 @@ def test_every_kept_line_stands_where_its_number_says(lines: list[bytes], most: 
     for number, line in numbered(found).items():
         assert line == lines[number - 1].decode().strip()
     blank = sum(not line.strip() for line in lines)
-    assert found.left_out == len(lines) - len(found.lines) - blank - found.binary
+    assert found.omitted == len(lines) - len(found.lines) - blank - found.binary
 
 
 class TestOutOfTime:
     def test_only_the_end_is_read_any_more(self) -> None:
         text = b"".join(b"INFO line %09d\n" % n for n in range(400_000))
         asked = count()
-        read = list(sample_lines(io.BytesIO(text), len(text), max_bytes=len(text), in_time=lambda: next(asked) < 5))
+        read = list(
+            sample_lines(io.BytesIO(text), len(text), max_bytes=len(text), has_time_left=lambda: next(asked) < 5)
+        )
         lines = [line for line in read if isinstance(line, bytes)]
         assert lines[0].endswith(b"000000000")
         assert lines[-1].endswith(b"000399999")
@@ -155,9 +157,9 @@ class TestOutOfTime:
 
     def test_a_sample_ends_with_the_end_as_well(self) -> None:
         text = b"".join(b"INFO line %09d\n" % n for n in range(400_000))
-        read = list(sample_lines(io.BytesIO(text), len(text), max_bytes=4_000_000, in_time=lambda: False))
+        read = list(sample_lines(io.BytesIO(text), len(text), max_bytes=4_000_000, has_time_left=lambda: False))
         assert read[-1] == b"INFO line 000399999"
         assert sum(len(line) for line in read if isinstance(line, bytes)) <= 1024 * 1024
 
     def test_a_short_file_is_read_whole_nevertheless(self) -> None:
-        assert list(sample_lines(io.BytesIO(b"a\nb"), 3, max_bytes=10, in_time=lambda: False)) == [b"a", b"b"]
+        assert list(sample_lines(io.BytesIO(b"a\nb"), 3, max_bytes=10, has_time_left=lambda: False)) == [b"a", b"b"]

@@ -31,19 +31,19 @@ def test_the_message_is_left(line: str, said: str) -> None:
 
 def test_of_a_long_message_the_part_that_matches_is_kept() -> None:
     line = f"{'before ' * 60}the key is missing {'after ' * 60}"
-    shown = extract_message(line, 100, about=re.compile("key is missing"))
+    shown = extract_message(line, 100, preferred=re.compile("key is missing"))
     assert "the key is missing" in shown
     assert len(shown) <= 100
 
 
 def test_of_a_record_with_several_lines_the_one_that_matches_is_told() -> None:
     line = '{"level":"error","message":"checks failed\\n[1] of [1]: too few maps"}'
-    assert extract_message(line, about=re.compile("maps")) == "of [1]: too few maps"
+    assert extract_message(line, preferred=re.compile("maps")) == "of [1]: too few maps"
 
 
 def test_of_a_record_the_field_that_matches_is_told_whatever_its_name() -> None:
     line = '{"level":"error","msg":"500 of 500 failed","first":"index [a] is read-only"}'
-    assert extract_message(line, about=re.compile("read-only")) == "index [a] is read-only"
+    assert extract_message(line, preferred=re.compile("read-only")) == "index [a] is read-only"
 
 
 @pytest.mark.parametrize(

@@ -71,10 +71,10 @@ def test_the_line_of_toml_from_the_docs_makes_a_phrase_known(copied: Path) -> No
     named = re.search(r"below `(?P<meaning>\w+)` in `(?P<file>[\w.]+)`:\s+```toml\n(?P<line>.+)\n```", text)
     assert named is not None
     log = Log("shop", "orders-1", "orders", False, (f"ERROR {named['line'].strip(' ,')[1:-1]}",))
-    assert IndexedLog(log).heard(lexicon.get_phrases(named["meaning"])) == []
+    assert IndexedLog(log).find_matching_groups(lexicon.get_phrases(named["meaning"])) == []
 
     file = copied / named["file"]
     head = f"{named['meaning']} = [\n"
     file.write_text(file.read_text(encoding="utf-8").replace(head, f"{head}{named['line']}\n"), encoding="utf-8")
     forget()
-    assert len(IndexedLog(log).heard(lexicon.get_phrases(named["meaning"]))) == 1
+    assert len(IndexedLog(log).find_matching_groups(lexicon.get_phrases(named["meaning"]))) == 1

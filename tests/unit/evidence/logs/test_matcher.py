@@ -54,7 +54,7 @@ def test_a_phrase_finds_in_a_line_what_its_pattern_finds_there(data: st.DataObje
     pattern = data.draw(st.sampled_from(PATTERNS))
     line = data.draw(st.from_regex(re.compile(pattern, re.IGNORECASE | re.ASCII)))
     expected = re.search(pattern, line, re.IGNORECASE)
-    found = Phrase(pattern).found_in(line, line.lower())
+    found = Phrase(pattern).search_prefiltered(line, line.lower())
     assert (found and found.span()) == (expected and expected.span())
 
 

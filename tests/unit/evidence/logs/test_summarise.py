@@ -246,7 +246,7 @@ def test_what_is_remembered_does_not_change_what_is_counted() -> None:
     chance = random.Random(3)
     words = ["INFO order %d placed", "ERROR pool of %d exhausted", "WARN slow %d", "\tat x.Y(%d)", "Caused by: a.B: %d"]
     lines = [chance.choice(words) % chance.randrange(9999) for _ in range(3000)]
-    few = Limits(remembered=2)
+    few = Limits(max_cache_entries=2)
     one, other = summarise(lines), summarise(lines, limits=few)
     assert {(t.text, t.count, t.first, t.last) for t in one.templates} == {
         (t.text, t.count, t.first, t.last) for t in other.templates

@@ -42,11 +42,11 @@ def test_a_step_has_direction_and_magnitude_in_both_units() -> None:
     change = detect_change(points(values))
     assert change is not None
     assert change.shape is Shape.STEP
-    assert not change.up
+    assert not change.increased
     assert change.before == pytest.approx(100, abs=1)
     assert change.after == pytest.approx(60, abs=2)
     assert change.difference == pytest.approx(-40, abs=2)
-    assert 12 < change.noises < 35
+    assert 12 < change.deviations < 35
     assert change.earliest <= 50 * 30 <= change.latest
 
 
@@ -64,8 +64,8 @@ def test_a_ramp_is_told_as_what_goes_on() -> None:
 def test_a_step_without_any_noise_is_found_and_its_magnitude_is_infinite() -> None:
     change = detect_change(points(np.array([1.0] * 20 + [2.0] * 5)))
     assert change is not None
-    assert math.isinf(change.noises)
-    assert change.words("replicas").startswith("1 → 2 replicas at 00:10:00Z (+1, steady before)")
+    assert math.isinf(change.deviations)
+    assert change.describe("replicas").startswith("1 → 2 replicas at 00:10:00Z (+1, steady before)")
 
 
 @pytest.mark.parametrize("values", [[], [1.0], [1.0, 9.0], [1.0] * 7 + [9.0] * 5, [1.0] * 20 + [9.0, 9.0]])
@@ -89,7 +89,7 @@ def test_scale_and_offset_do_not_matter(seed: int, scale: float, offset: float, 
     other = detect_change(points(np.round(values * 1000) * scale + offset))
     assert (one is None) == (other is None)
     if one is not None and other is not None:
-        assert (one.shape, one.at, one.up) == (other.shape, other.at, other.up)
+        assert (one.shape, one.at, one.increased) == (other.shape, other.at, other.increased)
         assert other.difference == pytest.approx(one.difference * 1000 * scale, rel=1e-3, abs=abs(offset) * 1e-9)
 
 
@@ -145,7 +145,7 @@ def test_every_change_is_in_one_group_and_none_precedes_one_that_was_over_before
 def test_a_change_is_cited_with_query_value_and_time() -> None:
     change = detect_change(points(np.array([1.0] * 20 + [2.0] * 5)))
     assert change is not None
-    cited = change.cited(Query("container_cpu", "rate(x[5m])", unit="cores"))
+    cited = change.cite(Query("container_cpu", "rate(x[5m])", unit="cores"))
     assert cited.kind is CitationKind.METRIC
     assert cited.ref == "rate(x[5m])"
     assert "1 → 2 cores at 00:10:00Z" in cited.value

@@ -13,7 +13,7 @@ def points(*values: float, step: float = 15) -> list[tuple[float, float]]:
 def test_a_leak_that_was_killed_twice_is_two_runs_of_steady_growth() -> None:
     found = measure_growth(points(*(100 + n for n in range(40)), *(20 + n for n in range(40))))
     assert [run.peak for run in found] == [139, 59]
-    assert [run.steadiness for run in found] == pytest.approx([1, 1])
+    assert [run.monotonicity for run in found] == pytest.approx([1, 1])
     assert found[0].per_hour == pytest.approx(240)
     assert found[1].seconds == 39 * 15
 
@@ -26,7 +26,7 @@ def test_a_run_with_few_points_has_no_shape() -> None:
 
 def test_what_is_flat_is_neither_steady_nor_growing() -> None:
     (run,) = measure_growth(points(*[5.0] * 20))
-    assert (run.growth, run.steadiness) == (0, 0)
+    assert (run.growth, run.monotonicity) == (0, 0)
 
 
 def test_points_that_are_no_numbers_are_left_out() -> None:

@@ -92,7 +92,7 @@ async def test_status_shows_cluster_wide_data_only_to_cluster_wide_readers() -> 
         kinds.CONFIG_MAP, OPERATOR_NAMESPACE, kinds.CONFIG_MAP.body(metadata={"name": BREAKER_CONFIG_MAP}, data=data)
     )
     ledger = Ledger(world.cluster(), world.clock, OPERATOR_NAMESPACE, Limits({Period.DAY: Amount(Decimal(5), 100)}, 0))
-    await ledger.set_aside(Amount(Decimal("0.25"), 1), critical=False)
+    await ledger.reserve(Amount(Decimal("0.25"), 1), critical=False)
     client = connect(
         identity := Identity(world.cluster()), world.clock.now, metrics=AsyncMock(**{"query.side_effect": query})
     )

@@ -44,7 +44,7 @@ def mixed(draw: st.DrawFn, found: list[Story]) -> list[AuditEvent]:
 
 def findings(events: Iterable[StoredEvent], taken: dict[str, AuditSinkStatus] | None = None) -> list[Finding]:
     chains = Chains()
-    return [one for event in events for one in chains.saw(event)] + list(chains.end(taken))
+    return [one for event in events for one in chains.verify_event(event)] + list(chains.end(taken))
 
 
 def marks(found: list[Story]) -> dict[str, AuditSinkStatus]:

@@ -15,7 +15,7 @@ def obj(name="settings", *, by="kubectl-edit", at=NOON, uid="1", born="2026-01-0
 
 def seen(journal, kind, *objects, now=NOON, listed=False):
     for one in objects:
-        journal.saw(kind, one, now, listed=listed)
+        journal.record_object(kind, one, now, listed=listed)
     return journal.take(now)
 
 
@@ -66,7 +66,7 @@ def test_what_is_made_and_deleted_is_told():
     journal = Journal()
     (made,) = seen(journal, CONFIG_MAP, obj(born="2026-01-31T12:00:00Z", data={"a": "1"}))
     assert made.created
-    journal.gone(CONFIG_MAP, obj(), NOON + timedelta(minutes=1))
+    journal.record_deletion(CONFIG_MAP, obj(), NOON + timedelta(minutes=1))
     before, deleted = journal.take(NOON)
     assert before.content == made.content
     assert (deleted.content, deleted.digest, deleted.at) == (None, "", NOON + timedelta(minutes=1))
@@ -75,7 +75,7 @@ def test_what_is_made_and_deleted_is_told():
 def test_a_list_without_an_object_tells_that_it_is_gone():
     journal = Journal()
     seen(journal, CONFIG_MAP, obj("a"), obj("b"), listed=True)
-    journal.only(CONFIG_MAP, {Key(CONFIG_MAP, "shop", "a")}, NOON)
+    journal.record_missing(CONFIG_MAP, {Key(CONFIG_MAP, "shop", "a")}, NOON)
     assert [(v.name, v.digest == "") for v in journal.take(NOON)] == [("b", False), ("b", True)]
 
 
@@ -103,7 +103,7 @@ def test_a_program_that_writes_its_state_every_second_does_not_push_out_the_rest
     seen(journal, CONFIG_MAP, obj(data={"n": "0"}), listed=True)
     for second in range(1, 1000):
         at = NOON + timedelta(seconds=second)
-        journal.saw(CONFIG_MAP, obj(at=at, data={"n": str(second)}), at)
+        journal.record_object(CONFIG_MAP, obj(at=at, data={"n": str(second)}), at)
     found = journal.take(NOON)
     assert len(found) <= MAX_CHANGES_PER_HOUR + 2
     assert journal.dropped == 999 - MAX_CHANGES_PER_HOUR
@@ -126,5 +126,5 @@ def test_a_second_change_that_is_not_on_record_comes_after_the_first():
     seen(journal, CONFIG_MAP, old, listed=True)
     seen(journal, CONFIG_MAP, {**old, "data": {"a": "1"}})
     later = NOON + timedelta(minutes=1)
-    journal.saw(CONFIG_MAP, {**old, "data": {}}, later)
+    journal.record_object(CONFIG_MAP, {**old, "data": {}}, later)
     assert [(version.by, version.at) for version in journal.take(later)][-1] == ("", later)

@@ -22,11 +22,11 @@ def test_incidents_of_the_same_cause_come_first() -> None:
     others = [record(300, cause="OutOfMemory") for _ in range(4)]
     found = find_manual_baseline([*images, *others], "shop", "ImageNotFound", TOLD)
     assert found is not None
-    assert found.half == timedelta(minutes=30)
+    assert found.median == timedelta(minutes=30)
     assert "5 incidents of Image not found in shop fixed manually since 2026-09" in found.basis
     wider = find_manual_baseline([*images, *others], "shop", "OutOfMemory", TOLD)
     assert wider is not None
-    assert wider.half == timedelta(minutes=50), "too few of that cause, so all of the namespace"
+    assert wider.median == timedelta(minutes=50), "too few of that cause, so all of the namespace"
 
 
 def test_what_the_operator_had_no_fix_for_or_touched_is_no_comparison() -> None:
@@ -39,8 +39,8 @@ def test_what_the_operator_had_no_fix_for_or_touched_is_no_comparison() -> None:
 def test_with_too_few_the_figure_of_the_team_counts_with_its_basis() -> None:
     found = find_manual_baseline([record(10)] * 4, "shop", "", TOLD)
     assert found is not None
-    assert (found.half, found.basis) == (timedelta(minutes=45), TOLD.basis)
-    assert found.avoided([timedelta(minutes=5)]).between == "", "nobody knows how far those were apart"
+    assert (found.median, found.basis) == (timedelta(minutes=45), TOLD.basis)
+    assert found.avoided([timedelta(minutes=5)]).range_text == "", "nobody knows how far those were apart"
 
 
 def test_one_that_took_longer_than_people_takes_nothing_away_from_the_others() -> None:
@@ -48,4 +48,4 @@ def test_one_that_took_longer_than_people_takes_nothing_away_from_the_others() -
     assert found is not None
     avoided = found.avoided([timedelta(minutes=5), timedelta(hours=9)])
     assert avoided.time == timedelta(minutes=25)
-    assert avoided.between == "15 min to 35 min"
+    assert avoided.range_text == "15 min to 35 min"

@@ -203,7 +203,7 @@ def test_a_rollback_asks_to_mend_what_would_come_back() -> None:
     found = told(ended(Outcome.REMEDIATED, Phase.RESOLVED, execution=applied()))
     (tasks,) = (s.blocks[0] for s in found.sections if s.title == "Action items")
     assert isinstance(tasks, Items)
-    assert any("source manifests" in line.text and "2 → 1" in line.said for line in tasks.lines)
+    assert any("source manifests" in line.text and "2 → 1" in line.quote for line in tasks.lines)
 
 
 def test_a_plot_shows_what_moved_with_the_moments_that_matter() -> None:

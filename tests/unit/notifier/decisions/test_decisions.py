@@ -45,8 +45,8 @@ class Desk:
 
 async def test_it_is_the_person_who_writes_and_once_only() -> None:
     desk = Desk()
-    assert "ann@example.com claimed" in await desk.decisions.answer(CLAIM)
-    assert "you already claimed" in await desk.decisions.answer(CLAIM)
+    assert "ann@example.com claimed" in await desk.decisions.handle_press(CLAIM)
+    assert "you already claimed" in await desk.decisions.handle_press(CLAIM)
     assert desk.claim["by"] == "ann@example.com"
     assert desk.writers() == ["ann@example.com"]
     assert desk.events() == []
@@ -57,7 +57,7 @@ async def test_a_button_of_a_test_decides_nothing_and_says_who_pressed(
     people: Mapping[tuple[str, str], str], said: str
 ) -> None:
     desk = Desk(people)
-    told = await desk.decisions.answer(replace(CLAIM, plan_digest=DIGEST))
+    told = await desk.decisions.handle_press(replace(CLAIM, plan_digest=DIGEST))
     assert told.startswith("This was a test: the button works, and nothing was recorded.")
     assert said in told
     assert (desk.claim, desk.writers(), desk.events()) == (None, [], [])
@@ -66,7 +66,7 @@ async def test_a_button_of_a_test_decides_nothing_and_says_who_pressed(
 async def test_who_is_in_no_table_is_told_and_named_in_one_event() -> None:
     desk = Desk({})
     for _ in range(2):
-        assert "An administrator can add T1/U1 to notifications.people" in await desk.decisions.answer(CLAIM)
+        assert "An administrator can add T1/U1 to notifications.people" in await desk.decisions.handle_press(CLAIM)
     assert desk.claim is None
     assert desk.events() == ["ann (T1/U1) pressed Claim in slack: T1/U1 is not listed in notifications.people"]
 
@@ -82,16 +82,16 @@ async def test_who_is_in_no_table_is_told_and_named_in_one_event() -> None:
 async def test_a_no_of_the_cluster_is_passed_on(refusal: errors.ClusterError, said: str) -> None:
     desk = Desk()
     desk.world.faults.inject(lambda: refusal, user="ann@example.com")
-    assert said in await desk.decisions.answer(CLAIM)
+    assert said in await desk.decisions.handle_press(CLAIM)
     assert len(desk.events()) == isinstance(refusal, errors.Forbidden)
 
 
 async def test_a_user_without_access_does_not_learn_who_claimed() -> None:
     desk = Desk({**PEOPLE, ("slack", "T1/U2"): "bob"})
-    await desk.decisions.answer(CLAIM)
+    await desk.decisions.handle_press(CLAIM)
     desk.world.faults.inject(lambda: errors.Forbidden("denied"), user="bob", times=None)
     for decision in ("Claim", "Release", "Approve"):
-        response = await desk.decisions.answer(replace(CLAIM, person="T1/U2", decision=decision))
+        response = await desk.decisions.handle_press(replace(CLAIM, person="T1/U2", decision=decision))
         assert "bob lacks permission" in response
         assert "ann@example.com" not in response
 
@@ -99,23 +99,23 @@ async def test_a_user_without_access_does_not_learn_who_claimed() -> None:
 async def test_a_change_in_between_has_it_looked_at_anew() -> None:
     desk = Desk()
     desk.world.faults.inject(lambda: errors.Conflict("changed"), user="ann@example.com", times=2)
-    assert "Recorded" in await desk.decisions.answer(CLAIM)
+    assert "Recorded" in await desk.decisions.handle_press(CLAIM)
     desk.world.faults.inject(lambda: errors.Conflict("changed"), user="ann@example.com", times=None)
     snooze = Press("slack", "T1/U1", "ann", "Snooze", "shop", "web", "")
-    assert "keeps changing" in await desk.decisions.answer(snooze)
+    assert "keeps changing" in await desk.decisions.handle_press(snooze)
 
 
 async def test_press_outlasts_a_burst_of_write_conflicts() -> None:
     desk = Desk()
     desk.world.faults.inject(lambda: errors.Conflict("changed"), user="ann@example.com", times=10)
-    await desk.decisions.answer(CLAIM)
+    await desk.decisions.handle_press(CLAIM)
     assert desk.claim is not None
 
 
 async def test_of_an_incident_that_is_gone_a_stranger_learns_nothing() -> None:
     gone = Press("slack", "T1/U1", "ann", "Claim", "shop", "gone", "")
-    assert await Desk().decisions.answer(gone) == "This Incident no longer exists."
-    assert "notifications.people" in await Desk({}).decisions.answer(gone)
+    assert await Desk().decisions.handle_press(gone) == "This Incident no longer exists."
+    assert "notifications.people" in await Desk({}).decisions.handle_press(gone)
 
 
 async def test_without_a_table_that_can_be_used_nobody_decides() -> None:
@@ -125,17 +125,17 @@ async def test_without_a_table_that_can_be_used_nobody_decides() -> None:
         raise ConfigurationError("entry 1: user is ''")
 
     desk.decisions._people = broken
-    assert "cannot be used" in await desk.decisions.answer(CLAIM)
+    assert "cannot be used" in await desk.decisions.handle_press(CLAIM)
     assert desk.claim is None
 
 
 @pytest.mark.parametrize("name", ["web", "only-in-west"])
 async def test_press_for_another_cluster_changes_nothing(name: str) -> None:
     desk = Desk()
-    response = await desk.decisions.answer(replace(CLAIM, name=name, uid="other", cluster="cluster=west"))
+    response = await desk.decisions.handle_press(replace(CLAIM, name=name, uid="other", cluster="cluster=west"))
     assert "cluster=west" in response
     assert desk.writers() == []
-    await desk.decisions.answer(
+    await desk.decisions.handle_press(
         replace(CLAIM, uid=desk.world.api.get(kinds.INCIDENT, "shop", "web")["metadata"]["uid"])
     )
     assert desk.claim["by"] == "ann@example.com"

@@ -101,7 +101,7 @@ def _build_finding(case: Case, workload: Workload, citations: list[Citation], re
         summary=f"the API server rejects pods of {workload.ref}: {reason.description}",
         evidence=evidence,
         facts=reason.facts,
-        about=case.topology.under(workload.object, kinds.REPLICA_SET),
+        affected=case.topology.list_owned(workload.object, kinds.REPLICA_SET),
     )
 
 
@@ -132,7 +132,7 @@ def _classify_rejection(case: Case, workload: Workload, refusal: Refusal) -> _Re
             facts = {"webhook": match["name"], "reason": match["what"].strip(" :")}
             return _Reason(Cause.ADMISSION_REFUSED, 90, f"{match['name']}{match['what']}"[:400], facts)
     if (limit := _LIMIT_RANGE.search(message)) is not None:
-        facts = {"reason": limit[0], "remedy": f"Keep {workload.short} within the LimitRange, or change the range."}
+        facts = {"reason": limit[0], "remedy": f"Keep {workload.short_ref} within the LimitRange, or change the range."}
         return _Reason(Cause.ADMISSION_REFUSED, 90, limit[0][:400], facts)
     if (missing := _CLASS_NOT_FOUND.search(message)) is not None:
         return _Reason(Cause.ADMISSION_REFUSED, 88, missing[0], {"reason": missing[0]})
@@ -152,7 +152,7 @@ def _score_missing_account(case: Case, workload: Workload, name: str) -> int:
     """Return the confidence that the current pod template uses a missing ServiceAccount, or 0 if it does not."""
     # Every namespace has a default ServiceAccount, so finding none means they were not collected.
     collected = any(
-        fields.namespace(account) == workload.namespace for account in case.evidence.of(kinds.SERVICE_ACCOUNT)
+        fields.namespace(account) == workload.namespace for account in case.evidence.list_objects(kinds.SERVICE_ACCOUNT)
     )
     if case.find(kinds.SERVICE_ACCOUNT, workload.namespace, name) is not None:
         return 0

@@ -58,10 +58,10 @@ def find_command_errors(case: Case) -> Iterator[Finding]:
             cause=cause,
             object=target,
             confidence=_CONFIDENCE,
-            summary=f"{headline}: {extract_message(line, 300, about=match.said.re)}{match.meaning}",
+            summary=f"{headline}: {extract_message(line, 300, preferred=match.match.re)}{match.meaning}",
             evidence=(cite(line),),
             facts={fact: text for fact, text in match.advice.items() if fact in KNOWN[cause]},
-            about=frozenset({str(target)} if target is not None else ()),
+            affected=frozenset({str(target)} if target is not None else ()),
         )
 
 
@@ -110,7 +110,9 @@ def _find_pasted_object(case: Case, line: str) -> TargetRef | None:
 def _find_exhausted_budget(case: Case, namespace: str) -> TargetRef | None:
     """Return the namespace's PodDisruptionBudget that allows no disruptions, if there is exactly one."""
     budgets = (
-        budget for budget in case.evidence.of(kinds.POD_DISRUPTION_BUDGET) if fields.namespace(budget) == namespace
+        budget
+        for budget in case.evidence.list_objects(kinds.POD_DISRUPTION_BUDGET)
+        if fields.namespace(budget) == namespace
     )
     exhausted = [budget for budget in budgets if fields.integer(budget, "status", "disruptionsAllowed") == 0]
     return build_target_ref(exhausted[0]) if len(exhausted) == 1 else None
@@ -118,7 +120,7 @@ def _find_exhausted_budget(case: Case, namespace: str) -> TargetRef | None:
 
 def _find_target(case: Case, match: KnownErrorMatch) -> TargetRef | None:
     """Return the object named in the error, falling back to the only unhealthy workload."""
-    groups = match.said.groupdict()
+    groups = match.match.groupdict()
     if groups.get("node"):
         return TargetRef(api_version=kinds.NODE.api_version, kind=kinds.NODE.kind, name=groups["node"])
     if (
@@ -132,13 +134,13 @@ def _find_target(case: Case, match: KnownErrorMatch) -> TargetRef | None:
             return None
         name = groups.get("name") or groups["it"]
         return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=groups["place"], name=name)
-    if (mention := _OBJECT_REFERENCE.search(match.said.string)) is not None and (
+    if (mention := _OBJECT_REFERENCE.search(match.match.string)) is not None and (
         kind := kinds.find_kind_by_name(mention["kind"])
     ):
         return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=mention["place"], name=mention["name"])
-    if (pasted := _find_pasted_object(case, match.said.string)) is not None:
+    if (pasted := _find_pasted_object(case, match.match.string)) is not None:
         return pasted
-    unhealthy = {workload.ref: workload for workload, _ in case.sick}
+    unhealthy = {workload.ref: workload for workload, _ in case.unhealthy_pods}
     unhealthy |= {workload.ref: workload for workload in case.workloads if workload.health.healthy is False}
     unambiguous = len(unhealthy) == 1 and match.error.system not in _COMMANDS
     return next(iter(unhealthy.values())).target if unambiguous else None

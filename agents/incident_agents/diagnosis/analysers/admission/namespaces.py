@@ -33,7 +33,7 @@ _BLOCKING_CONDITIONS = (
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each Terminating namespace that is in scope or contains workloads."""
-    for namespace in case.evidence.of(kinds.NAMESPACE):
+    for namespace in case.evidence.list_objects(kinds.NAMESPACE):
         if fields.text(namespace, "status", "phase") != "Terminating":
             continue
         conditions = fields.items(namespace, "status", "conditions")
@@ -75,7 +75,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             facts={"reason": reason, **_advise_on_blocker(reason), **_advise_on_shared_namespace(name, application)}
             if reason
             else fallback_facts,
-            about=workloads,
+            affected=workloads,
         )
 
 

@@ -31,7 +31,7 @@ def iter_refusals(case: Case, workload: Workload) -> Iterator[Refusal]:
         return
     creators = [workload.object]
     for kind in (kinds.REPLICA_SET, kinds.JOB):
-        creators += [o for o in case.topology.under(workload.object, kind) if o is not workload.object]
+        creators += [o for o in case.topology.list_owned(workload.object, kind) if o is not workload.object]
     for event in _find_replica_set_events(case, workload):
         yield Refusal(fields.text(event, "message"), citing.cite_event(event))
     for creator in creators:
@@ -52,7 +52,7 @@ def _find_logged_rejections(case: Case, workload: Workload) -> Iterator[Refusal]
     These rejections produce no events or conditions.
     """
     for transcript in case.listen_to(workload):
-        for entry in transcript.holding(("is forbidden: ", "failed calling webhook")):
+        for entry in transcript.iter_containing(("is forbidden: ", "failed calling webhook")):
             message = entry.line.replace('\\"', '"')
             refused = _POD_FORBIDDEN.search(message) or failed_call(message)
             ongoing = transcript.recency(entry.last) >= RECENCY_RECENT or "must specify" in message
@@ -62,7 +62,7 @@ def _find_logged_rejections(case: Case, workload: Workload) -> Iterator[Refusal]
 
 def _find_replica_set_events(case: Case, workload: Workload) -> Iterator[Object]:
     """Yield FailedCreate events of a Deployment's ReplicaSets, matched by name, if ReplicaSets were not collected."""
-    if workload.kind != "Deployment" or case.evidence.asked(kinds.REPLICA_SET):
+    if workload.kind != "Deployment" or case.evidence.was_collected(kinds.REPLICA_SET):
         return
     name_pattern = re.compile(re.escape(workload.name) + r"-[a-z0-9]{1,10}")
     for event in case.events_of("ReplicaSet", workload.namespace, "FailedCreate"):
@@ -85,4 +85,4 @@ def has_uncreated_pods(workload: Workload) -> bool:
 
 def _may_lack_pods(workload: Workload) -> bool:
     desired = workload.health.desired
-    return desired is None or len(workload.living) < desired or not workload.health.rollout_complete
+    return desired is None or len(workload.active_pods) < desired or not workload.health.rollout_complete

@@ -73,14 +73,15 @@ def _build_finding(case: Case, workload: Workload, message: str, citation: Citat
         elif workload.surges:
             detail += "; all desired pods are running, and only the rollout's surge pod is blocked"
             facts["remedy"] = (
-                f"Free or add quota for one more pod, or set maxSurge 0 and maxUnavailable 1 on {workload.short} to "
+                f"Free or add quota for one more pod, or set maxSurge 0 and maxUnavailable 1 on {workload.short_ref} "
+                "to "
                 "replace pods one at a time."
             )
     else:
         detail = f"they must specify {match['what']}"
         facts["remedy"] = Remedy(
-            f"Set {match['what']} for each container of {workload.short}, or add defaults with a LimitRange.",
-            target=workload.short,
+            f"Set {match['what']} for each container of {workload.short_ref}, or add defaults with a LimitRange.",
+            target=workload.short_ref,
         )
     finding = build_workload_finding(
         Cause.QUOTA_EXCEEDED,
@@ -94,7 +95,7 @@ def _build_finding(case: Case, workload: Workload, message: str, citation: Citat
     follows_rollout = workload.recent_rollout and workload.before(Cause.QUOTA_EXCEEDED) is not None
     if quota_ref is None or exceeded is None or follows_rollout:
         return finding  # after a recent rollout, the workload needs the fix rather than the quota
-    return replace(finding, object=quota_ref, about=finding.about | {str(quota_ref)})
+    return replace(finding, object=quota_ref, affected=finding.affected | {str(quota_ref)})
 
 
 _STALE_USAGE_FACTOR = 3
@@ -104,7 +105,7 @@ _STALE_USAGE_FACTOR = 3
 def _count_pods_if_usage_stale(case: Case, namespace: str, used: str) -> int | None:
     """Return the actual pod count if the quota records far more, or None if not or if the pod list is incomplete."""
     recorded = next((int(m[1]) * (1000 if m[2] else 1) for m in [_POD_USAGE.search(used)] if m is not None), 0)
-    actual = sum(fields.namespace(pod) == namespace for pod in case.evidence.of(kinds.POD))
+    actual = sum(fields.namespace(pod) == namespace for pod in case.evidence.list_objects(kinds.POD))
     partial = not is_fully_listed(case.evidence, kinds.POD, namespace)
     return actual if recorded > _STALE_USAGE_FACTOR * max(actual, _STALE_USAGE_FACTOR) and not partial else None
 
@@ -134,7 +135,7 @@ def _resolve_quota(case: Case, workload: Workload, name: str, quota: Object | No
 def _infer_exceeded_quotas(case: Case, workload: Workload) -> Iterator[Finding]:
     """Yield a finding for each quota that one more pod would exceed. Used when no rejection message is available."""
     template = fields.mapping(workload.object, "spec", "template")
-    for quota in case.evidence.of(kinds.RESOURCE_QUOTA):
+    for quota in case.evidence.list_objects(kinds.RESOURCE_QUOTA):
         scoped = fields.value(quota, "spec", "scopes") or fields.value(quota, "spec", "scopeSelector")
         if fields.namespace(quota) != workload.namespace or scoped or not template:
             continue
@@ -161,7 +162,7 @@ def _infer_exceeded_quotas(case: Case, workload: Workload) -> Iterator[Finding]:
                 + _format_usage(**amounts),
                 evidence=tuple(_cite_quota(quota)),
                 facts=workload.facts() | {"quota": fields.name(quota), "resource": ",".join(exceeded)} | amounts,
-                about=[workload],
+                affected=[workload],
             )
 
 
@@ -191,7 +192,7 @@ def _check_object_quotas(case: Case) -> Iterator[Finding]:
 
     Users create these objects directly, so a rejection leaves no event, only a missing object.
     """
-    for quota in case.evidence.of(kinds.RESOURCE_QUOTA):
+    for quota in case.evidence.list_objects(kinds.RESOURCE_QUOTA):
         hard, used = fields.mapping(quota, "status", "hard"), fields.mapping(quota, "status", "used")
         for resource in hard:
             limit, usage = fields.quantity(hard, resource), fields.quantity(used, resource)
@@ -239,7 +240,9 @@ def _group_callers_by_host(case: Case, namespace: str) -> dict[str, list[tuple[W
     """Map possible Service names to the workloads whose settings or gateway routes refer to them."""
     callers_by_host: dict[str, list[tuple[Workload, Citation]]] = {}
     for host, settings in settings_by_host(case, namespace).items():
-        if callers := [(w, s.citation) for w, s in settings if s.sure and _may_be_a_service(s.address.host, namespace)]:
+        if callers := [
+            (w, s.citation) for w, s in settings if s.is_certain and _may_be_a_service(s.address.host, namespace)
+        ]:
             callers_by_host[host] = callers
     for workload in (w for w in case.workloads if w.namespace == namespace and has_gateway_name(w)):
         for route in list_routes(case, workload):
@@ -259,7 +262,7 @@ _NAME = re.compile(r"^  name: ([a-z0-9][-a-z0-9.]{0,252})$")
 def _find_missing_claim(case: Case, quota: Object) -> _MissingObject:
     """Look for a pod that is waiting for a PersistentVolumeClaim that does not exist."""
     namespace = fields.namespace(quota)
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         for n, volume in enumerate(fields.items(pod, "spec", "volumes") if fields.namespace(pod) == namespace else ()):
             claim = fields.text(volume, "persistentVolumeClaim", "claimName")
             if claim and case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, claim) is None:
@@ -280,5 +283,5 @@ def _build_exhausted_finding(quota: Object, resource: str, missing: _MissingObje
         summary=f"quota {name} has {used} of {hard} {resource} in use, and {missing.description}",
         evidence=(*_cite_quota(quota), *missing.evidence),
         facts={"quota": name, "resource": resource, "used": used, "hard": hard},
-        about=missing.affected,
+        affected=missing.affected,
     )

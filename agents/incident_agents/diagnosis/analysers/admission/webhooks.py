@@ -47,7 +47,7 @@ class _FailedCall:
     refused: Workload | None
     """None if the rejected object is a custom resource, which ``ref`` identifies."""
     ref: str
-    cited: Citation
+    citation: Citation
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -66,7 +66,7 @@ def _find_failed_calls(case: Case) -> Iterator[_FailedCall]:
                 yield _FailedCall(failure["name"], service, failure["why"], workload, workload.ref, refusal.citation)
     for ref, obj in get_resources(case).items():
         for remark in find_status_problems(obj):
-            if (failure := failed_call(remark.whole)) is not None:
+            if (failure := failed_call(remark.full_message)) is not None:
                 cited = citing.cite_object(obj, remark.path)
                 yield _FailedCall(
                     failure["name"], (failure["place"], failure["service"]), failure["why"], None, ref, cited
@@ -74,7 +74,10 @@ def _find_failed_calls(case: Case) -> Iterator[_FailedCall]:
 
 
 def _find_configuration(case: Case, webhook: str) -> Object | None:
-    configurations = (*case.evidence.of(kinds.VALIDATING_WEBHOOK), *case.evidence.of(kinds.MUTATING_WEBHOOK))
+    configurations = (
+        *case.evidence.list_objects(kinds.VALIDATING_WEBHOOK),
+        *case.evidence.list_objects(kinds.MUTATING_WEBHOOK),
+    )
     return next(
         (o for o in configurations if any(fields.text(w, "name") == webhook for w in fields.items(o, "webhooks"))), None
     )
@@ -87,7 +90,9 @@ def _build_finding(
     call, refs = calls[0], [*dict.fromkeys(failure.ref for failure in calls)]
     refused = list({failure.refused.ref: failure.refused for failure in calls if failure.refused is not None}.values())
     unready_nodes = [
-        n for n in case.evidence.of(kinds.NODE) if fields.text(fields.condition(n, "Ready"), "status") != "True"
+        n
+        for n in case.evidence.list_objects(kinds.NODE)
+        if fields.text(fields.condition(n, "Ready"), "status") != "True"
     ]
     deadlocked = _find_deadlocked_workload(refused, backend, unready_nodes)
     default_object = (
@@ -105,7 +110,7 @@ def _build_finding(
     }
     blocked = (
         "objects for"
-        if all(failure.cited.kind is CitationKind.LOG or failure.refused is None for failure in calls)
+        if all(failure.citation.kind is CitationKind.LOG or failure.refused is None for failure in calls)
         else "pods of"
     )
     finding = build_object_finding(
@@ -117,7 +122,7 @@ def _build_finding(
         f"{call.error}{_describe_configuration_change(backend, configuration, call)}{deadlock_note}",
         evidence=_collect_citations(calls, backend, configuration),
         facts=facts,
-        about=(*refused, *refs, *(unready_nodes if deadlocked else ()), backend, configuration),
+        affected=(*refused, *refs, *(unready_nodes if deadlocked else ()), backend, configuration),
     )
     # A finding about the webhook's backend explains this one.
     serves_bad_certificate = _CERTIFICATE.search(call.error) is not None and backend is not None and bool(backend.ready)
@@ -132,7 +137,7 @@ def _build_finding(
 def _collect_citations(
     calls: Sequence[_FailedCall], backend: Workload | None, configuration: Object | None
 ) -> list[Citation]:
-    citations = list(dict.fromkeys(call.cited for call in calls))[:3]
+    citations = list(dict.fromkeys(call.citation for call in calls))[:3]
     if backend is not None and backend.kind != "Pod":
         citations.append(citing.cite_object(backend.object, "status.readyReplicas"))
     if configuration is not None:
@@ -177,11 +182,11 @@ def _choose_remedy(
         return f"{first_step}: {restart}. If calls still fail, renew the certificate and caBundle together."
     if backend.ready and _TIMEOUT.search(call.error):
         return Remedy(
-            f"Allow the control plane to reach the pods of {backend.short}: a firewall or NetworkPolicy may block "
+            f"Allow the control plane to reach the pods of {backend.short_ref}: a firewall or NetworkPolicy may block "
             "the webhook port.",
-            target=backend.short,
+            target=backend.short_ref,
         )
-    first_step = f"Fix {backend.short} in namespace {backend.namespace} first: {backend.health.message[:60]}"
+    first_step = f"Fix {backend.short_ref} in namespace {backend.namespace} first: {backend.health.message[:60]}"
     return f"{first_step}. If its own webhook blocks it: {delete_command}" if delete_command else first_step
 
 

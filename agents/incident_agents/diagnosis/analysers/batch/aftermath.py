@@ -20,10 +20,10 @@ _MANUAL_CLEANUP_REMEDY = (
 
 
 class Aftermath(NamedTuple):
-    """A failure that followed a Job. ``words`` is appended to the Job's summary."""
+    """A failure that followed a Job. ``description`` is appended to the Job's summary."""
 
-    words: str
-    cited: Citation
+    description: str
+    citation: Citation
     advice: dict[str, str]
 
 
@@ -47,7 +47,7 @@ def find_failure_after_job(case: Case, job: Object) -> Aftermath | None:
         ):
             continue
         if (failure := find_downstream_failure(case, workload)) is not None:
-            suffix = f"; {workload.short} has been failing since the Job ran{failure.after(workload, 200)}"
+            suffix = f"; {workload.short_ref} has been failing since the Job ran{failure.after(workload, 200)}"
             advice = {"remedy": _MANUAL_CLEANUP_REMEDY.format(case.by_ref[shared[0]].name)} if shared else {}
-            return Aftermath(suffix, failure.cited, advice)
+            return Aftermath(suffix, failure.citation, advice)
     return None

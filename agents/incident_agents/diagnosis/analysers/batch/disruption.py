@@ -37,7 +37,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failing or conflicting HPA, and for each PodDisruptionBudget that blocks a drain."""
     yield from find_scaling_conflicts(case)
     yield from _find_overlapping_budgets(case)
-    for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
+    for hpa in case.evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER):
         for n, condition in enumerate(fields.items(hpa, "status", "conditions")):
             broken = condition.get("type") in ("ScalingActive", "AbleToScale") and condition.get("status") == "False"
             if (
@@ -47,7 +47,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             ):
                 yield _build_hpa_finding(case, hpa, n, condition)
                 break
-    for budget in case.evidence.of(kinds.POD_DISRUPTION_BUDGET):
+    for budget in case.evidence.list_objects(kinds.POD_DISRUPTION_BUDGET):
         if fields.integer(budget, "status", "disruptionsAllowed") == 0:
             yield from _find_blocked_drain(case, budget)
 
@@ -73,17 +73,19 @@ def _find_overlapping_budgets(case: Case) -> Iterator[Finding]:
     https://kubernetes.io/docs/tasks/run-application/configure-pdb/
     """
     events = (
-        e for e in case.evidence.of(kinds.EVENT) if _MULTIPLE_BUDGETS in fields.text(e, "message") and case.is_fresh(e)
+        e
+        for e in case.evidence.list_objects(kinds.EVENT)
+        if _MULTIPLE_BUDGETS in fields.text(e, "message") and case.is_fresh(e)
     )
     note_citations = (
         citing.cite_note(note, line) for note in case.evidence.notes for line in note.lines if _MULTIPLE_BUDGETS in line
     )
     citations = [*map(citing.cite_event, events), *note_citations]
-    for pod in case.evidence.of(kinds.POD) if citations else ():
+    for pod in case.evidence.list_objects(kinds.POD) if citations else ():
         labels = fields.strings(pod, "metadata", "labels")
         budgets = [
             budget
-            for budget in case.evidence.of(kinds.POD_DISRUPTION_BUDGET)
+            for budget in case.evidence.list_objects(kinds.POD_DISRUPTION_BUDGET)
             if fields.namespace(budget) == fields.namespace(pod)
             and matches_selector(labels, fields.value(budget, "spec", "selector"))
         ]
@@ -99,7 +101,7 @@ def _find_overlapping_budgets(case: Case) -> Iterator[Finding]:
                     "podDisruptionBudget": fields.name(budgets[0]),
                     "remedy": f"Delete one of the budgets, or give them selectors that do not overlap: {names}.",
                 },
-                about=[pod, *budgets],
+                affected=[pod, *budgets],
             )
             return
 
@@ -112,11 +114,13 @@ def _find_blocked_drain(case: Case, budget: Object) -> Iterator[Finding]:
     namespace, name = fields.namespace(budget), fields.name(budget)
     refused = _parse_drain_errors(case)
     covered = _select_pods(case, budget, [pod for pod_namespace, pod, _ in refused if pod_namespace == namespace])
-    cordoned = {fields.name(n): n for n in case.evidence.of(kinds.NODE) if fields.flag(n, "spec", "unschedulable")}
+    cordoned = {
+        fields.name(n): n for n in case.evidence.list_objects(kinds.NODE) if fields.flag(n, "spec", "unschedulable")
+    }
     remaining = [p for p in covered if fields.text(p, "spec", "nodeName") in cordoned]
     denials = [
         e
-        for e in case.evidence.of(kinds.EVENT)
+        for e in case.evidence.list_objects(kinds.EVENT)
         if _EVICTION_REFUSED.search(fields.text(e, "message")) and case.is_fresh(e)
     ]
     budget_denials = [e for e in denials if name in fields.text(e, "message")]
@@ -147,7 +151,7 @@ def _find_blocked_drain(case: Case, budget: Object) -> Iterator[Finding]:
         facts={"podDisruptionBudget": name}
         | ({"remedy": permanent_block[1]} if permanent_block else {})
         | ({"movableDeployment": movable} if movable else {}),
-        about=nodes,
+        affected=nodes,
     )
 
 
@@ -176,12 +180,12 @@ def _select_pods(case: Case, budget: Object, refused: Sequence[str]) -> list[Obj
     budget that allows no disruptions.
     """
     namespace, selector = fields.namespace(budget), fields.mapping(budget, "spec", "selector")
-    candidates = [p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == namespace]
+    candidates = [p for p in case.evidence.list_objects(kinds.POD) if fields.namespace(p) == namespace]
     if selector:
         return [p for p in candidates if matches_selector(fields.strings(p, "metadata", "labels"), selector)]
     exhausted = [
         b
-        for b in case.evidence.of(kinds.POD_DISRUPTION_BUDGET)
+        for b in case.evidence.list_objects(kinds.POD_DISRUPTION_BUDGET)
         if fields.namespace(b) == namespace and fields.integer(b, "status", "disruptionsAllowed") == 0
     ]
     return (
@@ -206,7 +210,7 @@ def _explain_permanent_block(case: Case, budget: Object, covered: Sequence[Objec
     if not requires_all or not owners:
         return None
     workload = next(iter(owners.values()))
-    owner = workload.short if workload.kind != "Pod" else f"the workload of pod {workload.name}"
+    owner = workload.short_ref if workload.kind != "Pod" else f"the workload of pod {workload.name}"
     relax_budget = f"set maxUnavailable: 1 in {name} instead of minAvailable"
     remedy = f"{relax_budget[0].upper()}{relax_budget[1:]}, so that one pod at a time can be evicted."
     if expected == 1:
@@ -225,14 +229,14 @@ def _find_movable_deployment(case: Case, covered: Sequence[Object]) -> str:
     """Return the name of the pods' Deployment if it is stateless and another node can run it, or ""."""
     owners = {w.ref: w for pod in covered if (w := case.workload_of(pod)) is not None}
     workload = next(iter(owners.values()), None)
-    if workload is None or len(owners) > 1 or workload.kind != "Deployment" or workload.maker is not None:
+    if workload is None or len(owners) > 1 or workload.kind != "Deployment" or workload.owning_resource is not None:
         return ""
     template = fields.mapping(workload.object, "spec", "template")
     if any(volume.keys() - _STATELESS_VOLUME_KEYS for volume in fields.items(template, "spec", "volumes")):
         return ""
     eligible_nodes = [
         node
-        for node in placement.find_eligible_nodes(template, case.evidence.of(kinds.NODE))
+        for node in placement.find_eligible_nodes(template, case.evidence.list_objects(kinds.NODE))
         if not fields.flag(node, "spec", "unschedulable")
         and fields.condition(node, "Ready").get("status") == "True"
         and not placement.find_untolerated_taints(template, node)
@@ -264,7 +268,7 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
     annotation_key = (
         get_annotation(no_request["container"], f"requests.{no_request['resource']}") if no_request is not None else ""
     )
-    if no_request is not None and workload is not None and workload.lacks(no_request["container"]):
+    if no_request is not None and workload is not None and workload.is_injected(no_request["container"]):
         message = (
             f"container {no_request['container']} has no request for {no_request['resource']} and is not in the pod "
             f"template of {workload.ref}"
@@ -304,7 +308,7 @@ def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str,
         summary=f"HPA {fields.name(hpa)} cannot scale{f' ({reason})' if reason else ''}: {message}",
         evidence=tuple(citing.cite_object(hpa, f"status.conditions[{index}].{part}") for part in cited_fields),
         facts=facts,
-        about=[scaled],
+        affected=[scaled],
     )
     return replace(finding, depends_on=frozenset(server.ref for server in servers))
 
@@ -319,7 +323,7 @@ def _advise_on_missing_metric(case: Case, message: str) -> str:
     """Return advice for a metric that the custom or external metrics adapter does not provide, or ""."""
     match = _NO_METRIC.search(message)
     group = f"{match['api']}.metrics.k8s.io" if match is not None else ""
-    for service in case.evidence.of(kinds.API_SERVICE) if group else ():
+    for service in case.evidence.list_objects(kinds.API_SERVICE) if group else ():
         if fields.text(service, "spec", "group") == group:
             backend = "/".join(fields.text(service, "spec", "service", part) for part in ("namespace", "name"))
             return (
@@ -364,13 +368,13 @@ def _build_selector_overlap_finding(
             "hpa": fields.name(hpa),
             "reason": "PodsOfOthers",
             "remedy": Remedy(
-                f"Relabel the pods of {other.short} so that they do not match {labels}. Until then, add a request "
+                f"Relabel the pods of {other.short_ref} so that they do not match {labels}. Until then, add a request "
                 f"for {no_request['resource']} to container {no_request['container']}.",
-                target=other.short,
+                target=other.short_ref,
             ),
-            "avoid": f"changing {workload.short}: its own pods have requests",
+            "avoid": f"changing {workload.short_ref}: its own pods have requests",
         },
-        about=[hpa, workload, other],
+        affected=[hpa, workload, other],
     )
 
 

@@ -36,11 +36,11 @@ _MIN_EVICTED_RATIO = 0.5
 
 @dataclass(frozen=True, slots=True)
 class Interruption:
-    """An external termination of a Job's pods. ``words`` is appended to the Job's failure reason."""
+    """An external termination of a Job's pods. ``description`` is appended to the Job's failure reason."""
 
-    words: str
+    description: str
     remedy: str
-    cited: tuple[Citation, ...]
+    citations: tuple[Citation, ...]
 
 
 def find_interruption(case: Case, job: Object) -> Interruption | None:

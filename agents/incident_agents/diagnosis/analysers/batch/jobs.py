@@ -47,17 +47,17 @@ _MAX_QUOTE_LENGTH = 200
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for failing CronJobs, and for failed Jobs that are standalone or the Incident's target."""
-    for cron_job in case.evidence.of(kinds.CRON_JOB):
+    for cron_job in case.evidence.list_objects(kinds.CRON_JOB):
         finding = (
             _check_schedule(case, cron_job)
             or _check_overlapping_runs(case, cron_job)
             or _check_failed_runs(case, cron_job)
             or _check_hung_run(case, cron_job)
-            or (check_time_zone(cron_job) if case.evidence.pasted and not case.sick else None)
+            or (check_time_zone(cron_job) if case.evidence.pasted and not case.unhealthy_pods else None)
         )
         if finding is not None:
             yield finding
-    for job in case.evidence.of(kinds.JOB):
+    for job in case.evidence.list_objects(kinds.JOB):
         standalone = case.topology.owner(job) is None and not has_successful_successor(case, job)
         if (standalone or case.is_target(job)) and (
             finding := _check_failed_job(case, job) or _check_blocking_sidecar(case, job)
@@ -136,7 +136,7 @@ def _check_overlapping_runs(case: Case, cron_job: Object) -> Finding | None:
         "Replace",
     ):
         return None
-    waiting = [w for w, pod in case.sick if fields.condition(pod, "PodScheduled").get("status") == "False"]
+    waiting = [w for w, pod in case.unhealthy_pods if fields.condition(pod, "PodScheduled").get("status") == "False"]
     name = fields.name(cron_job)
     return build_object_finding(
         Cause.CRON_JOB_FAILING,
@@ -155,7 +155,7 @@ def _check_overlapping_runs(case: Case, cron_job: Object) -> Finding | None:
                 target=f"CronJob/{name}",
             ),
         },
-        about=waiting,
+        affected=waiting,
     )
 
 
@@ -173,7 +173,7 @@ def _check_blocking_sidecar(case: Case, job: Object) -> Finding | None:
         summary=f"Job {fields.name(job)} does not complete: {detail}",
         evidence=[citing.cite_object(pod, "status.containerStatuses") for pod in case.topology.pods_of(job)[:1]],
         facts={"job": fields.name(job), "failure": detail, "remedy": _SIDECAR_REMEDY.format(sidecar=sidecars)},
-        about=case.topology.pods_of(job),
+        affected=case.topology.pods_of(job),
     )
 
 
@@ -188,7 +188,7 @@ def _check_failed_runs(case: Case, cron_job: Object) -> Finding | None:
     last_success = fields.moment(cron_job, "status", "lastSuccessfulTime")
     owned = [
         job
-        for job in case.topology.under(cron_job, kinds.JOB)
+        for job in case.topology.list_owned(cron_job, kinds.JOB)
         if last_success is None
         or (created_at := fields.created(job)) is None
         or created_at >= last_success
@@ -216,13 +216,13 @@ def _check_failed_runs(case: Case, cron_job: Object) -> Finding | None:
         facts={"cronJob": name, "job": fields.name(last), "failures": str(max(failures, 1)), "failure": failure}
         | advice
         | _advise_on_deadline(last, failure, owned),
-        about=owned,
+        affected=owned,
     )
 
 
 def _check_hung_run(case: Case, cron_job: Object) -> Finding | None:
     """Return a finding if a hung Job blocks later runs under concurrencyPolicy Forbid, which reports no failure."""
-    owned = case.topology.under(cron_job, kinds.JOB)
+    owned = case.topology.list_owned(cron_job, kinds.JOB)
     start_times = {fields.name(j): at for j in owned if (at := fields.moment(j, "status", "startTime")) is not None}
     running = [j for j in owned if fields.name(j) in start_times and finished_at(j) is None]
     if fields.text(cron_job, "spec", "concurrencyPolicy") != "Forbid" or not running:
@@ -267,7 +267,7 @@ def _check_hung_run(case: Case, cron_job: Object) -> Finding | None:
             *log_citations[:2],
         ),
         facts=facts | {"failure": detail},
-        about=owned,
+        affected=owned,
     )
 
 
@@ -317,7 +317,11 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
         facts["exitCode"] = str(code)
     exit_message, advice = _explain_exit(case, job)
     if interrupted is None and (impact := find_failure_after_job(case, job)) is not None:
-        exit_message, evidence, advice = exit_message + impact.words, [*evidence, impact.cited], impact.advice | advice
+        exit_message, evidence, advice = (
+            exit_message + impact.description,
+            [*evidence, impact.citation],
+            impact.advice | advice,
+        )
     detail = exit_message if exit_message and failure == _NO_REASON else f": {failure}{exit_message}"
     return build_object_finding(
         Cause.JOB_FAILED,
@@ -330,7 +334,7 @@ def _check_failed_job(case: Case, job: Object) -> Finding | None:
         summary=f"Job {fields.name(job)} {'failed' if has_job_failed(job) else 'is failing'}{detail}",
         evidence=evidence,
         facts=advice | facts,
-        about=[*case.topology.pods_of(job), *find_managers_and_services(case, job)],
+        affected=[*case.topology.pods_of(job), *find_managers_and_services(case, job)],
     )
 
 
@@ -364,7 +368,7 @@ def _explain_exit(case: Case, job: Object) -> tuple[str, dict[str, str]]:
     failed_containers = [(pod, name) for pod in members for name, _, _ in _iter_failed_containers(pod)] or [
         (pod, log.container)
         for pod in members
-        if case.unwell(pod)
+        if case.is_unhealthy(pod)
         for log in case.logs(pod)  # tables lack exit codes
     ]
     reason = next(
@@ -372,7 +376,7 @@ def _explain_exit(case: Case, job: Object) -> tuple[str, dict[str, str]]:
     )
     if reason is None:
         return "", {}
-    return f": {reason.said}", reason.advice
+    return f": {reason.excerpt}", reason.advice
 
 
 def _iter_failed_containers(pod: Object) -> Iterator[tuple[str, str, dict[str, Any]]]:
@@ -398,8 +402,8 @@ def _describe_failure(case: Case, job: Object) -> tuple[str, list[Citation]]:
     if fields.integer(job, "status", "failed") is not None:
         evidence.append(citing.cite_object(job, "status.failed"))
     if (interrupted := find_interruption(case, job)) is not None:
-        description = f"{description}; {interrupted.words}" if description else interrupted.words
-        evidence += interrupted.cited
+        description = f"{description}; {interrupted.description}" if description else interrupted.description
+        evidence += interrupted.citations
     for pod in case.topology.pods_of(job)[:3]:
         evidence += [citing.cite_object(pod, f"{path}.exitCode") for _, path, _ in _iter_failed_containers(pod)]
         evidence += quote(case, pod)

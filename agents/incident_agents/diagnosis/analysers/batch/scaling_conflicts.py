@@ -25,7 +25,7 @@ _MIN_REPEATS = 2
 def find_scaling_conflicts(case: Case) -> Iterator[Finding]:
     """Yield findings for HPAs whose scaling is reverted or that share a target with another autoscaler."""
     by_target: dict[str, list[Object]] = {}
-    for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
+    for hpa in case.evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER):
         scaled = case.topology.scale_target(hpa)
         if scaled is None:
             continue
@@ -52,8 +52,8 @@ def _detect_conflict(case: Case, hpa: Object, scaled: Object) -> _ScalingConflic
     hpa_events = case.events(hpa, "SuccessfulRescale")
     sizes = {int(m["size"]) for e in hpa_events if (m := _SIZE.search(fields.text(e, "message"))) is not None}
     history = list_scalings(case, scaled)
-    ups = [scaling for scaling in history if scaling.up and scaling.after in sizes]
-    downs = [scaling for scaling in history if not scaling.up and scaling.after not in {0, *sizes}]
+    ups = [scaling for scaling in history if scaling.is_scale_up and scaling.after in sizes]
+    downs = [scaling for scaling in history if not scaling.is_scale_up and scaling.after not in {0, *sizes}]
     for up in ups:
         reverts = [scaling for scaling in downs if scaling.replica_set == up.replica_set and scaling.after < up.after]
         repeats = (
@@ -94,7 +94,7 @@ def _build_reverted_finding(case: Case, hpa: Object, scaled: Object, conflict: _
             "remedy": Remedy(remedy.format(short=short), target=short),
             "avoid": "scaling manually or restarting: the replica count will be reverted again",
         },
-        about=[scaled, application],
+        affected=[scaled, application],
     )
 
 
@@ -103,7 +103,7 @@ def _find_vpa_conflicts(case: Case, by_target: Mapping[str, Sequence[Object]]) -
 
     https://github.com/kubernetes/autoscaler/blob/master/vertical-pod-autoscaler/docs/known-limitations.md
     """
-    for vpa in case.evidence.of(kinds.VERTICAL_POD_AUTOSCALER):
+    for vpa in case.evidence.list_objects(kinds.VERTICAL_POD_AUTOSCALER):
         mode = fields.text(vpa, "spec", "updatePolicy", "updateMode") or "Auto"
         target_ref = fields.mapping(vpa, "spec", "targetRef")
         ref = "/".join((fields.text(target_ref, "kind"), fields.namespace(vpa), fields.text(target_ref, "name")))
@@ -137,7 +137,7 @@ def _find_vpa_conflicts(case: Case, by_target: Mapping[str, Sequence[Object]]) -
                             target=f"VerticalPodAutoscaler/{name}",
                         ),
                     },
-                    about=[workload, hpa],
+                    affected=[workload, hpa],
                 )
 
 
@@ -202,5 +202,5 @@ def _build_duplicate_hpa_finding(ref: str, hpas: Sequence[Object]) -> Finding:
             "remedy": f"Merge the metrics into one HPA, then run: kubectl delete hpa {fields.name(redundant)} -n "
             f"{fields.namespace(redundant)}",
         },
-        about=[ref, *hpas],
+        affected=[ref, *hpas],
     )

@@ -66,7 +66,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         yield _build_finding(case, failed[root], objects, failed)
     for (kind, namespace, name), errors in find_errors_of_uncollected(case).items():
         yield _build_log_only_finding(kind, namespace, name, errors)
-    yield from (finding for finding in find_unreconciled(case) if not finding.about & failed.keys())
+    yield from (finding for finding in find_unreconciled(case) if not finding.affected & failed.keys())
     yield from find_retired_label_selectors(case)
 
 
@@ -79,7 +79,7 @@ def _build_log_only_finding(kind: str, namespace: str, name: str, errors: Sequen
         build_target_ref(obj),
         _IMPACT_CONFIDENCE if len(errors) > 1 else _ISOLATED_CONFIDENCE,
         f"{kind} {name} failed to reconcile: {message}",
-        tuple(error.cited for error in errors[:3]),
+        tuple(error.citation for error in errors[:3]),
         {"reason": message} | tools.build_remedy_facts(obj, message, final=False),
         frozenset({reference(obj)}),
     )
@@ -138,13 +138,13 @@ def _collect_problems(case: Case, obj: Object) -> Sequence[tuple[StatusProblem, 
     stuck = [
         problem
         for problem in problems
-        if problem.works
+        if problem.in_progress
         and (
             _is_resource_only_case(case) or ((since := problem.since or created_at) and case.now - since > _STUCK_AFTER)
         )
     ]
     errors = find_reconcile_errors(case, obj)
-    logged = [(StatusProblem(unwrap_error(problem.error), "", "", None, False), problem.cited) for problem in errors]
+    logged = [(StatusProblem(unwrap_error(problem.error), "", "", None, False), problem.citation) for problem in errors]
     warnings = [
         (
             StatusProblem(unwrap_error(fields.text(e, "message")), fields.text(e, "reason"), "", None, False),
@@ -152,21 +152,21 @@ def _collect_problems(case: Case, obj: Object) -> Sequence[tuple[StatusProblem, 
         )
         for e in [e for e in case.events(obj) if e.get("type") == "Warning"][:1]
     ]
-    if failures := [problem for problem in problems if not problem.works] or stuck:
+    if failures := [problem for problem in problems if not problem.in_progress] or stuck:
         return [
             *logged,
             *find_matching_log_line(case, obj, failures),
             *((problem, citing.cite_object(obj, problem.path)) for problem in failures),
             *warnings,
         ]
-    if logged and any(problem.lately for problem in errors):
+    if logged and any(problem.is_recent for problem in errors):
         return logged
     return [] if problems else warnings
 
 
 def _is_resource_only_case(case: Case) -> bool:
     """Return True if no pods were collected, or a paste has no unhealthy pods, so custom resources are the subject."""
-    return not case.evidence.of(kinds.POD) or (case.evidence.pasted and not case.sick)
+    return not case.evidence.list_objects(kinds.POD) or (case.evidence.pasted and not case.unhealthy_pods)
 
 
 def _find_failed_root(case: Case, obj: Object, failed: dict[str, Object]) -> str:
@@ -216,15 +216,15 @@ def _get_series_key(obj: Object) -> tuple[str, str, str]:
 def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: dict[str, Object]) -> Finding:
     """Build one finding for the status problems of a custom resource and its related objects."""
     problems = [pair for obj in sorted(objects, key=lambda o: o is root) for pair in _collect_problems(case, obj)]
-    problems.sort(key=lambda pair: (pair[0].summary, not pair[0].known))
+    problems.sort(key=lambda pair: (pair[0].summary, not pair[0].is_known_error))
     distinct = _deduplicate([remark for remark, _ in problems])
     relations = find_relations(case, root)
     # A generic "not ready" status may be caused by the workloads that the resource manages.
     is_generic = all(remark.summary for remark in distinct) or fields.text(root, "kind") == kinds.API_SERVICE.kind
     affected = _find_affected_resources(case, reference(root), failed)
     waits_for = [ref for ref in _find_failed_dependencies(case, root) if ref != reference(root)]
-    combined_text = " ".join(f"{remark.reason}: {remark.words}" for remark, _ in problems)
-    full_text = " ".join(remark.whole for remark, _ in problems)
+    combined_text = " ".join(f"{remark.reason}: {remark.message}" for remark, _ in problems)
+    full_text = " ".join(remark.full_message for remark, _ in problems)
     final = any(remark.final for remark, _ in problems)
     state = "has stopped retrying" if final else "is ready, but reports" if _is_ready(root) else "is not ready"
     confidence = _score_confidence(case, affected, [remark for remark, _ in problems])
@@ -237,12 +237,12 @@ def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: 
         summary=f"{fields.text(root, 'kind')} {fields.name(root)} {state}: "
         + "; ".join(_format_problem(remark) for remark in distinct[:_MAX_SUMMARY_MESSAGES]),
         evidence=list(dict.fromkeys(cited for _, cited in problems))[:6],
-        facts={"reason": distinct[0].words or distinct[0].reason}
-        | tools.build_remedy_facts(root, combined_text, final=final, whole=full_text)
+        facts={"reason": distinct[0].message or distinct[0].reason}
+        | tools.build_remedy_facts(root, combined_text, final=final, full_message=full_text)
         | _get_host_fact(root),
-        about=(
+        affected=(
             *(workload for obj in affected for workload in find_relations(case, obj).workloads),
-            *(ref for ref in relations.named if ref.startswith(("Service/", "Ingress/"))),
+            *(ref for ref in relations.referenced if ref.startswith(("Service/", "Ingress/"))),
             *relations.claims,
             *_find_missing_services(case, root),
             # Pending pods depend on the node autoscaler, which depends on this resource.
@@ -250,13 +250,13 @@ def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: 
         ),
     )
     children = (
-        *relations.makes,
+        *relations.managed,
         *(w for w in case.workloads if any(fields.name(pod) in combined_text for pod in w.pods)),
     )
     unhealthy = (
         w.ref
         for w in (*find_resource_controllers(case, root), *_find_referenced_backends(case, root))
-        if case.sick_of(w)
+        if case.list_unhealthy_pods(w)
     )
     dependencies = frozenset((*waits_for, *(w.ref for w in children if is_generic), *unhealthy))
     return replace(finding, depends_on=dependencies)
@@ -309,23 +309,23 @@ def _find_failed_dependencies(case: Case, obj: Object) -> set[str]:
     """
     failed, messages = (
         _find_failed_resources(case),
-        " ".join(remark.words for remark, _ in _collect_problems(case, obj)),
+        " ".join(remark.message for remark, _ in _collect_problems(case, obj)),
     )
     mentioned = (
         ref for ref, other in failed.items() if f"{fields.text(other, 'kind')} {fields.name(other)} " in messages
     )
-    return {*mentioned, *(find_relations(case, obj).named & failed.keys())}
+    return {*mentioned, *(find_relations(case, obj).referenced & failed.keys())}
 
 
 def _format_problem(remark: StatusProblem) -> str:
-    omit_suffix = remark.reason.lower() in remark.words.lower() or not remark.words
-    return remark.words or remark.reason if omit_suffix else f"{remark.words} ({remark.reason})"
+    omit_suffix = remark.reason.lower() in remark.message.lower() or not remark.message
+    return remark.message or remark.reason if omit_suffix else f"{remark.message} ({remark.reason})"
 
 
 def _deduplicate(problems: Sequence[StatusProblem]) -> list[StatusProblem]:
     distinct: list[StatusProblem] = []
     for remark in problems:
-        if not any(remark.words in other.words or other.words in remark.words for other in distinct):
+        if not any(remark.message in other.message or other.message in remark.message for other in distinct):
             distinct.append(remark)
     return distinct or list(problems[:1])
 
@@ -346,11 +346,11 @@ def _score_confidence(case: Case, affected: Sequence[Object], problems: Sequence
         return _IMPACT_CONFIDENCE
     if any(_find_missing_services(case, obj) for obj in affected):
         return _IMPACT_CONFIDENCE
-    definite = [remark for remark in problems if not remark.works or remark.known]
+    definite = [remark for remark in problems if not remark.in_progress or remark.is_known_error]
     if definite and any(_are_pods_only_unready(case, obj) for obj in affected):
         return _IMPACT_CONFIDENCE
     since = min((remark.since for remark in definite if remark.since is not None), default=case.now)
-    quiet = not case.alerts and not case.sick
+    quiet = not case.alerts and not case.unhealthy_pods
     return (
         _ISOLATED_CONFIDENCE if definite and quiet and case.now - since <= _MAX_FAILURE_AGE else _NO_IMPACT_CONFIDENCE
     )
@@ -364,7 +364,7 @@ def _find_missing_services(case: Case, obj: Object) -> list[str]:
     namespace, prefix = fields.namespace(obj), f"{fields.name(obj)}-"
     addresses = (
         error.address
-        for errors in case.complaints.values()
+        for errors in case.connection_errors.values()
         for error in errors
         if error.address.host.startswith(prefix)
     )
@@ -382,7 +382,7 @@ def _are_pods_only_unready(case: Case, obj: Object) -> bool:
     workload = case.by_ref.get(reference(obj))
     reasons = {
         problem.reason
-        for pod in (case.sick_of(workload) if workload is not None else ())
+        for pod in (case.list_unhealthy_pods(workload) if workload is not None else ())
         for problem in pods.find_container_problems(pod)
     }
     return reasons == {"NotReady"}

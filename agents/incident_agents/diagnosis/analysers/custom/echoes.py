@@ -19,22 +19,22 @@ _MAX_QUOTE_LENGTH = 160
 
 
 def find_matching_log_line(
-    case: Case, obj: Object, said: Sequence[StatusProblem]
+    case: Case, obj: Object, problems: Sequence[StatusProblem]
 ) -> list[tuple[StatusProblem, Citation]]:
     """Return at most one recent pod log line that matches the same known error as the resource's status."""
     errors = [
         known_error.error
-        for entry in said
-        if (known_error := match_product_error(entry.whole or entry.words)) is not None
+        for entry in problems
+        if (known_error := match_product_error(entry.full_message or entry.message)) is not None
     ]
     for error in errors[:1]:
         for transcript in (case.listen(log) for pod in _iter_pods(case, obj) for log in case.logs(pod)):
-            for entry in reversed(list(transcript.holding(tuple(error.phrases.texts)))):
+            for entry in reversed(list(transcript.iter_containing(tuple(error.phrases.texts)))):
                 if (
                     transcript.recency(entry.last) >= RECENCY_RECENT
                     and (match := error.phrases.match(entry.line)) is not None
                 ):
-                    excerpt = extract_message(entry.line, _MAX_QUOTE_LENGTH, about=match.re)
+                    excerpt = extract_message(entry.line, _MAX_QUOTE_LENGTH, preferred=match.re)
                     return [(StatusProblem(excerpt, "", "", None, False), citing.cite_log(transcript.log, entry.line))]
     return []
 
@@ -42,10 +42,10 @@ def find_matching_log_line(
 def _iter_pods(case: Case, obj: Object) -> Iterator[Object]:
     """Yield the resource's pods. A pod known only from its log matches if it is named ``<resource>-<number>``."""
     managed, numbered = (
-        {w.ref for w in find_relations(case, obj).makes},
+        {w.ref for w in find_relations(case, obj).managed},
         re.compile(rf"{re.escape(fields.name(obj))}-\d+"),
     )
     for workload in case.workloads:
         is_local_pod = workload.kind == "Pod" and workload.namespace == fields.namespace(obj)
         if workload.ref in managed or (is_local_pod and numbered.fullmatch(workload.name)):
-            yield from workload.living
+            yield from workload.active_pods

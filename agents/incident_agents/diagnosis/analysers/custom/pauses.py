@@ -53,11 +53,11 @@ def analyse(case: Case) -> Iterator[Finding]:
         if pause is None:
             continue
         relations = find_relations(case, obj)
-        idle = [w for w in relations.makes if not w.living and fields.integer(w.object, "spec", "replicas") == 0]
+        idle = [w for w in relations.managed if not w.active_pods and fields.integer(w.object, "spec", "replicas") == 0]
         affected = [w for w in relations.workloads if is_affected(case, w)]
         alert = find_alert_for(case, obj)
         # A paste with a paused resource, its idle workload and no other failure is a question about missing pods.
-        is_quiet_paste = case.evidence.pasted and not case.sick
+        is_quiet_paste = case.evidence.pasted and not case.unhealthy_pods
         if alert is None and not affected and not (idle and (case.alerts or is_quiet_paste)):
             continue
         kind, name = fields.text(obj, "kind"), fields.name(obj)
@@ -72,7 +72,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 "reason": pause.description,
                 "remedy": f"If the pause is no longer needed, run: {_build_resume_command(obj, pause)}",
             },
-            about=relations.workloads,
+            affected=relations.workloads,
         )
 
 

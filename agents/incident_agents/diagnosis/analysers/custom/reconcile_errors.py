@@ -60,11 +60,11 @@ class ReconcileError:
     error: str
     log: Log
     line: str
-    lately: bool
+    is_recent: bool
     """Whether the error was logged recently. For one-off runs, older errors also remain relevant."""
 
     @property
-    def cited(self) -> Citation:
+    def citation(self) -> Citation:
         """The citation, built on demand because redacting a long line takes milliseconds."""
         return citing.cite_log(self.log, self.line)
 
@@ -82,7 +82,11 @@ def find_errors_of_uncollected(case: Case) -> dict[tuple[str, str, str], list[Re
     for (namespace, name), errors in _index_errors(case).items():
         for error in errors:
             kind = _index_tool_kinds().get(error.kind, "")
-            if kind and (error.lately or RUN.search(name)) and f"{kind}/{namespace}/{name}" not in get_resources(case):
+            if (
+                kind
+                and (error.is_recent or RUN.search(name))
+                and f"{kind}/{namespace}/{name}" not in get_resources(case)
+            ):
                 by_resource.setdefault((kind, namespace, name), []).append(error)
     return by_resource
 
@@ -102,7 +106,7 @@ def _index_errors(case: Case) -> dict[tuple[str, str], list[ReconcileError]]:
     errors: dict[tuple[str, str], list[ReconcileError]] = {}
     custom_kinds = frozenset(ref.partition("/")[0].lower() for ref in get_resources(case))
     for transcript in (case.listen(log) for log in case.evidence.logs if not log.previous):
-        for entry in reversed(list(transcript.holding(_KEYWORDS))):
+        for entry in reversed(list(transcript.iter_containing(_KEYWORDS))):
             if not any(key in entry.low for key in _ERROR_KEYS) or get_level(entry.line) < Level.ERROR:
                 continue
             if _TRANSIENT.search(entry.line):

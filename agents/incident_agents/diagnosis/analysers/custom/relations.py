@@ -41,11 +41,14 @@ _MIN_MATCH_LENGTH = 4
 
 @dataclass(frozen=True, slots=True)
 class Relations:
-    """The objects related to a custom resource. It manages the workloads in ``makes``; those in ``serves`` need it."""
+    """The objects related to a custom resource.
 
-    makes: tuple[Workload, ...]
+    It manages the workloads in ``managed``; those in ``serves`` need it.
+    """
+
+    managed: tuple[Workload, ...]
     serves: tuple[Workload, ...]
-    named: frozenset[str]
+    referenced: frozenset[str]
     """References to the objects named in the spec or the inventory."""
     claims: frozenset[str] = frozenset()
     """References to pending PersistentVolumeClaims that the resource should provision."""
@@ -53,7 +56,7 @@ class Relations:
     @property
     def workloads(self) -> tuple[Workload, ...]:
         """The managed and the dependent workloads."""
-        return (*self.makes, *self.serves)
+        return (*self.managed, *self.serves)
 
 
 @cached_per_case
@@ -98,9 +101,11 @@ def find_relations(case: Case, obj: Object) -> Relations:
         elif workload.namespace == namespace and referenced & _find_used_objects(case, workload):
             dependents[workload.ref] = workload
     if provisions_nodes(obj):
-        dependents |= {w.ref: w for w, pod in case.sick if pods.phase(pod) == "Pending" and not _is_scheduled(pod)}
+        dependents |= {
+            w.ref: w for w, pod in case.unhealthy_pods if pods.phase(pod) == "Pending" and not _is_scheduled(pod)
+        }
     pending_claims = _find_pending_claims(case, obj)
-    for pod in case.evidence.of(kinds.POD) if pending_claims else ():
+    for pod in case.evidence.list_objects(kinds.POD) if pending_claims else ():
         mounted = {f"PersistentVolumeClaim/{fields.namespace(pod)}/{claim}" for claim in list_claims(pod)}
         if mounted & pending_claims and (user := case.workload_of(pod)) is not None:
             dependents[user.ref] = user
@@ -129,11 +134,13 @@ def _find_pending_claims(case: Case, obj: Object) -> frozenset[str]:
     """Return pending claims whose StorageClass parameters name the resource, as Rook's ``clusterID`` does."""
     classes = {
         fields.name(storage_class)
-        for storage_class in case.evidence.of(kinds.STORAGE_CLASS)
+        for storage_class in case.evidence.list_objects(kinds.STORAGE_CLASS)
         if {fields.name(obj), fields.namespace(obj)} & {*fields.strings(storage_class, "parameters").values()}
     }
     pending = (
-        c for c in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM) if fields.text(c, "status", "phase") == "Pending"
+        c
+        for c in case.evidence.list_objects(kinds.PERSISTENT_VOLUME_CLAIM)
+        if fields.text(c, "status", "phase") == "Pending"
     )
     return frozenset(reference(c) for c in pending if fields.text(c, "spec", "storageClassName") in classes)
 

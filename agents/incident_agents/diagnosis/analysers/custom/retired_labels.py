@@ -20,7 +20,9 @@ _IMPACT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 60
 
 def find_retired_label_selectors(case: Case) -> Iterator[Finding]:
     """Yield a finding for each renamed node label that a custom resource still uses."""
-    labels = {label for node in case.evidence.of(kinds.NODE) for label in fields.strings(node, "metadata", "labels")}
+    labels = {
+        label for node in case.evidence.list_objects(kinds.NODE) for label in fields.strings(node, "metadata", "labels")
+    }
     removed = [old for old, new in RENAMED.items() if old not in labels and new in labels]
     if not removed:
         return
@@ -45,5 +47,5 @@ def find_retired_label_selectors(case: Case) -> Iterator[Finding]:
                 ),
                 "avoid": "restarting the unreachable workload: the selector would still match no nodes",
             },
-            about=affected[1:],
+            affected=affected[1:],
         )

@@ -76,13 +76,13 @@ _ADDRESS = re.compile(r"(?:\d{1,3}\.){3}\d{1,3}:\d{1,5}\b")
 class StatusProblem:
     """A problem reported by a custom resource. ``path`` is the status field that contains it."""
 
-    words: str
+    message: str
     reason: str
     path: str
     since: datetime | None
-    works: bool
+    in_progress: bool
     """The operation is in progress and has not failed yet."""
-    whole: str = ""
+    full_message: str = ""
     """The full message. Its error-wrapping prefixes may identify the product that raised the error."""
     undecided: bool = False
     """Ready is Unknown with an unrecognised message. This is a problem only if it persists."""
@@ -90,19 +90,19 @@ class StatusProblem:
     @property
     def summary(self) -> bool:
         """Whether the message is generic, giving neither a cause nor a failing address."""
-        if not self.words or (self.words == self.reason and " " not in self.words):
+        if not self.message or (self.message == self.reason and " " not in self.message):
             return True
-        return _GENERIC_MESSAGE.search(self.words) is not None and not _ADDRESS.search(self.words)
+        return _GENERIC_MESSAGE.search(self.message) is not None and not _ADDRESS.search(self.message)
 
     @property
     def final(self) -> bool:
         """Whether the controller has stopped retrying."""
-        return _TERMINAL.search(f"{self.reason} {self.words}") is not None
+        return _TERMINAL.search(f"{self.reason} {self.message}") is not None
 
     @property
-    def known(self) -> bool:
+    def is_known_error(self) -> bool:
         """Whether the message matches a known error, and so is not expected to clear by itself."""
-        return bool(advise_on_message(self.whole or self.words))
+        return bool(advise_on_message(self.full_message or self.message))
 
 
 def find_status_problems(obj: Object) -> list[StatusProblem]:
@@ -119,8 +119,10 @@ def find_status_problems(obj: Object) -> list[StatusProblem]:
     if _PAUSED.match(state):
         problems = [problem for problem in problems if not problem.summary]
     elif _IN_PROGRESS.match(state):
-        problems = [replace(problem, works=problem.works or problem.summary) for problem in problems]
-    return sorted(problems, key=lambda problem: (problem.works, problem.summary, problem.words == problem.reason))
+        problems = [replace(problem, in_progress=problem.in_progress or problem.summary) for problem in problems]
+    return sorted(
+        problems, key=lambda problem: (problem.in_progress, problem.summary, problem.message == problem.reason)
+    )
 
 
 def unwrap_error(message: str) -> str:

@@ -24,7 +24,7 @@ _CONFIDENCE = 72
 
 def find_suspended_cron_jobs(case: Case) -> Iterator[Finding]:
     """Yield a finding for each suspended CronJob whose name matches a stale-data warning in a workload's log."""
-    for cron_job in (obj for obj in case.evidence.of(kinds.CRON_JOB) if fields.flag(obj, "spec", "suspend")):
+    for cron_job in (obj for obj in case.evidence.list_objects(kinds.CRON_JOB) if fields.flag(obj, "spec", "suspend")):
         name, namespace = fields.name(cron_job), fields.namespace(cron_job)
         warnings = [
             (workload, log, line)
@@ -44,7 +44,10 @@ def find_suspended_cron_jobs(case: Case) -> Iterator[Finding]:
                 Cause.RECONCILIATION_PAUSED,
                 cron_job,
                 confidence=_CONFIDENCE,
-                summary=f"CronJob {name} is suspended, which is probably why {workload.ref} logs: {extract_message(line, 160)}",
+                summary=(
+                    f"CronJob {name} is suspended, which is probably why {workload.ref} logs: "
+                    f"{extract_message(line, 160)}"
+                ),
                 evidence=(citing.cite_object(cron_job, "spec.suspend"), citing.cite_log(log, line)),
                 facts={
                     "reason": "spec.suspend: true",
@@ -52,7 +55,7 @@ def find_suspended_cron_jobs(case: Case) -> Iterator[Finding]:
                         f"If the pause is no longer needed, run: kubectl patch cronjob {name} -n {namespace} {patch}"
                     ),
                 },
-                about=[consumer for consumer, _, _ in warnings],
+                affected=[consumer for consumer, _, _ in warnings],
             )
 
 

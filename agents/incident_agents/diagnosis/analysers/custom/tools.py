@@ -34,13 +34,14 @@ def get_type_meta(kind: str) -> Object:
     }
 
 
-def build_remedy_facts(obj: Object, said: str, *, final: bool, whole: str = "") -> dict[str, str]:
-    """Return the ``build_remedy_facts`` and ``avoid`` facts for a resource's error message, or {} if there is no advice.
+def build_remedy_facts(obj: Object, message: str, *, final: bool, full_message: str = "") -> dict[str, str]:
+    """Return the ``remedy`` and ``avoid`` facts for a resource's error message, or {} if there is no advice.
 
-    ``said`` is the unwrapped message and ``whole`` the full one. ``final`` means the controller has stopped retrying.
+    ``message`` is the unwrapped message and ``full_message`` the full one. ``final`` means the controller has stopped
+    retrying.
     """
     entry = _find_entry(obj)
-    if facts := _match_advice(entry, obj, said, whole):
+    if facts := _match_advice(entry, obj, message, full_message):
         return facts
     if "again" in entry:
         instruction = (
@@ -50,14 +51,14 @@ def build_remedy_facts(obj: Object, said: str, *, final: bool, whole: str = "") 
     return {"remedy": _fill_placeholders(f"Check the details: {entry['look']}", obj)} if "look" in entry else {}
 
 
-def build_advice_facts(entry: str, obj: Object, said: str) -> dict[str, str]:
+def build_advice_facts(entry: str, obj: Object, message: str) -> dict[str, str]:
     """Return advice facts for the error message of a built-in object, from the named ``tools.toml`` entry."""
-    return _match_advice(load_tool_entries().get(entry, {}), obj, said)
+    return _match_advice(load_tool_entries().get(entry, {}), obj, message)
 
 
-def advise_on_cloud_error(obj: Object, said: str) -> dict[str, str]:
+def advise_on_cloud_error(obj: Object, message: str) -> dict[str, str]:
     """Return advice facts if the message is a known cloud provider API error, otherwise {}."""
-    return _match_first_rule(load_tool_entries()["Cloud"]["when"], obj, said)
+    return _match_first_rule(load_tool_entries()["Cloud"]["when"], obj, message)
 
 
 def _match_advice(entry: Mapping[str, Any], obj: Object, message: str, full_message: str = "") -> dict[str, str]:

@@ -65,19 +65,20 @@ def _explain_missing_status(
     controllers = find_resource_controllers(case, obj)
     if not controllers:
         # The controller may run in a namespace that was not collected.
-        namespaces = {fields.namespace(pod) for pod in case.evidence.of(kinds.POD)}
+        namespaces = {fields.namespace(pod) for pod in case.evidence.list_objects(kinds.POD)}
         cluster_wide = case.evidence.namespace is None and len(namespaces) > 1
         cluster_wide &= not case.evidence.is_outside_dump(kinds.POD, None)
         remedy = f"Install or start the controller for {group}: only its CRDs are present."
         return (_EXPLAINED_CONFIDENCE, f"no controller for {group} is running", remedy, None) if cluster_wide else None
     controller = controllers[0]
     if all(fields.integer(w.object, "spec", "replicas") == 0 for w in controllers):
-        remedy = f"Scale up the controller: kubectl scale {controller.short} -n {controller.namespace} --replicas=1"
+        remedy = f"Scale up the controller: kubectl scale {controller.short_ref} -n {controller.namespace} --replicas=1"
         return _EXPLAINED_CONFIDENCE, f"its controller {controller.ref} is scaled to zero", remedy, controller
     watched = [namespaces for w in controllers if (namespaces := _get_watched_namespaces(w))]
     if namespace and watched and all(namespace not in namespaces for namespaces in watched):
         remedy = (
-            f"Configure {controller.short} to also watch namespace {namespace} (WATCH_NAMESPACE or its chart value), "
+            f"Configure {controller.short_ref} to also watch namespace {namespace} (WATCH_NAMESPACE or its chart "
+            "value), "
             "or move the resource."
         )
         return (
@@ -87,7 +88,7 @@ def _explain_missing_status(
             controller,
         )
     remedy = (
-        f"Find out why {controller.short} skips the resource: check its log, leader election (kubectl get lease -n "
+        f"Find out why {controller.short_ref} skips the resource: check its log, leader election (kubectl get lease -n "
         f"{controller.namespace}) and RBAC permissions."
     )
     return (
@@ -129,5 +130,5 @@ def _build_finding(
             *([citing.cite_object(controller.object, "spec.replicas")] if controller is not None else []),
         ],
         facts={"reason": reason, "remedy": remedy},
-        about=find_relations(case, obj).workloads,
+        affected=find_relations(case, obj).workloads,
     )

@@ -136,7 +136,7 @@ def _build_finding(case: Case, signals: list[_Signal]) -> Finding:
         summary=f"{_DISPLAY_NAMES[strongest.cause]} on node {name} is failing: {strongest.detail}{kernel_note}",
         evidence=dict.fromkeys(c for s in signals for c in s.evidence),
         facts=facts,
-        about=find_affected_refs(case, node) if strongest.cause is not Cause.SCHEDULER_DOWN else (),
+        affected=find_affected_refs(case, node) if strongest.cause is not Cause.SCHEDULER_DOWN else (),
     )
     return replace(finding, depends_on=_find_dependencies(case, strongest.cause))
 
@@ -151,7 +151,7 @@ https://github.com/containerd/go-cni/blob/main/errors.go
 def _find_dependencies(case: Case, cause: Cause) -> frozenset[str]:
     """Return references to the workloads that the component calls, such as Typha for calico-node."""
     workloads = (
-        w for w in case.workloads if any(_CAUSE_BY_POD.get(_get_component_name(pod)) is cause for pod in w.living)
+        w for w in case.workloads if any(_CAUSE_BY_POD.get(_get_component_name(pod)) is cause for pod in w.active_pods)
     )
     return frozenset(ref for workload in workloads for ref in build_call_graph(case)[workload.ref])
 
@@ -159,7 +159,8 @@ def _find_dependencies(case: Case, cause: Cause) -> frozenset[str]:
 def _describe_old_kernel(case: Case, node: Object) -> str:
     """Return a summary suffix if the node's kernel has a lower major version than all other nodes, otherwise ""."""
     kernels = {
-        fields.name(n): fields.text(n, "status", "nodeInfo", "kernelVersion") for n in case.evidence.of(kinds.NODE)
+        fields.name(n): fields.text(n, "status", "nodeInfo", "kernelVersion")
+        for n in case.evidence.list_objects(kinds.NODE)
     }
     node_kernel = kernels.pop(fields.name(node), "")
     others = [kernel for kernel in kernels.values() if kernel]
@@ -183,12 +184,12 @@ def _check_systemd_units(case: Case) -> Iterator[_Signal]:
         cause = _CAUSE_BY_UNIT.get(unit.name)
         if cause is not None:
             service = f"{unit.name}.service"
-            yield _Signal(unit.node, cause, 95, f"{service} is {unit.state}", unit.cited, component=service)
+            yield _Signal(unit.node, cause, 95, f"{service} is {unit.state}", unit.citations, component=service)
 
 
 def _check_component_pods(case: Case) -> Iterator[_Signal]:
     """Yield a signal for each unhealthy component pod. A bundle may contain little beyond its name and node."""
-    for pod in case.evidence.of(kinds.POD):
+    for pod in case.evidence.list_objects(kinds.POD):
         cause = _CAUSE_BY_POD.get(_get_component_name(pod))
         if cause is None or pods.is_terminating(pod) or not (problems := pods.find_container_problems(pod)):
             continue
@@ -217,7 +218,7 @@ def _find_bgp_peer(case: Case, message: str) -> Object | None:
     match = _PEER.search(message)
     if match is None:
         return None
-    for node in case.evidence.of(kinds.NODE):
+    for node in case.evidence.list_objects(kinds.NODE):
         annotations = fields.strings(node, "metadata", "annotations")
         if annotations.get("projectcalico.org/IPv4Address", "").partition("/")[0] == match["address"]:
             return node
@@ -255,11 +256,11 @@ _PER_NODE_CAUSES = (Cause.KUBE_PROXY_DOWN, Cause.NETWORK_PLUGIN_DOWN)
 
 def _check_missing_pods(case: Case) -> Iterator[_Signal]:
     """Yield a signal for each node that lacks a kube-proxy or CNI pod that the other nodes have."""
-    nodes = case.evidence.of(kinds.NODE)
+    nodes = case.evidence.list_objects(kinds.NODE)
     systems = {fields.name(n): fields.text(n, "metadata", "labels", "kubernetes.io/os") for n in nodes}
     nodes_by_component: dict[str, set[str]] = {}
     evicted: dict[tuple[str, str], Object] = {}
-    for pod in case.evidence.of(kinds.POD):
+    for pod in case.evidence.list_objects(kinds.POD):
         if (name := _get_component_name(pod)) and _CAUSE_BY_POD[name] in _PER_NODE_CAUSES:
             if fields.text(pod, "status", "reason") == "Evicted":
                 evicted[name, fields.text(pod, "spec", "nodeName")] = pod
@@ -318,7 +319,7 @@ def _check_kubelet_messages(case: Case) -> Iterator[_Signal]:
                 failure = next(
                     filter(None, (classify_sandbox_failure(text, fields.name(node)) for text, _ in matches)), None
                 )
-                detail = failure.words if failure is not None else clean_line(matches[0][0])[:200]
+                detail = failure.description if failure is not None else clean_line(matches[0][0])[:200]
                 remedy = failure.remedy if failure is not None else ""
                 plugin_error, plugin_remedy = (
                     _find_plugin_error(case, node) if cause is Cause.NETWORK_PLUGIN_DOWN else (None, "")
@@ -340,13 +341,16 @@ _MIN_FAILING_PODS = 3
 
 def _check_connectivity(case: Case) -> Iterator[_Signal]:
     """Yield a signal if a single node is at one end of every failing connection."""
-    node_by_pod = {fields.name(pod): fields.text(pod, "spec", "nodeName") for pod in case.evidence.of(kinds.POD)}
+    node_by_pod = {
+        fields.name(pod): fields.text(pod, "spec", "nodeName") for pod in case.evidence.list_objects(kinds.POD)
+    }
     node_by_ip = {
-        fields.text(pod, "status", "podIP"): node_by_pod[fields.name(pod)] for pod in case.evidence.of(kinds.POD)
+        fields.text(pod, "status", "podIP"): node_by_pod[fields.name(pod)]
+        for pod in case.evidence.list_objects(kinds.POD)
     }
     failed: dict[tuple[str, str], tuple[set[str], LoggedConnectionError]] = {}
     for workload in case.workloads:
-        for error in case.complaints[workload.ref]:
+        for error in case.connection_errors[workload.ref]:
             host = error.address.host
             is_internal = host in node_by_ip or case.service_at(error.address, workload.namespace) is not None
             if error.at >= RECENCY_RECENT and is_internal:
@@ -391,7 +395,9 @@ def _find_plugin_error(case: Case, node: Object) -> tuple[Citation | None, str]:
 
     The pod on this node is preferred. Pods on other nodes usually fail for the same reason.
     """
-    unhealthy = [pod for workload, pod in case.sick if _PLUGINS.search(f"{workload.namespace} {workload.name}")]
+    unhealthy = [
+        pod for workload, pod in case.unhealthy_pods if _PLUGINS.search(f"{workload.namespace} {workload.name}")
+    ]
     unhealthy.sort(key=lambda pod: fields.text(pod, "spec", "nodeName") != fields.name(node))
     return next((error for pod in unhealthy if (error := _find_known_error(case, pod))[1]), (None, ""))
 
@@ -408,12 +414,12 @@ def _iter_kubelet_warnings(case: Case, node: Object) -> Iterator[Object]:
 def _check_leases(case: Case) -> Iterator[_Signal]:
     """Yield a signal for each kubelet that stopped renewing its lease while its node is still marked Ready."""
     renewed: dict[str, tuple[datetime, Object]] = {}
-    for lease in case.evidence.of(kinds.LEASE):
+    for lease in case.evidence.list_objects(kinds.LEASE):
         renewed_at = fields.moment(lease, "spec", "renewTime")
         if fields.namespace(lease) == "kube-node-lease" and renewed_at is not None:
             renewed[fields.name(lease)] = (renewed_at, lease)
     newest = max((renewed_at for renewed_at, _ in renewed.values()), default=None)
-    for node in case.evidence.of(kinds.NODE):
+    for node in case.evidence.list_objects(kinds.NODE):
         renewal = renewed.get(fields.name(node))
         if renewal is None or newest is None or newest - renewal[0] < _MAX_LEASE_LAG:
             continue

@@ -90,7 +90,9 @@ def _check_etcd_quota(case: Case, control_nodes: Sequence[Object]) -> Iterator[F
             "remedy": f"{_COMPACT_REMEDY}{next_step}",
             "avoid": "expanding the disk: the limit is etcd's own quota",
         },
-        about=frozenset({*(reference(n) for n in case.evidence.of(kinds.NODE)), *(w.ref for w in case.workloads)}),
+        affected=frozenset(
+            {*(reference(n) for n in case.evidence.list_objects(kinds.NODE)), *(w.ref for w in case.workloads)}
+        ),
     )
 
 
@@ -169,7 +171,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 lines = [(log, line) for log, line in lines if _find_application_etcd(case, log) is None]
             if lines:
                 errors.setdefault(component, {}).setdefault(workload.ref, []).extend(lines)
-    control_nodes = [n for n in case.evidence.of(kinds.NODE) if placement.is_control_plane(n)]
+    control_nodes = [n for n in case.evidence.list_objects(kinds.NODE) if placement.is_control_plane(n)]
     yield from _check_etcd_quota(case, control_nodes)
     for component, by_workload in errors.items():
         lines = [pair for group in by_workload.values() for pair in group]
@@ -189,5 +191,5 @@ def analyse(case: Case) -> Iterator[Finding]:
             ),
             evidence=tuple(citing.cite_log(*entry) for entry in lines[:4]),
             facts=facts,
-            about=frozenset({*by_workload, *(reference(n) for n in control_nodes[:1])}),
+            affected=frozenset({*by_workload, *(reference(n) for n in control_nodes[:1])}),
         )

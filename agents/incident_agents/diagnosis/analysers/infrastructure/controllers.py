@@ -52,7 +52,7 @@ class _Wait:
 
     key: str
     label: str
-    about: tuple[str, ...]
+    affected: tuple[str, ...]
     blocked: tuple[Workload, ...] = ()
     new: bool = False
 
@@ -74,25 +74,25 @@ def find_failing_controllers(case: Case) -> Iterator[Finding]:
 
 def _find_waits(case: Case) -> Iterator[_Wait]:
     """Yield what may be waiting for a cluster controller, such as nodes, volumes and load balancers."""
-    pending = [(w, pod) for w, pod in case.sick if pods.phase(pod) == "Pending"]
+    pending = [(w, pod) for w, pod in case.unhealthy_pods if pods.phase(pod) == "Pending"]
     unscheduled = tuple({w.ref: w for w, pod in pending if not fields.text(pod, "spec", "nodeName")}.values())
-    for node in case.evidence.of(kinds.NODE):
+    for node in case.evidence.list_objects(kinds.NODE):
         if (key := find_startup_taint(node)) and _is_overdue(case, node):
             yield _Wait(
                 CLOUD if "cloudprovider" in key else key, f"node {fields.name(node)}", (reference(node),), unscheduled
             )
     if unscheduled:
-        yield _Wait(AUTOSCALER, f"a node for {unscheduled[0].short}", (), unscheduled)
+        yield _Wait(AUTOSCALER, f"a node for {unscheduled[0].short_ref}", (), unscheduled)
     yield from _find_volume_waits(case, pending)
-    for service in case.evidence.of(kinds.SERVICE):
+    for service in case.evidence.list_objects(kinds.SERVICE):
         addresses = fields.items(service, "status", "loadBalancer", "ingress")
         if fields.text(service, "spec", "type") == "LoadBalancer" and not addresses and _is_overdue(case, service):
             key = fields.text(service, "spec", "loadBalancerClass") or BALANCER
             new = not _is_overdue(case, service, _MAX_NEW_OBJECT_AGE)
             yield _Wait(key, f"Service {fields.name(service)}", (reference(service),), new=new)
-    for ingress in case.evidence.of(kinds.INGRESS)[:1]:
+    for ingress in case.evidence.list_objects(kinds.INGRESS)[:1]:
         yield _Wait("external-dns", f"the DNS record of Ingress {fields.name(ingress)}", (reference(ingress),))
-    for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
+    for hpa in case.evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER):
         if fields.condition(hpa, "ScalingActive").get("status") == "False":
             yield _Wait(METRICS, f"HorizontalPodAutoscaler {fields.name(hpa)}", (reference(hpa),))
 
@@ -101,7 +101,7 @@ def _find_volume_waits(case: Case, pending: Sequence[tuple[Workload, Object]]) -
     """Yield a wait for each unbound claim or unattached volume of a pending pod."""
     classes = {
         fields.name(storage_class): fields.text(storage_class, "provisioner")
-        for storage_class in case.evidence.of(kinds.STORAGE_CLASS)
+        for storage_class in case.evidence.list_objects(kinds.STORAGE_CLASS)
     }
     for workload, pod in pending:
         namespace = fields.namespace(pod)
@@ -159,7 +159,7 @@ def _find_controller_error(case: Case, workload: Workload, min_count: int) -> _C
 
 def _build_finding(case: Case, workload: Workload, error: _ControllerError, waits: Sequence[_Wait]) -> Finding:
     """Build the finding for a controller that logs an error while other objects wait for it."""
-    pod = next(pod for pod in workload.living if fields.name(pod) == error.log.pod)
+    pod = next(pod for pod in workload.active_pods if fields.name(pod) == error.log.pod)
     secrets = _list_secrets(workload)
     remedy = Remedy.of(error.advice["remedy"])
     if secrets and remedy.target == WORKLOAD_SECRET:
@@ -176,14 +176,14 @@ def _build_finding(case: Case, workload: Workload, error: _ControllerError, wait
         summary=f"{_describe_waits(waits)} for {workload.ref}, which logs: {extract_message(error.line)}",
         evidence=[citing.cite_log(error.log, error.line)],
         facts={**error.advice, "remedy": remedy},
-        about=_iter_affected_refs(waits),
+        affected=_iter_affected_refs(waits),
     )
     return finding if rejected is None else replace(finding, object=build_target_ref(rejected))
 
 
 def _find_rejected_object(case: Case, waits: Sequence[_Wait], line: str) -> Object | None:
     """Return the waiting claim or Service that the error names. That object is then at fault, not the controller."""
-    for kind, namespace, name in (ref.split("/") for wait in waits for ref in wait.about if ref.count("/") == 2):
+    for kind, namespace, name in (ref.split("/") for wait in waits for ref in wait.affected if ref.count("/") == 2):
         expected = kinds.PERSISTENT_VOLUME_CLAIM if kind == "PersistentVolumeClaim" else kinds.SERVICE
         obj = case.find(expected, namespace, name) if kind == expected.kind else None
         if obj is not None and (fields.text(obj, "spec", "volumeName") or f"{namespace}/{name}") in line:
@@ -198,7 +198,7 @@ def _build_scaled_to_zero_finding(workload: Workload, waits: Sequence[_Wait]) ->
         confidence=_score_confidence(waits),
         summary=f"{_describe_waits(waits)} for {workload.ref}, which is scaled to zero",
         evidence=[citing.cite_object(workload.object, "spec.replicas")],
-        about=_iter_affected_refs(waits),
+        affected=_iter_affected_refs(waits),
     )
 
 
@@ -210,7 +210,7 @@ def _describe_waits(waits: Sequence[_Wait]) -> str:
 
 def _iter_affected_refs(waits: Iterable[_Wait]) -> Iterator[str]:
     for wait in waits:
-        yield from (*wait.about, *(workload.ref for workload in wait.blocked))
+        yield from (*wait.affected, *(workload.ref for workload in wait.blocked))
 
 
 def _list_secrets(workload: Workload) -> list[str]:

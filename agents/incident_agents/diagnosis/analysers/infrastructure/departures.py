@@ -38,7 +38,7 @@ def find_pods_lost_with_node(case: Case) -> Iterator[Finding]:
             if (finding := _explain_pod_removal(case, workload, pod)) is not None
         ]
         names = {fields.name(pod) for pod, _ in removed}
-        replacements = (pod for pod in workload.living if fields.name(pod) not in names)
+        replacements = (pod for pod in workload.active_pods if fields.name(pod) not in names)
         if (
             removed
             and workload.health.healthy is False

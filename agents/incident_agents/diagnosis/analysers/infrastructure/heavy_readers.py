@@ -46,7 +46,7 @@ def detect_heavy_readers(case: Case) -> Iterator[Finding]:
         workload,
         confidence=90,
         summary=(
-            f"{workload.ref} lists objects cluster-wide from each of its {len(workload.living)} pods, and the API "
+            f"{workload.ref} lists objects cluster-wide from each of its {len(workload.active_pods)} pods, and the API "
             "servers have been overloaded since its recent rollout"
         ),
         evidence=[cited, overload],
@@ -57,7 +57,7 @@ def detect_heavy_readers(case: Case) -> Iterator[Finding]:
             "avoid": "restarting the API servers while the workload runs: all its pods would relist concurrently",
         },
     )
-    yield replace(finding, takes_back=len(workload.revisions) > 1)
+    yield replace(finding, advises_rollback=len(workload.revisions) > 1)
 
 
 def _cite_overload(case: Case) -> Citation | None:
@@ -69,7 +69,7 @@ def _cite_overload(case: Case) -> Citation | None:
         citing.cite_log(transcript.log, entry.line)
         for workload in case.workloads
         for transcript in case.listen_to(workload)
-        for entry in transcript.holding((_THROTTLED,))
+        for entry in transcript.iter_containing((_THROTTLED,))
     )
     return next(throttled, None)
 
@@ -79,12 +79,12 @@ def _is_new(workload: Workload) -> bool:
     age = workload.rollout_age
     created_at = fields.created(workload.object)
     new = created_at is not None and workload.now - created_at <= _MAX_ROLLOUT_AGE
-    return len(workload.living) >= _MIN_PODS and (new or (age is not None and age <= _MAX_ROLLOUT_AGE))
+    return len(workload.active_pods) >= _MIN_PODS and (new or (age is not None and age <= _MAX_ROLLOUT_AGE))
 
 
 def _cite_list_call(case: Case, workload: Workload) -> Citation | None:
     for transcript in case.listen_to(workload):
-        for entry in transcript.holding(("list", "watch")):
+        for entry in transcript.iter_containing(("list", "watch")):
             if _LISTS.search(entry.line):
                 return citing.cite_log(transcript.log, entry.line)
     return None

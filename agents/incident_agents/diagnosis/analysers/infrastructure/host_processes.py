@@ -34,11 +34,11 @@ _AVAILABLE, _WORKING_SET = "node_memory_MemAvailable_bytes", "container_memory_w
 
 @dataclass(frozen=True, slots=True)
 class HostMemoryUse:
-    """Memory use outside Kubernetes. ``words`` completes "most of its memory is used by"."""
+    """Memory use outside Kubernetes. ``description`` completes "most of its memory is used by"."""
 
-    words: str
+    description: str
     remedy: str
-    cited: Citation
+    citation: Citation
 
 
 def find_host_memory_use(case: Case, node: Object) -> HostMemoryUse | None:
@@ -75,7 +75,9 @@ def _estimate_from_metrics(case: Case, node: Object, capacity: float) -> HostMem
     Return None if metrics are incomplete or the result is below half of the capacity.
     """
     subjects = get_subject_resolver(case)
-    free = [s for s in case.evidence.series.get(_AVAILABLE, ()) if _refers_to(subjects.of(s.labels), node) and s.points]
+    free = [
+        s for s in case.evidence.series.get(_AVAILABLE, ()) if _refers_to(subjects.resolve(s.labels), node) and s.points
+    ]
     node_pods = {(fields.namespace(pod), fields.name(pod)) for pod in list_node_pods(case, node)}
     working_sets = [
         series

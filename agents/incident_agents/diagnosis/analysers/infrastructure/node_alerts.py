@@ -83,7 +83,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     subjects = get_subject_resolver(case)
     for alert in case.alerts:
         fault = _match_fault(alert) if is_firing(case, alert) else None
-        kind, _, name = subjects.of(alert.labels).partition("/")
+        kind, _, name = subjects.resolve(alert.labels).partition("/")
         node = case.find(kinds.NODE, "", name) if fault is not None and kind == "Node" else None
         if fault is not None and node is not None and (name, fault.detail) not in seen:
             seen.add((name, fault.detail))
@@ -114,5 +114,5 @@ def _build_finding(case: Case, node: Object, fault: _Fault, alert: Alert) -> Fin
         summary=f"node {name} {'is close to the point where it ' if is_early_warning else ''}{fault.detail}",
         evidence=(citing.cite_alert(alert),),
         facts={fact: value for fact, value in facts.items() if value and fact in allowed_facts},
-        about=find_affected_refs(case, node),
+        affected=find_affected_refs(case, node),
     )

@@ -61,7 +61,7 @@ _REBOOT_REMEDY = "Drain the node, then reboot it: kubectl drain {NODE} --ignore-
 class _Occurrence:
     node: Object
     error: KnownError
-    cited: Citation
+    citation: Citation
     daemon: Workload | None = None
 
 
@@ -78,7 +78,9 @@ def find_node_errors(case: Case) -> Iterator[Finding]:
         *from_metrics,
     )
     errors = group_by(occurrences, lambda item: (fields.name(item.node), item.error.name)).values()
-    findings = (_build_finding(case, group[0].node, group[0].error, [item.cited for item in group]) for group in errors)
+    findings = (
+        _build_finding(case, group[0].node, group[0].error, [item.citation for item in group]) for group in errors
+    )
     yield from _attribute_to_daemon_sets(
         occurrences, [*map(_merge_findings, group_by(findings, lambda finding: finding.key).values())], case
     )
@@ -102,7 +104,7 @@ def _attribute_to_daemon_sets(
     for group in group_by(daemon_errors, lambda item: (item.daemon and item.daemon.ref, item.error.name)).values():
         daemon, error, nodes = group[0].daemon, group[0].error, {reference(item.node) for item in group}
         effects = [finding for finding in findings if finding.cause is error.cause and str(finding.object) in nodes]
-        if daemon is None or len(nodes) < max(2, sum(any(case.logs(pod)) for pod in daemon.living)):
+        if daemon is None or len(nodes) < max(2, sum(any(case.logs(pod)) for pod in daemon.active_pods)):
             continue
         findings = [
             replace(finding, depends_on=finding.depends_on | {daemon.ref}) if finding in effects else finding
@@ -114,9 +116,9 @@ def _attribute_to_daemon_sets(
             confidence=max(finding.confidence for finding in effects),
             summary=(
                 f"{daemon.name} logs the same error on {len(nodes)} nodes: "
-                f"{extract_message(group[-1].cited.value, 2 * _MAX_QUOTE_LENGTH)}"
+                f"{extract_message(group[-1].citation.value, 2 * _MAX_QUOTE_LENGTH)}"
             ),
-            evidence=[item.cited for item in group[-4:]],
+            evidence=[item.citation for item in group[-4:]],
             facts={"remedy": format_node_remedy(error, "", otherwise="each node"), "avoid": error.avoid},
         )
     yield from findings
@@ -135,13 +137,13 @@ def _check_container_exits(case: Case, nodes: Mapping[str, Object]) -> Iterator[
     """Yield a finding if containers of several workloads, all on one node, exit on the same node-wide limit."""
     exits: dict[str, dict[tuple[str, str], Citation]] = {}
     errors: dict[str, KnownError] = {}
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         for container in pods.containers(pod):
             reason = exit_reason(case, pod, container.name, _MAX_QUOTE_LENGTH) if not container.running else None
             if reason is not None and reason.error is not None and reason.error.of_node:
                 errors[reason.error.name] = reason.error
                 key = workload.ref, fields.text(pod, "spec", "nodeName")
-                exits.setdefault(reason.error.name, {})[key] = reason.cited
+                exits.setdefault(reason.error.name, {})[key] = reason.citation
     for name, citations in exits.items():
         node_names = {node for _, node in citations}
         if len(citations) > 1 and len(node_names) == 1 and node_names <= nodes.keys():
@@ -163,14 +165,16 @@ def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Cita
     affected = {w.ref for workload in workloads for w in find_affected_workloads(case, workload)}
     if cause is Cause.NODE_CLOCK_SKEWED and placement.is_control_plane(node):
         affected |= {
-            w.ref for w, _ in case.sick if any(_has_unauthorized_error(transcript) for transcript in case.listen_to(w))
+            w.ref
+            for w, _ in case.unhealthy_pods
+            if any(_has_unauthorized_error(transcript) for transcript in case.listen_to(w))
         }
     down = fields.condition(node, "Ready").get("status") in ("False", "Unknown")
-    has_impact = affected or down or not case.evidence.of(kinds.POD)
+    has_impact = affected or down or not case.evidence.list_objects(kinds.POD)
     facts = _build_facts(error, name)
     detail = error.words
     if error.name == _OUT_OF_MEMORY and (host_use := find_host_memory_use(case, node)) is not None:
-        detail, cited = f"{detail}: most of its memory is used by {host_use.words}", [*cited, host_use.cited]
+        detail, cited = f"{detail}: most of its memory is used by {host_use.description}", [*cited, host_use.citation]
         facts |= {
             "remedy": host_use.remedy,
             "avoid": "changing pod requests or limits: the pods use little of the node's memory",
@@ -182,7 +186,7 @@ def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Cita
         summary=_SUMMARY_PREFIX.format(node=name) + detail,
         evidence=list(dict.fromkeys(cited[-4:])),
         facts={fact: value for fact, value in facts.items() if value and fact in KNOWN[cause]},
-        about=find_affected_refs(case, node) | affected,
+        affected=find_affected_refs(case, node) | affected,
     )
 
 
@@ -194,7 +198,7 @@ def _build_facts(error: KnownError, node: str) -> dict[str, str]:
 
 def _has_unauthorized_error(transcript: IndexedLog) -> bool:
     """Return True if the log contains "unauthorized". Clock skew on the control plane invalidates its tokens."""
-    return any(transcript.holding(("unauthorized",)))
+    return any(transcript.iter_containing(("unauthorized",)))
 
 
 def _scan_node_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
@@ -206,7 +210,7 @@ def _scan_node_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occu
 
 def _scan_pod_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
     """Yield known errors from pod events about creating or stopping a sandbox or unpacking an image."""
-    for _, pod in case.sick:
+    for _, pod in case.unhealthy_pods:
         node = nodes.get(fields.text(pod, "spec", "nodeName"))
         for event in case.events(pod, "FailedCreatePodSandBox", "FailedKillPod", "Failed") if node is not None else ():
             if node is not None and (error := match_node_error(fields.text(event, "message"))) is not None:
@@ -235,7 +239,7 @@ def _check_sandbox_churn(case: Case, nodes: Mapping[str, Object]) -> Iterator[Fi
     """Yield a finding if the sandboxes of several workloads are repeatedly recreated on a single node."""
     by_node: dict[str, dict[str, Citation]] = {}
     for workload in case.workloads:
-        for pod in workload.living:
+        for pod in workload.active_pods:
             for event in case.events(pod, "SandboxChanged"):
                 if (fields.integer(event, "count") or 1) >= _MIN_SANDBOX_CHANGES:
                     by_workload = by_node.setdefault(fields.text(pod, "spec", "nodeName"), {})
@@ -268,7 +272,7 @@ def _scan_daemon_logs(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occu
             node = nodes.get(fields.text(pod, "spec", "nodeName"))
             if node is None or not fields.flag(pod, "spec", "hostNetwork"):
                 continue
-            for entry in transcript.holding(get_node_error_patterns().texts):
+            for entry in transcript.iter_containing(get_node_error_patterns().texts):
                 error = match_node_error(entry.line)
                 if error is not None and (error.for_good or transcript.recency(entry.last) >= RECENCY_RECENT):
                     yield from [_Occurrence(node, error, citing.cite_log(transcript.log, entry.line), workload)] * min(
@@ -305,7 +309,7 @@ def _check_notes_without_nodes(case: Case) -> Iterator[Finding]:
                 f"the node {error.words}",
                 (citing.cite_note(note, line),),
                 {fact: value for fact, value in _build_facts(error, "").items() if value and fact in KNOWN[cause]},
-                frozenset(reference(pod) for _, pod in case.sick) | {w.ref for w, _ in case.sick},
+                frozenset(reference(pod) for _, pod in case.unhealthy_pods) | {w.ref for w, _ in case.unhealthy_pods},
             )
 
 

@@ -56,7 +56,7 @@ def find_metric_faults(case: Case) -> Iterator[tuple[Object, str, Citation]]:
 def _iter_latest_values(case: Case, name: str) -> Iterator[tuple[str, Series, float]]:
     subjects = get_subject_resolver(case)
     for series in case.evidence.series.get(name, ()):
-        kind, _, node = subjects.of(series.labels).partition("/")
+        kind, _, node = subjects.resolve(series.labels).partition("/")
         if kind == "Node" and series.points and case.find(kinds.NODE, "", node) is not None:
             yield node, series, series.points[-1][1]
 
@@ -74,7 +74,7 @@ def _infer_skew_from_logs(case: Case) -> Iterator[tuple[Object, str, Citation]]:
             pod = case.find(kinds.POD, transcript.log.namespace, transcript.log.pod)
             node = fields.text(pod, "spec", "nodeName")
             checked_nodes.add(node)
-            for entry in transcript.heard(_TOKEN_TIME_ERRORS):
+            for entry in transcript.find_matching_groups(_TOKEN_TIME_ERRORS):
                 if entry.count > 1 and transcript.recency(entry.last) >= RECENCY_RECENT:
                     errors[node] = citing.cite_log(transcript.log, entry.line)
         suspect = _get_node(case, next(iter(errors), ""))

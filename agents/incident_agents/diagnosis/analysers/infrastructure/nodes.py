@@ -85,7 +85,7 @@ def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: st
         more = f" and {len(stuck) - 1} more stay" if len(stuck) > 1 else " stays"
         suffix = f"; pod {fields.name(stuck[0])}{more} Terminating{suffix}"
     unready = f"; {len(unready_pods)} of its pods are not ready" if len(unready_pods) > len(stuck) else ""
-    no_pods = not case.evidence.of(kinds.POD)  # with no pods in the evidence, the node is the subject
+    no_pods = not case.evidence.list_objects(kinds.POD)  # with no pods in the evidence, the node is the subject
     is_relevant = waiting or no_pods or any(case.workload_of(p) is not None for p in node_pods)
     if case.evidence.target is None and not is_relevant:
         confidence = min(confidence, _UNRELATED_CONFIDENCE)
@@ -93,7 +93,10 @@ def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: st
     if cause is Cause.NODE_PRESSURE:
         facts["condition"] = type_
         if type_ == "MemoryPressure" and (host_use := find_host_memory_use(case, node)) is not None:
-            suffix, evidence = f"; most of its memory is used by {host_use.words}{suffix}", [host_use.cited, *evidence]
+            suffix, evidence = (
+                f"; most of its memory is used by {host_use.description}{suffix}",
+                [host_use.citation, *evidence],
+            )
             facts["remedy"] = host_use.remedy
     elif waiting:
         # https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/#non-graceful-node-shutdown
@@ -113,7 +116,7 @@ def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: st
         summary=f"node {name} {state} ({reason or 'no reason given'}){unready}{suffix}",
         evidence=evidence,
         facts=facts,
-        about=find_affected_refs(case, node),
+        affected=find_affected_refs(case, node),
     )
 
 
@@ -142,7 +145,7 @@ def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
         )
         return
     detail = (
-        f"most of the memory is used by {host_use.words}"
+        f"most of the memory is used by {host_use.description}"
         if host_use is not None
         else "its pods use more than they request"
     )
@@ -164,7 +167,7 @@ def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
             else "Raise memory requests to match actual usage, or add nodes.",
             "avoid": "raising limits: the node would fill up even sooner",
         },
-        about=find_affected_refs(case, node) | {reference(p) for p, _, _ in killed},
+        affected=find_affected_refs(case, node) | {reference(p) for p, _, _ in killed},
     )
 
 
@@ -226,7 +229,7 @@ def _build_unlimited_container_finding(
                 f"-n {fields.namespace(pod)}. Then give {container.name} a memory limit and investigate its usage."
             ),
         },
-        about=[*killed, *(w for p in killed if (w := case.workload_of(p)) is not None), node],
+        affected=[*killed, *(w for p in killed if (w := case.workload_of(p)) is not None), node],
     )
 
 
@@ -257,7 +260,7 @@ def _check_image_disk_space(case: Case, node: Object) -> Iterator[Finding]:
                 "condition": "DiskPressure",
                 "remedy": f"Free space on node {name} (crictl rmi --prune removes unused images), or expand its disk.",
             },
-            about=[pod for pod, _ in waiting],
+            affected=[pod for pod, _ in waiting],
         )
 
 

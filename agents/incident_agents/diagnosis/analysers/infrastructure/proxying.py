@@ -49,7 +49,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding if all clients that currently fail to reach several healthy Services run on the same node."""
     by_node: dict[str, _NodeFailures] = {}
     for workload in case.workloads:
-        addressed = ((case.service_at(c.address, workload.namespace), c) for c in case.complaints[workload.ref])
+        addressed = ((case.service_at(c.address, workload.namespace), c) for c in case.connection_errors[workload.ref])
         for service, error in (*addressed, *_find_database_timeouts(case, workload)):
             if service is not None and error.at >= RECENCY_CURRENT and endpoints.count_ready_endpoints(case, service):
                 for node_name in _get_node_names(workload):
@@ -71,20 +71,20 @@ def _find_database_timeouts(case: Case, workload: Workload) -> Iterator[tuple[Ob
     address = Address(fields.name(databases[0]), None)
     for transcript in case.listen_to(workload):
         log = transcript.log
-        for entry in transcript.heard(_CONNECT_TIMEOUT) if not log.previous else ():
-            for index in entry.places[-_MIN_ERRORS:]:
+        for entry in transcript.find_matching_groups(_CONNECT_TIMEOUT) if not log.previous else ():
+            for index in entry.indexes[-_MIN_ERRORS:]:
                 yield databases[0], LoggedConnectionError(address, log, log.lines[index], transcript.recency(index))
 
 
 def _get_node_names(workload: Workload) -> set[str]:
-    return {fields.text(p, "spec", "nodeName") for p in workload.living} - {""}
+    return {fields.text(p, "spec", "nodeName") for p in workload.active_pods} - {""}
 
 
 def _record_error(
     case: Case, failures: _NodeFailures, workload: Workload, service: Object, error: LoggedConnectionError
 ) -> None:
     """Add a DNS or connection error for a Service to the node's failures; ignore other errors."""
-    if error.of_name or _LOOKUP.search(error.line):
+    if error.is_dns_failure or _LOOKUP.search(error.line):
         by_service = failures.unresolved
     elif _CONNECTION_FAILED.search(error.line) and (
         is_ip(error.address.host) or _is_reachable_elsewhere(case, service, _get_node_names(workload))
@@ -99,7 +99,9 @@ def _record_error(
 def _is_reachable_elsewhere(case: Case, service: Object, node_names: set[str]) -> bool:
     """Return True if a client on another node calls the Service without errors, which rules out the Service."""
     backend = find_service_backend(case, service)
-    failing = {w.ref for w, c in case.complaints_about.get(reference(service), ()) if c.at >= RECENCY_CURRENT}
+    failing = {
+        w.ref for w, c in case.connection_errors_by_service.get(reference(service), ()) if c.at >= RECENCY_CURRENT
+    }
     call_graph = build_call_graph(case) if backend is not None else {}
     callers = [ref for ref, callees in call_graph.items() if backend is not None and backend.ref in callees]
     return any(ref not in failing and _get_node_names(case.by_ref[ref]) - node_names for ref in callers)
@@ -121,7 +123,7 @@ def _score_confidence(case: Case, failures: _NodeFailures) -> int:
         return 80
     cascading = {
         reference(service)
-        for service in case.evidence.of(kinds.SERVICE)
+        for service in case.evidence.list_objects(kinds.SERVICE)
         if (backend := find_service_backend(case, service)) is not None and backend.ref in failures.callers
     }
     return 64 if len(failures.callers) > 1 and len(services - cascading) > 1 else 0
@@ -143,5 +145,5 @@ def _build_finding(case: Case, node: Object, failures: _NodeFailures, confidence
         summary=f"healthy Services {', '.join(services[:4])} are unreachable for {callers}, only on node {name}",
         evidence=(*(citing.cite_log(c.log, c.line) for c in errors), citing.cite_object(node, "metadata.name")),
         facts={"node": name, "reason": "Services are unreachable from this node only"},
-        about=find_affected_refs(case, node) | failures.callers.keys(),
+        affected=find_affected_refs(case, node) | failures.callers.keys(),
     )

@@ -90,11 +90,13 @@ def find_removed_workloads(case: Case) -> Iterator[Finding]:
 
 def _find_repeated_evictions(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload whose pods a controller keeps evicting."""
-    evictions = [(w, e) for e in case.evidence.of(kinds.EVENT) if (w := _find_evicted_workload(case, e)) is not None]
+    evictions = [
+        (w, e) for e in case.evidence.list_objects(kinds.EVENT) if (w := _find_evicted_workload(case, e)) is not None
+    ]
     for group in group_by(evictions, lambda pair: pair[0].ref).values():
         workload, pod_events = group[0][0], [event for _, event in group]
         count = sum(fields.integer(event, "count") or 1 for event in pod_events)
-        if count < _MIN_EVICTIONS or count <= (workload.health.desired or len(workload.living)):
+        if count < _MIN_EVICTIONS or count <= (workload.health.desired or len(workload.active_pods)):
             continue
         remover, message = get_source(pod_events[-1]), clean_line(fields.text(pod_events[-1], "message"))
         reason = fields.text(pod_events[-1], "reason")
@@ -112,7 +114,7 @@ def _find_repeated_evictions(case: Case) -> Iterator[Finding]:
                 "reason": reason,
                 "remedy": advise_on_remover(f"{remover} {reason}", workload.name),
             },
-            about=[controller],
+            affected=[controller],
         )
 
 
@@ -138,7 +140,7 @@ def list_removals(case: Case, owner: Object) -> list[Object]:
     created_at = fields.text(owner, "metadata", "creationTimestamp")
     events = [
         event
-        for event in case.evidence.of(kinds.EVENT)
+        for event in case.evidence.list_objects(kinds.EVENT)
         if fields.text(event, "involvedObject", "kind") == "Pod"
         and fields.text(event, "involvedObject", "namespace") == namespace
         and _is_pod_name_of(name, fields.text(event, "involvedObject", "name"))
@@ -176,12 +178,12 @@ class _Deletion:
     name: str
     remover: str
     reason: str
-    cited: tuple[Citation, ...]
+    citations: tuple[Citation, ...]
 
 
 def _find_deleted_workloads(case: Case) -> Iterator[Finding]:
     """Yield a finding for each Service without backends whose workload was evidently deleted."""
-    for service in case.evidence.of(kinds.SERVICE):
+    for service in case.evidence.list_objects(kinds.SERVICE):
         selector = fields.strings(service, "spec", "selector")
         if not selector or count_ready_endpoints(case, service) or _has_backend(case, service):
             continue
@@ -207,7 +209,7 @@ def _find_deletion(case: Case, namespace: str, names: Sequence[str]) -> _Deletio
 def _search_events(case: Case, namespace: str, names: Sequence[str]) -> _Deletion | None:
     """Return the deletion of a named workload by a third-party controller, from recent Events."""
     for kind in _KINDS:
-        for event in case.evidence.of(kinds.EVENT):
+        for event in case.evidence.list_objects(kinds.EVENT):
             involved = fields.mapping(event, "involvedObject")
             if (fields.text(involved, "kind"), fields.text(involved, "namespace")) != (
                 kind,
@@ -233,7 +235,7 @@ def _search_logs(case: Case, namespace: str, names: Sequence[str]) -> _Deletion 
         re.IGNORECASE,
     )
     for log in case.evidence.logs:
-        for entry in reversed(list(case.listen(log).holding(_REMOVAL_KEYWORDS))):
+        for entry in reversed(list(case.listen(log).iter_containing(_REMOVAL_KEYWORDS))):
             match = pattern.search(entry.line) if namespace in entry.line and _REMOVAL_VERB.search(entry.line) else None
             if match is not None:
                 kind = next(k for k in _KINDS if k.lower() == match["kind"].lower())
@@ -293,7 +295,7 @@ def _build_deletion_finding(case: Case, service: Object, deletion: _Deletion) ->
         ref,
         _KNOWN_REMOVER_CONFIDENCE if deletion.remover else _UNKNOWN_REMOVER_CONFIDENCE,
         f"{deletion.kind} {name} {action}, and Service {fields.name(service)} still selects it: {deletion.reason}",
-        (*deletion.cited, citing.cite_object(service, "spec.selector")),
+        (*deletion.citations, citing.cite_object(service, "spec.selector")),
         {"remover": deletion.remover or "an unknown client", "reason": deletion.reason, "remedy": remedy},
         frozenset(about),
     )

@@ -28,12 +28,12 @@ class Unit:
     node: Object
     name: str
     state: str
-    cited: tuple[Citation, ...]
+    citations: tuple[Citation, ...]
 
 
 def find_stopped_units(case: Case) -> Iterator[Unit]:
     """Yield each enabled unit that is not running on a known node."""
-    nodes = {fields.name(n): n for n in case.evidence.of(kinds.NODE)}
+    nodes = {fields.name(n): n for n in case.evidence.list_objects(kinds.NODE)}
     for note in case.evidence.notes:
         unit = _parse_status(note, nodes)
         if unit is not None:

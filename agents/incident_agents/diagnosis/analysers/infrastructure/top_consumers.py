@@ -54,8 +54,8 @@ class _Consumer:
 
     detail: str
     workload: Workload | None
-    cited: tuple[Citation, ...]
-    short: str = ""
+    citations: tuple[Citation, ...]
+    summary: str = ""
 
 
 def attribute_to_top_consumer(case: Case, findings: Iterable[Finding]) -> Iterator[Finding]:
@@ -100,13 +100,13 @@ def _reattribute(case: Case, finding: Finding, name: str, affected_count: int) -
         object=workload.target if workload is not None else build_target_ref(node),
         confidence=min(finding.confidence + _CONFIDENCE_BONUS, 94),
         summary=f"node {name} {detail}: {finding.summary}",
-        evidence=(*finding.evidence[:2], *(consumer.cited if consumer is not None else ()), *finding.evidence[2:]),
+        evidence=(*finding.evidence[:2], *(consumer.citations if consumer is not None else ()), *finding.evidence[2:]),
         facts=facts
         | {
             "remedy": _choose_remedy(name, workload, has_zombies=zombies is not None),
             "avoid": finding.facts.get("avoid", ""),
         },
-        about=finding.about | {reference(node)} | ({workload.ref} if workload is not None else set()),
+        affected=finding.affected | {reference(node)} | ({workload.ref} if workload is not None else set()),
         settled=False,
     )
 
@@ -114,7 +114,7 @@ def _reattribute(case: Case, finding: Finding, name: str, affected_count: int) -
 def _choose_remedy(node: str, workload: Workload | None, *, has_zombies: bool) -> str:
     """Return advice for a process that exhausts a node's resources."""
     consumer = (
-        f"{workload.short} in {workload.namespace}"
+        f"{workload.short_ref} in {workload.namespace}"
         if workload is not None
         else f"the responsible process on {node} (ps -eLf)"
     )
@@ -133,7 +133,9 @@ def _choose_remedy(node: str, workload: Workload | None, *, has_zombies: bool) -
 
 def _find_top_consumer(case: Case, node: str, resource: str, zombies: _Consumer | None) -> _Consumer | None:
     """Return the pod that dominates the node's usage of a resource, according to metrics."""
-    node_pods = {(fields.namespace(p), fields.name(p)): p for p in case.evidence.of(kinds.POD) if _is_on(p, node)}
+    node_pods = {
+        (fields.namespace(p), fields.name(p)): p for p in case.evidence.list_objects(kinds.POD) if _is_on(p, node)
+    }
     for metric in _METRICS[resource]:
         rows = [
             (series.points[-1][1], series, node_pods[key])
@@ -146,8 +148,8 @@ def _find_top_consumer(case: Case, node: str, resource: str, zombies: _Consumer 
             continue
         workload = case.workload_of(pod)
         detail = f"{_EXHAUSTED_TEXT[resource]}: pod {fields.name(pod)} has {peak:.0f}"
-        cited = (citing.cite_series(metric, series, f"{peak:.0f}"), *(zombies.cited if zombies is not None else ()))
-        return _Consumer(detail + (f" ({zombies.short})" if zombies is not None else ""), workload, cited)
+        cited = (citing.cite_series(metric, series, f"{peak:.0f}"), *(zombies.citations if zombies is not None else ()))
+        return _Consumer(detail + (f" ({zombies.summary})" if zombies is not None else ""), workload, cited)
     return None
 
 
@@ -157,7 +159,7 @@ def _is_on(pod: Object, node: str) -> bool:
 
 def _find_zombies(case: Case, node: Object) -> _Consumer | None:
     """Return the command with the most zombie processes on the node, if there are many. Each holds a process ID."""
-    nodes = {fields.name(other): other for other in case.evidence.of(kinds.NODE)} | {fields.name(node): node}
+    nodes = {fields.name(other): other for other in case.evidence.list_objects(kinds.NODE)} | {fields.name(node): node}
     counts: Counter[str] = Counter()
     cited: dict[str, Citation] = {}
     for note in case.evidence.notes:

@@ -32,7 +32,7 @@ QUESTION = Question(
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each HPA that is capped at maxReplicas or whose lowered bounds affect other workloads."""
-    for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
+    for hpa in case.evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER):
         max_replicas = fields.integer(hpa, "spec", "maxReplicas")
         current = fields.integer(hpa, "status", "currentReplicas") or 0
         limited = fields.condition(hpa, "ScalingLimited")
@@ -81,7 +81,7 @@ def _check_lowered_bounds(case: Case, hpa: Object, max_replicas: int, current: i
         *(w.ref for w in callees if lowered_at is not None and _was_healthy_until(case, w, lowered_at)),
     }
     related |= {w.ref for w in find_callers_by_log(case, case.by_ref[ref], lowered_at)} if ref in case.by_ref else set()
-    waiting = [w for w in case.workloads if w.ref in related and case.sick_of(w) and not w.recent_release]
+    waiting = [w for w in case.workloads if w.ref in related and case.list_unhealthy_pods(w) and not w.recent_release]
     if waiting:
         yield build_object_finding(
             Cause.HPA_AT_MAXIMUM,
@@ -93,13 +93,13 @@ def _check_lowered_bounds(case: Case, hpa: Object, max_replicas: int, current: i
             ),
             evidence=(citing.cite_event(event), citing.cite_object(hpa, "spec.maxReplicas")),
             facts={"hpa": fields.name(hpa), "currentReplicas": str(current), "maxReplicas": str(max_replicas)},
-            about=[scaled, *waiting],
+            affected=[scaled, *waiting],
         )
 
 
 def _was_healthy_until(case: Case, workload: Workload, moment: datetime) -> bool:
     """Return True if all unhealthy pods became unready after ``moment`` and none has restarted."""
-    unhealthy = case.sick_of(workload)
+    unhealthy = case.list_unhealthy_pods(workload)
     transitions = (fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") for pod in unhealthy)
     crashed = any(container.restarts for pod in unhealthy for container in pods.containers(pod))
     return not crashed and all(at is not None and at > moment for at in transitions)
@@ -137,7 +137,7 @@ def _build_finding(case: Case, hpa: Object, max_replicas: int, current: int) -> 
             "readyReplicas": str(ready),
         }
         | (_owner_advice(hpa, max_replicas) or {"suggestedMaxReplicas": str(suggested)}),
-        about=[scaled],
+        affected=[scaled],
     )
 
 

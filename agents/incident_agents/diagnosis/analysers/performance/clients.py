@@ -51,7 +51,7 @@ class _RateIncrease(NamedTuple):
     before: float
     after: float
     times: float
-    cited: tuple[Citation, ...] = ()
+    citations: tuple[Citation, ...] = ()
     """The metric series. Empty if the rate was estimated from the log, which is too weak to justify blocking a
     client.
     """
@@ -64,11 +64,13 @@ def analyse(case: Case) -> Iterator[Finding]:
     request_rates = [rate for rate in list_metric_changes(case) if rate.measure is Measure.REQUESTS]
     for movement in request_rates:
         workload = case.by_ref.get(movement.subject)
-        if workload is not None and movement.before is not None and movement.rose >= _MIN_SURGE_FACTOR:
+        if workload is not None and movement.before is not None and movement.rise_factor >= _MIN_SURGE_FACTOR:
             yield from _check_flood(
                 case,
                 workload,
-                _RateIncrease(movement.before, movement.after, movement.rose, (movement.citation,), movement.since),
+                _RateIncrease(
+                    movement.before, movement.after, movement.rise_factor, (movement.citation,), movement.since
+                ),
             )
     for workload in case.workloads:
         if all(rate.subject != workload.ref for rate in request_rates) and measure_failures(case, workload) is not None:
@@ -100,8 +102,8 @@ def _check_scaled_up_clients(case: Case) -> Iterator[Finding]:
                 confidence=CONFIDENCE_THRESHOLD,
                 summary=f"{workload.ref} has been failing since {client.ref} was scaled from "
                 f"{scale_ups[-1].before} to {scale_ups[0].after} "
-                f"pods: {extract_message(failures.said[0].value, 200)}",
-                evidence=[failures.said[0], citing.cite_event(scale_ups[0].event)],
+                f"pods: {extract_message(failures.citations[0].value, 200)}",
+                evidence=[failures.citations[0], citing.cite_event(scale_ups[0].event)],
                 facts={"client": client.ref},
             )
             yield replace(finding, coincides=True)
@@ -136,12 +138,12 @@ def _check_flood(case: Case, workload: Workload, rise: _RateIncrease | None) -> 
         Cause.TRAFFIC_SURGE,
         workload,
         list(workload.ready[:1]),
-        confidence=92 if rise.cited else 76,
+        confidence=92 if rise.citations else 76,
         summary=(
             f"{client.ref} floods {workload.ref}: {percent} % of {total} logged requests, {len(by_client)} clients; "
             f"the request rate is {rise.times:.1f} times the baseline"
         ),
-        evidence=[*rise.cited, *client_lines[:3]],
+        evidence=[*rise.citations, *client_lines[:3]],
         facts={
             "rate": f"{rise.after:.3g}",
             "baseline": f"{rise.before:.3g}",
@@ -155,11 +157,11 @@ def _check_flood(case: Case, workload: Workload, rise: _RateIncrease | None) -> 
 
 def _estimate_rate_from_log(case: Case, workload: Workload, client: Workload) -> _RateIncrease | None:
     """Compare the longest log's line rate before and after the client started, if failures began at that time."""
-    client_started = min((at for pod in client.living if (at := fields.created(pod)) is not None), default=None)
+    client_started = min((at for pod in client.active_pods if (at := fields.created(pod)) is not None), default=None)
     if client_started is None or not fails_since(case, workload, client_started, MAX_ALERT_LAG):
         return None
     parsed_log = max(case.listen_to(workload), key=lambda candidate: len(candidate.log.lines))
-    times = [at for index in range(len(parsed_log.log.lines)) if (at := parsed_log.told_at(index)) is not None]
+    times = [at for index in range(len(parsed_log.log.lines)) if (at := parsed_log.get_timestamp(index)) is not None]
     if not times or not times[0] < client_started < times[-1]:
         return None
     earlier = sum(at < client_started for at in times)
@@ -172,7 +174,7 @@ def _list_lines_since(case: Case, log: Log, since: float | None) -> Sequence[str
     """Return the lines from ``since`` on, or all of them if no timestamp is that late."""
     if since is None:
         return log.lines
-    times = map(case.listen(log).told_at, range(len(log.lines)))
+    times = map(case.listen(log).get_timestamp, range(len(log.lines)))
     return log.lines[next((index for index, at in enumerate(times) if at and at.timestamp() >= since), 0) :]
 
 
@@ -182,7 +184,7 @@ def _count_requests(
     """Return the request count and sample log lines for each client address in the workload's logs."""
     counts: Counter[str] = Counter()
     cited: dict[str, list[Citation]] = {}
-    for pod in workload.living:
+    for pod in workload.active_pods:
         for log in case.logs(pod):
             for line in _list_lines_since(case, log, since) if not log.previous else ():
                 match = _COMMON_LOG_CLIENT.match(line) or _JSON_LOG_CLIENT.search(line)
@@ -204,7 +206,7 @@ def _normalise_ip(text: str) -> str:
 @cached_per_case
 def _workloads_by_pod_ip(case: Case) -> dict[str, Workload | None]:
     """Map pod IPs to workloads, skipping hostNetwork pods because they share the node's IP."""
-    networked_pods = (p for p in case.evidence.of(kinds.POD) if not fields.flag(p, "spec", "hostNetwork"))
+    networked_pods = (p for p in case.evidence.list_objects(kinds.POD) if not fields.flag(p, "spec", "hostNetwork"))
     return {
         address: case.workload_of(pod) for pod in networked_pods if (address := fields.text(pod, "status", "podIP"))
     }
@@ -226,7 +228,9 @@ def _find_unique_label(case: Case, client: Workload) -> str:
     """Return a ``key=value`` label that selects exactly the client's pods in its namespace, or an empty string."""
     namespace, client_pods = client.namespace, {fields.name(pod) for pod in client.pods}
     others = [
-        p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == namespace and fields.name(p) not in client_pods
+        p
+        for p in case.evidence.list_objects(kinds.POD)
+        if fields.namespace(p) == namespace and fields.name(p) not in client_pods
     ]
     label_sets = [fields.strings(pod, "metadata", "labels").items() for pod in client.pods]
     common = set(label_sets[0]).intersection(*label_sets[1:]) if label_sets else set()

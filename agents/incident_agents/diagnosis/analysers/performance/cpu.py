@@ -54,7 +54,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     # Batch jobs are not latency-sensitive and are expected to use their whole limit.
     serving = (w for w in case.workloads if w.kind not in ("Job", "CronJob"))
     other_pods = {
-        fields.name(p): p for w in serving if untargeted or w.ref in find_failure_path(case) for p in w.living
+        fields.name(p): p for w in serving if untargeted or w.ref in find_failure_path(case) for p in w.active_pods
     }
     target_pods = {fields.name(p): p for p in case.target_pods}
     slow_refs = find_slow_throttled_workloads(list_metric_changes(case))
@@ -64,7 +64,9 @@ def analyse(case: Case) -> Iterator[Finding]:
         if untargeted or transitive_callers(build_call_graph(case), ref) & (case.target_refs | case.near_refs)
     }
     slow_pods = {
-        fields.name(p): p for ref in sorted(slow_dependencies & case.by_ref.keys()) for p in case.by_ref[ref].living
+        fields.name(p): p
+        for ref in sorted(slow_dependencies & case.by_ref.keys())
+        for p in case.by_ref[ref].active_pods
     }
     by_name = slow_pods | other_pods | target_pods
     lowered_pods = {fields.name(p) for p in _find_pods_with_lowered_limit(case)}
@@ -99,20 +101,20 @@ def analyse(case: Case) -> Iterator[Finding]:
     )
     limit_note = f", which {previous_text} before the last rollout" if previous_limit and previous_limit > limit else ""
     set_by = find_limit_origin(case, workload, pod, container, "cpu") if not limit_note else None
-    limit_note = f", {set_by.words}" if set_by is not None else limit_note
+    limit_note = f", {set_by.description}" if set_by is not None else limit_note
     autoscaled = set_by is not None and set_by.autoscaler is not None
     change = detect_change(points)
-    since = f", {change.words()}" if change is not None and change.up else ""
+    since = f", {change.describe()}" if change is not None and change.increased else ""
     sparkline = inline(points, at=change.at if change is not None else None)
     evidence = [citing.cite_metric(throttling.query, f"{ratio:.2f} of periods throttled ({name}){since} {sparkline}")]
     usage_metric = read_container_metric(case, "container_cpu_usage")
     if usage_metric is not None and usage is not None:
         evidence.append(citing.cite_metric(usage_metric.query, f"{usage:.3f} cores ({name})"))
     evidence.append(citing.cite_object(pod, f"{container.spec_path}.resources.limits.cpu"))
-    evidence += set_by.cited if set_by is not None else ()
+    evidence += set_by.citations if set_by is not None else ()
     remedy, threads = set_by.remedy if set_by is not None else "", find_excess_threads(case, pod, container, limit)
     if threads is not None:
-        evidence.append(threads.cited)
+        evidence.append(threads.citation)
         remedy = remedy or ("" if limit_note else threads.remedy)
     finding = build_workload_finding(
         Cause.CPU_THROTTLED,
@@ -121,7 +123,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         name,
         confidence=confidence,
         summary=f"container {name} is throttled in {ratio:.0%} of its periods at its CPU limit of {format_cpu(limit)}"
-        f"{limit_note}{threads.words if threads is not None else ''}",
+        f"{limit_note}{threads.description if threads is not None else ''}",
         evidence=evidence,
         facts={
             "cpuLimit": format_cpu(limit),
@@ -130,7 +132,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             "remedy": remedy,
             **_suggest_replicas(case, workload, name, _increase_factor(ratio)),
         },
-        about=transitive_callers(build_call_graph(case), workload.ref)
+        affected=transitive_callers(build_call_graph(case), workload.ref)
         & find_slow_workloads(list_metric_changes(case)).keys()
         if workload.ref in slow_refs
         else (),
@@ -152,7 +154,7 @@ def _find_pods_with_lowered_limit(case: Case) -> list[Object]:
         pod
         for workload in case.workloads
         if workload.recent_rollout
-        for pod in workload.living
+        for pod in workload.active_pods
         if workload.only_newest([pod])
         and any(
             (before := _previous_limit(workload, fields.text(spec, "name"))) is not None

@@ -29,9 +29,9 @@ def analyse(case: Case) -> Iterator[Finding]:
     for workload in case.workloads:
         if not (matches := find_recent_matches(case, workload, _SLOW_DISK)):
             continue
-        subjects = {workload.ref, *(f"Node/{fields.text(p, 'spec', 'nodeName')}" for p in workload.living)}
+        subjects = {workload.ref, *(f"Node/{fields.text(p, 'spec', 'nodeName')}" for p in workload.active_pods)}
         disk_metrics = (m for m in list_metric_changes(case) if m.measure in (Measure.DISK, Measure.DISK_TRAFFIC))
-        busy = [m for m in disk_metrics if m.subject in subjects and (m.rose >= _MIN_RISE_FACTOR or m.alerted)]
+        busy = [m for m in disk_metrics if m.subject in subjects and (m.rise_factor >= _MIN_RISE_FACTOR or m.alerted)]
         nodes = sorted(subjects - {workload.ref})
         yield build_workload_finding(
             Cause.DISK_SATURATED,

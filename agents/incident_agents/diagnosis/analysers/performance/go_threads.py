@@ -28,11 +28,11 @@ _MIN_THREADS_PER_CORE = 4
 
 @dataclass(frozen=True, slots=True)
 class Threads:
-    """An excessive GOMAXPROCS value. ``words`` is appended to the summary."""
+    """An excessive GOMAXPROCS value. ``description`` is appended to the summary."""
 
-    words: str
+    description: str
     remedy: str
-    cited: Citation
+    citation: Citation
 
 
 def find_excess_threads(case: Case, pod: Object, container: pods.Container, limit: Decimal) -> Threads | None:
@@ -51,7 +51,9 @@ def find_excess_threads(case: Case, pod: Object, container: pods.Container, limi
 def _find_gomaxprocs(case: Case, pod: Object, container: pods.Container) -> tuple[int, str, Citation] | None:
     """Return GOMAXPROCS, a description and a citation, from the log, the environment or the node's core count."""
     logs = [log for log in case.logs(pod, container.name) if not log.previous]
-    entries = [(log, entry) for log in logs for entry in case.listen(log).holding(("gomaxprocs", "go1.", ".go:"))]
+    entries = [
+        (log, entry) for log in logs for entry in case.listen(log).iter_containing(("gomaxprocs", "go1.", ".go:"))
+    ]
     for log, remark in reversed(entries):
         if (match := _LOGGED_GOMAXPROCS.search(remark.low)) is not None:
             return (

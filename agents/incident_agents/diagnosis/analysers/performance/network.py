@@ -151,7 +151,9 @@ def _check_external_dependency(case: Case, location: FaultLocation, slow: dict[s
     workload = case.by_ref.get(location.ref)
     addresses = list_address_settings(case, workload) if workload is not None and _has_latency_baseline(slow) else ()
     external = [
-        s for s in addresses if s.sure and is_external_host(case, s.address.host) and not _is_off_request_path(s.name)
+        s
+        for s in addresses
+        if s.is_certain and is_external_host(case, s.address.host) and not _is_off_request_path(s.name)
     ]
     if workload is None or any(find_recent_matches(case, workload, error.phrases) for error in ERRORS):
         return None  # its log already identifies the failing dependency
@@ -177,8 +179,8 @@ def _check_external_dependency(case: Case, location: FaultLocation, slow: dict[s
             *(citing.cite_log(log, line) for log, line, _ in slow_calls[-2:]),
             *(s.citation for s in external[:3]),
         ),
-        facts={"dependency": hosts[0], "dependent": workload.short},
-        about=frozenset({location.ref, *(slow.keys() & (location.hit | location.above))}),
+        facts={"dependency": hosts[0], "dependent": workload.short_ref},
+        affected=frozenset({location.ref, *(slow.keys() & (location.hit | location.upstream))}),
     )
 
 
@@ -222,7 +224,9 @@ def _has_saturated_node(metrics: list[Movement], nodes: set[str]) -> bool:
 
 def _is_node_overloaded(metrics: list[Movement], node: str) -> bool:
     """Return True if the node has saturated CPU or much higher disk load. Either also slows its pods."""
-    disk = any(m.measure is Measure.DISK and m.subject == node and m.rose >= _MIN_DISK_RISE_FACTOR for m in metrics)
+    disk = any(
+        m.measure is Measure.DISK and m.subject == node and m.rise_factor >= _MIN_DISK_RISE_FACTOR for m in metrics
+    )
     return disk or _has_saturated_node(metrics, {node})
 
 
@@ -237,7 +241,7 @@ def _find_busy_workloads(metrics: list[Movement]) -> frozenset[str]:
         for m in metrics
         if m.measure in (Measure.THROTTLING, Measure.CPU)
         and not m.subject.startswith("Node/")
-        and (m.alerted or (m.rose >= 2.5 and m.by >= _MIN_INCREASE[m.measure]))
+        and (m.alerted or (m.rise_factor >= 2.5 and m.increase >= _MIN_INCREASE[m.measure]))
     )
 
 
@@ -278,7 +282,7 @@ def _build_finding(
     evidence += [m.citation for m in losses.values()][:2]
     evidence += [m.citation for ref, moves in slow.items() if ref != candidate.ref for m in moves[:1]]
     reason = (
-        f"{measurement.name} {measurement.words}"
+        f"{measurement.name} {measurement.description}"
         if measurement is not None
         else f"this best explains the slow workloads ({names})"
     )
@@ -291,11 +295,11 @@ def _build_finding(
     workload = case.by_ref.get(candidate.ref)
     if workload is None:
         raise LookupError(candidate.ref)
-    slowest = max(slow.get(candidate.ref, []), key=lambda m: m.by, default=None)
+    slowest = max(slow.get(candidate.ref, []), key=lambda m: m.increase, default=None)
     facts = {}
     if slowest is not None and slowest.before is not None:
         key = "loss" if losses else "latency"
         facts = {key: f"{slowest.after:.4g}", "baseline": f"{slowest.before:.4g}"}
     return build_workload_finding(
-        cause, workload, confidence=confidence, summary=summary, evidence=evidence, facts=facts, about=about
+        cause, workload, confidence=confidence, summary=summary, evidence=evidence, facts=facts, affected=about
     )

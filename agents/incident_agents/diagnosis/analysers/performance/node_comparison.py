@@ -23,8 +23,8 @@ def find_slower_node(case: Case) -> str:
     """Return the reference of the one node whose pods slowed down more than replicas elsewhere, or an empty string."""
     slow_counts: dict[str, int] = {}
     for workload, slowdowns in _slowdowns_by_pod(case):
-        for node in {fields.text(p, "spec", "nodeName") for p in workload.living} - {""}:
-            is_on_node = {fields.name(p): fields.text(p, "spec", "nodeName") == node for p in workload.living}
+        for node in {fields.text(p, "spec", "nodeName") for p in workload.active_pods} - {""}:
+            is_on_node = {fields.name(p): fields.text(p, "spec", "nodeName") == node for p in workload.active_pods}
             here = [factor for pod, factor in slowdowns.items() if is_on_node[pod]]
             elsewhere = [factor for pod, factor in slowdowns.items() if not is_on_node[pod]]
             if here and elsewhere and min(here) >= _MIN_SLOWDOWN_FACTOR * max(elsewhere):
@@ -36,7 +36,7 @@ def find_slower_node(case: Case) -> str:
 
 def _slowdowns_by_pod(case: Case) -> Iterator[tuple[Workload, dict[str, float]]]:
     """Yield each multi-replica workload with the ratio of current to initial latency for each pod."""
-    names = {fields.name(p) for w in case.workloads if len(w.living) > 1 for p in w.living}
+    names = {fields.name(p) for w in case.workloads if len(w.active_pods) > 1 for p in w.active_pods}
 
     def pod(labels: Labels) -> str:
         name = get_pod_name(labels)
@@ -45,7 +45,9 @@ def _slowdowns_by_pod(case: Case) -> Iterator[tuple[Workload, dict[str, float]]]
     latencies = {r.subject: r.points for r in get_readings(get_counters(case), pod)[0] if r.measure is Measure.LATENCY}
     for workload in case.workloads:
         slowdowns = {
-            name: _slowdown_factor(latencies[name]) for p in workload.living if (name := fields.name(p)) in latencies
+            name: _slowdown_factor(latencies[name])
+            for p in workload.active_pods
+            if (name := fields.name(p)) in latencies
         }
         if len(slowdowns) > 1:
             yield workload, slowdowns

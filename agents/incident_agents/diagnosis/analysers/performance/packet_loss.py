@@ -23,17 +23,17 @@ _MIN_RETRANSMIT_RATIO = 0.006
 """Fraction of segments retransmitted. Delay alone stays below this."""
 
 
-def locate_network_fault(case: Case, moved: list[Movement]) -> tuple[str, Movement] | None:
+def locate_network_fault(case: Case, metric_changes: list[Movement]) -> tuple[str, Movement] | None:
     """Return the node or workload whose network metric is an outlier, with that metric, or None."""
-    retransmitting = [m for m in moved if has_high_retransmissions(m)]
+    retransmitting = [m for m in metric_changes if has_high_retransmissions(m)]
     # An absolute rate depends on traffic volume, so it needs other nodes to compare with, or an alert.
-    comparable = len({m.subject for m in moved if m.measure is Measure.RETRANSMISSIONS}) > 1
+    comparable = len({m.subject for m in metric_changes if m.measure is Measure.RETRANSMISSIONS}) > 1
     by_rate = {m.subject: m for m in retransmitting if comparable or m.alerted}
     by_retransmissions = {m.subject: m for m in retransmitting if m.unit == "ratio"} or by_rate
     round_trips = [
         m
-        for m in moved
-        if m.measure is Measure.ROUND_TRIP and m.rose >= _MIN_RISE_FACTOR and m.by >= _MIN_RTT_INCREASE_MS
+        for m in metric_changes
+        if m.measure is Measure.ROUND_TRIP and m.rise_factor >= _MIN_RISE_FACTOR and m.increase >= _MIN_RTT_INCREASE_MS
     ]
     by_rtt: dict[str, Movement] = {}
     for m in sorted(round_trips, key=lambda m: m.after):
@@ -54,7 +54,9 @@ def has_high_retransmissions(m: Movement) -> bool:
     threshold = _MIN_RETRANSMIT_RATIO if m.unit == "ratio" else _MIN_RETRANSMIT_RATE
     latest = [value for _, value in m.points[-max(3, len(m.points) // 8) :]]
     ongoing = not latest or median(latest) >= threshold
-    return m.measure is Measure.RETRANSMISSIONS and m.after >= threshold and m.rose >= _MIN_RISE_FACTOR and ongoing
+    return (
+        m.measure is Measure.RETRANSMISSIONS and m.after >= threshold and m.rise_factor >= _MIN_RISE_FACTOR and ongoing
+    )
 
 
 def is_loss(m: Movement) -> bool:
@@ -67,13 +69,15 @@ def is_loss(m: Movement) -> bool:
     )
 
 
-def find_packet_loss(moved: list[Movement]) -> dict[str, Movement]:
+def find_packet_loss(metric_changes: list[Movement]) -> dict[str, Movement]:
     """Return the worst metric of each node or workload with high retransmissions or dropped packets."""
     losses: dict[str, Movement] = {}
-    for m in moved:
+    for m in metric_changes:
         retransmitting = is_loss(m)
         min_increase = _MIN_DROP_RATE if m.name.endswith("_total") else 0.0
-        dropped = m.measure is Measure.LOSS and (m.alerted or (m.rose >= _MIN_RISE_FACTOR and m.by >= min_increase))
+        dropped = m.measure is Measure.LOSS and (
+            m.alerted or (m.rise_factor >= _MIN_RISE_FACTOR and m.increase >= min_increase)
+        )
         if (retransmitting or dropped) and (m.subject not in losses or losses[m.subject].peak < m.peak):
             losses[m.subject] = m
     return losses

@@ -31,20 +31,20 @@ wait time beyond what the location can account for.
 
 
 def score_latency_similarity(
-    case: Case, graph: Mapping[str, frozenset[str]], late: Mapping[str, float], places: Sequence[FaultLocation]
+    case: Case, graph: Mapping[str, frozenset[str]], delays: Mapping[str, float], locations: Sequence[FaultLocation]
 ) -> list[float | None]:
     """Return the similarity (0 to 1) of predicted to observed latency for each location.
 
-    ``late`` maps each measured workload to its latency increase in milliseconds. All scores are None if too few
+    ``delays`` maps each measured workload to its latency increase in milliseconds. All scores are None if too few
     workloads were measured.
     """
     names = sorted(graph)
     rates = _baseline_rates(list_metric_changes(case))
-    measured = [n for n, name in enumerate(names) if name in late]
-    if len(measured) < _MIN_MEASURED_WORKLOADS or not places:
-        return [None] * len(places)
+    measured = [n for n, name in enumerate(names) if name in delays]
+    if len(measured) < _MIN_MEASURED_WORKLOADS or not locations:
+        return [None] * len(locations)
     calls = _build_call_matrix(rates, graph, names)
-    crossing = np.array([_build_crossing_matrix(case, names, location.ref) for location in places])
+    crossing = np.array([_build_crossing_matrix(case, names, location.ref) for location in locations])
     delayed = (crossing * calls).sum(axis=2).T  # delayed calls per request, by caller and location
     waits = delayed.copy()
     for _ in range(_MAX_CALL_DEPTH):
@@ -53,15 +53,15 @@ def score_latency_similarity(
     caller_fractions = calls / np.maximum(calls.sum(axis=0), 1e-9)
     response_delays = (crossing * caller_fractions).sum(axis=1).T
     scores: list[float | None] = []
-    for location, call_delay, response_delay in zip(places, waits.T, response_delays.T, strict=True):
-        comparable = [n for n in measured if names[n] not in location.untold]
-        observed = np.sqrt(np.array([max(0.0, late[names[n]]) for n in comparable]))
+    for location, call_delay, response_delay in zip(locations, waits.T, response_delays.T, strict=True):
+        comparable = [n for n in measured if names[n] not in location.unmapped_callers]
+        observed = np.sqrt(np.array([max(0.0, delays[names[n]]) for n in comparable]))
         similarity = max(
             _cosine_similarity(observed, np.sqrt(predicted[comparable]))
             for predicted in (call_delay, call_delay + response_delay)
         )
-        waited = sum(rates.get(ref, 0.0) * max(0.0, late.get(ref, 0.0)) for ref in location.untold)
-        caused = 2 * rates.get(location.ref, 0.0) * max(0.0, late.get(location.ref, 0.0))
+        waited = sum(rates.get(ref, 0.0) * max(0.0, delays.get(ref, 0.0)) for ref in location.unmapped_callers)
+        caused = 2 * rates.get(location.ref, 0.0) * max(0.0, delays.get(location.ref, 0.0))
         excess = math.log2(max(1.0, waited / caused)) if caused else 0.0
         scores.append(
             similarity - _UNKNOWN_CALLS_PENALTY * (len(measured) - len(comparable)) - _EXCESS_WAIT_PENALTY * excess
@@ -107,7 +107,9 @@ def _pod_fraction_at(case: Case, name: str, location: str) -> float:
     if not location.startswith("Node/"):
         return float(name == location)
     workload = case.by_ref.get(name)
-    nodes = [f"Node/{fields.text(pod, 'spec', 'nodeName')}" for pod in workload.living] if workload is not None else []
+    nodes = (
+        [f"Node/{fields.text(pod, 'spec', 'nodeName')}" for pod in workload.active_pods] if workload is not None else []
+    )
     return nodes.count(location) / len(nodes) if nodes else 0.0
 
 

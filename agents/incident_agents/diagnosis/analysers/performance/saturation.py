@@ -83,7 +83,7 @@ def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterat
     if not (benign_reason or explains(case, subject)):
         benign_reason = ", which does not explain the slow workloads"
     confidence = 70 + (12 if cpu and throttled else 0) + (6 if slow else 0) + (4 if measured else 0)
-    top = max((m for m in cpu or throttled), key=lambda m: m.rose)
+    top = max((m for m in cpu or throttled), key=lambda m: m.rise_factor)
     if top.before is None and not slow:
         confidence -= _ALERT_ONLY_PENALTY
     metric_label = "its CPU usage" if cpu else "its fraction of throttled periods"
@@ -95,7 +95,7 @@ def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterat
     cited = [m.citation for m in sorted(cpu + throttled + slow, key=lambda m: m.alerted)]
     facts = {"usage": f"{top.after:.3g}", "baseline": f"{top.before:.3g}"} if top.before is not None else {}
     # A single slow query can be the reason for a database's CPU usage.
-    statement = {make_statement_ref(workload)} if slow_statements(case, workload).one else set()
+    statement = {make_statement_ref(workload)} if slow_statements(case, workload).is_single_query else set()
     problem = (
         "uses more CPU than before" if benign_reason else f"is short of CPU{' and throttled' if throttled else ''}"
     )
@@ -121,21 +121,24 @@ def _check_surges(
     harmful = [(surge, overload) for surge in candidates if (overload := _find_overload_metrics(surge, by_subject))]
     if not harmful:
         return
-    surge = max((candidate for candidate, _ in harmful), key=lambda candidate: candidate.requests.rose)
+    surge = max((candidate for candidate, _ in harmful), key=lambda candidate: candidate.requests.rise_factor)
     request_rate, overload = surge.requests, list({id(m): m for _, metrics in harmful for m in metrics}.values())
-    worst = case.by_ref.get(max(overload, key=lambda m: (m.measure is Measure.THROTTLING, m.after, m.rose)).subject)
+    worst = case.by_ref.get(
+        max(overload, key=lambda m: (m.measure is Measure.THROTTLING, m.after, m.rise_factor)).subject
+    )
     workload = surge.workload if len(harmful) == 1 or worst is None else worst
     names = sorted({m.subject.rsplit("/", 1)[-1] for m in overload})
     more = f" and {len(names) - _MAX_LISTED_NAMES} more" if len(names) > _MAX_LISTED_NAMES else ""
     description = (
-        f"{surge.workload.ref} gets {request_rate.rose:.1f} times its usual requests, and "
+        f"{surge.workload.ref} gets {request_rate.rise_factor:.1f} times its usual requests, and "
         f"{', '.join(names[:_MAX_LISTED_NAMES])}{more}"
     )
     if workload is not surge.workload:
         description = (
-            f"{len(harmful)} workloads get up to {request_rate.rose:.1f} times their usual requests, and {workload.ref}"
+            f"{len(harmful)} workloads get up to {request_rate.rise_factor:.1f} times their usual requests, and "
+            f"{workload.ref}"
         )
-    confidence = 72 + (8 if request_rate.rose >= _MIN_RISE_FACTOR else 0)
+    confidence = 72 + (8 if request_rate.rise_factor >= _MIN_RISE_FACTOR else 0)
     confidence += 6 if any(m.subject == workload.ref for m in overload) else 0
     yield build_workload_finding(
         Cause.TRAFFIC_SURGE,
@@ -143,10 +146,10 @@ def _check_surges(
         list(workload.ready[:1]),
         confidence=confidence,
         summary=f"{description} cannot keep up",
-        evidence=[request_rate.citation, *(m.citation for m in sorted(overload, key=lambda m: -m.rose)[:3])],
+        evidence=[request_rate.citation, *(m.citation for m in sorted(overload, key=lambda m: -m.rise_factor)[:3])],
         facts={"rate": f"{request_rate.after:.3g}", "baseline": f"{request_rate.before:.3g}"},
-        about=frozenset[str]().union(*(candidate.reached for candidate, _ in harmful)),
-        depends_on=frozenset[str]().union(*(candidate.asking for candidate, _ in harmful)),
+        affected=frozenset[str]().union(*(candidate.reached for candidate, _ in harmful)),
+        depends_on=frozenset[str]().union(*(candidate.steady_callers for candidate, _ in harmful)),
     )
 
 
@@ -178,9 +181,9 @@ def _predates_surge(symptom: Movement, requests: Movement) -> bool:
 
 def _is_from_replaced_pod(workload: Workload, increase: Movement, metrics: list[Movement]) -> bool:
     """Return True if all current pods were created after the increase and measure less than half its level."""
-    if increase.since is None or not workload.living:
+    if increase.since is None or not workload.active_pods:
         return False
-    created_at = {fields.name(pod): fields.created(pod) for pod in workload.living}
+    created_at = {fields.name(pod): fields.created(pod) for pod in workload.active_pods}
     current = [m for m in metrics if m.name == increase.name and m.points and m.labels.get("pod") in created_at]
     later = all(at is not None and at.timestamp() > increase.since for at in created_at.values())
     return (
@@ -207,7 +210,7 @@ def describe_cpu_headroom(workload: Workload, cpu: list[Movement]) -> str:
     """Return a summary clause if peak CPU usage is well below the limit, otherwise an empty string."""
     limits = [
         sum(float(fields.quantity(c, *_CPU_LIMIT_PATH) or inf) for c in fields.items(pod, "spec", "containers"))
-        for pod in workload.living
+        for pod in workload.active_pods
     ]
     # A new pod's usage is underreported until it has run for a full rate window.
     used = [m for m in cpu if not m.alerted and not is_new(workload, m) and not _RELATIVE_METRIC.search(m.name)]
@@ -222,7 +225,7 @@ _RELATIVE_METRIC = re.compile(r"process_cpu_usage|utili[sz]ation|percent|pct", r
 
 
 def _has_risen(metric: Movement, min_factor: float, min_increase: float) -> bool:
-    return metric.alerted or (metric.rose >= min_factor and metric.by >= min_increase)
+    return metric.alerted or (metric.rise_factor >= min_factor and metric.increase >= min_increase)
 
 
 def _check_node(case: Case, subject: str, metrics: list[Movement]) -> Iterator[Finding]:
@@ -231,7 +234,7 @@ def _check_node(case: Case, subject: str, metrics: list[Movement]) -> Iterator[F
     causes = {Measure.CPU: Cause.CPU_SATURATED, Measure.DISK: Cause.DISK_SATURATED}
     for m in metrics:
         busy = m.after >= _NODE_BUSY_PERCENT or (m.measure is Measure.DISK and 0.9 <= m.after <= 1.0)
-        if node is None or m.measure not in causes or m.before is None or not busy or m.rose < 1.3:
+        if node is None or m.measure not in causes or m.before is None or not busy or m.rise_factor < 1.3:
             continue
         yield build_object_finding(
             causes[m.measure],
@@ -240,5 +243,5 @@ def _check_node(case: Case, subject: str, metrics: list[Movement]) -> Iterator[F
             summary=f"node {fields.name(node)} is busy: {m.name} is {m.after:.3g}, up from {m.before:.3g}",
             evidence=(m.citation,),
             facts={"node": fields.name(node), "usage": f"{m.after:.3g}", "baseline": f"{m.before:.3g}"},
-            about=map(case.workload_of, list_node_pods(case, node)),
+            affected=map(case.workload_of, list_node_pods(case, node)),
         )

@@ -52,7 +52,9 @@ def rank_locations(case: Case) -> list[tuple[float, FaultLocation]]:
     for (fit, location), similarity in zip(fitted, similarities, strict=True):
         # A workload's occasional callees are not always slowed, but a node delays all traffic in and out.
         explained = (
-            location.reached if location.ref.startswith("Node/") else location.hit | location.above | location.likely
+            location.reached
+            if location.ref.startswith("Node/")
+            else location.hit | location.upstream | location.likely_callees
         )
         unexplained = sum(slowdowns.get(ref, 0.0) for ref in slow.keys() - explained)
         loss_bonus = _PACKET_LOSS_BONUS if location.ref == worst else 0.0
@@ -74,7 +76,9 @@ def explains(case: Case, ref: str) -> bool:
     slow_callers = [caller for caller in find_slow_workloads(metrics) if ref in graph.get(caller, ())]
     if ref not in _observable_workloads(metrics):
         return bool(slow_callers)  # no latency metric, for example a database
-    increases = {m.subject: m.by for m in sorted(metrics, key=lambda m: m.by) if m.measure is Measure.LATENCY}
+    increases = {
+        m.subject: m.increase for m in sorted(metrics, key=lambda m: m.increase) if m.measure is Measure.LATENCY
+    }
     return any(increases.get(ref, 0.0) >= increases.get(caller, 0.0) / 2 for caller in slow_callers)
 
 
@@ -92,12 +96,16 @@ def _log_slowdowns(metrics: list[Movement]) -> dict[str, float]:
 
     Network delay at the workload itself affects all its requests. Delay at a caller or dependency affects only some.
     """
-    return {ref: math.log10(max(1.0, m.rose)) for ref, m in _lowest_quantiles(metrics).items()}
+    return {ref: math.log10(max(1.0, m.rise_factor)) for ref, m in _lowest_quantiles(metrics).items()}
 
 
 def _latency_increases(metrics: list[Movement]) -> dict[str, float]:
     """Return each workload's measured latency increase in milliseconds."""
-    return {ref: m.by for ref, m in _lowest_quantiles(metrics).items() if not m.alerted and not ref.startswith("Node/")}
+    return {
+        ref: m.increase
+        for ref, m in _lowest_quantiles(metrics).items()
+        if not m.alerted and not ref.startswith("Node/")
+    }
 
 
 def _lowest_quantiles(metrics: list[Movement]) -> dict[str, Movement]:

@@ -52,76 +52,77 @@ class DelayLevel(enum.Enum):
 class FaultLocation:
     """A workload or node, and the workloads that a delay there would affect.
 
-    ``hit`` are delayed directly and ``above`` are their upstream callers. ``likely`` and ``maybe`` are their callees.
-    ``untold`` is the subset of ``above`` whose dependencies are unknown.
+    ``hit`` are delayed directly and ``upstream`` are their upstream callers. ``likely_callees`` and
+    ``possible_callees`` are their callees. ``unmapped_callers`` is the subset of ``upstream`` whose dependencies are
+    unknown.
     """
 
     ref: str
     hit: frozenset[str]
-    above: frozenset[str]
-    likely: frozenset[str]
-    maybe: frozenset[str]
-    untold: frozenset[str] = frozenset()
+    upstream: frozenset[str]
+    likely_callees: frozenset[str]
+    possible_callees: frozenset[str]
+    unmapped_callers: frozenset[str] = frozenset()
 
     @property
     def reached(self) -> frozenset[str]:
         """All workloads that may be affected."""
-        return self.hit | self.above | self.likely | self.maybe
+        return self.hit | self.upstream | self.likely_callees | self.possible_callees
 
-    def fit(self, late: Mapping[str, DelayLevel]) -> float:
+    def fit(self, delays: Mapping[str, DelayLevel]) -> float:
         """Return the log-likelihood of the observed delays given a fault at this location.
 
         Callees appear slow if latency metrics include delivery of the response, but not if they cover processing only.
         A cluster uses one convention throughout, so the better fit of the two is returned.
         """
         with_delivery = sum(
-            math.log(self._delay_probabilities(ref, called=True)[level.value]) for ref, level in late.items()
+            math.log(self._delay_probabilities(ref, called=True)[level.value]) for ref, level in delays.items()
         )
         processing_only = sum(
-            math.log(self._delay_probabilities(ref, called=False)[level.value]) for ref, level in late.items()
+            math.log(self._delay_probabilities(ref, called=False)[level.value]) for ref, level in delays.items()
         )
         return max(with_delivery, processing_only)
 
     def _delay_probabilities(self, ref: str, *, called: bool) -> tuple[float, float, float]:
         if ref in self.hit:
             return _P_DIRECT
-        if ref in self.above:
+        if ref in self.upstream:
             return _P_UPSTREAM
-        if called and ref in self.likely:
+        if called and ref in self.likely_callees:
             return _P_MAIN_CALLEE
-        return _P_SHARED_CALLEE if called and ref in self.maybe else _P_UNRELATED
+        return _P_SHARED_CALLEE if called and ref in self.possible_callees else _P_UNRELATED
 
 
-def find_slow_workloads(moved: list[Movement]) -> dict[str, list[Movement]]:
+def find_slow_workloads(metric_changes: list[Movement]) -> dict[str, list[Movement]]:
     """Return the metrics of workloads with much higher latency or error rates. Measurements override alerts."""
     slow: dict[str, list[Movement]] = {}
-    with_latency = {m.subject for m in moved if m.measure is Measure.LATENCY and not m.alerted}
-    has_alert = any(m.alerted for m in moved)
-    for m in moved:
+    with_latency = {m.subject for m in metric_changes if m.measure is Measure.LATENCY and not m.alerted}
+    has_alert = any(m.alerted for m in metric_changes)
+    for m in metric_changes:
         if m.subject.startswith("Node/") or (m.passes and not has_alert):
             continue
-        negligible = m.before is not None and m.rose < _MIN_ALERT_FACTOR and m.by < _SLOW_INCREASE_MS
+        negligible = m.before is not None and m.rise_factor < _MIN_ALERT_FACTOR and m.increase < _SLOW_INCREASE_MS
         alerted = m.alerted and not negligible and not (m.before is None and m.subject in with_latency)
-        severe = m.rose >= _SLOW_FACTOR and m.by >= _SLOW_INCREASE_MS
-        sustained = m.change is not None and m.rose >= _SUSTAINED_FACTOR and m.by >= _SUSTAINED_INCREASE_MS
+        severe = m.rise_factor >= _SLOW_FACTOR and m.increase >= _SLOW_INCREASE_MS
+        sustained = m.change is not None and m.rise_factor >= _SUSTAINED_FACTOR and m.increase >= _SUSTAINED_INCREASE_MS
         is_slow = m.measure is Measure.LATENCY and (alerted or severe or sustained)
-        is_failing = (m.measure is Measure.SUCCESS and (m.alerted or m.by < -0.1)) or (
-            m.measure is Measure.ERRORS and (m.alerted or (m.rose >= _SLOW_FACTOR and m.by > 0.1))
+        is_failing = (m.measure is Measure.SUCCESS and (m.alerted or m.increase < -0.1)) or (
+            m.measure is Measure.ERRORS and (m.alerted or (m.rise_factor >= _SLOW_FACTOR and m.increase > 0.1))
         )
         if is_slow or is_failing:
             slow.setdefault(m.subject, []).append(m)
     return slow
 
 
-def find_slightly_slow(moved: list[Movement]) -> frozenset[str]:
+def find_slightly_slow(metric_changes: list[Movement]) -> frozenset[str]:
     """Return the workloads whose latency increased at least slightly."""
     return frozenset(
         m.subject
-        for m in moved
+        for m in metric_changes
         if m.measure is Measure.LATENCY
         and m.change is not None
-        and m.rose >= _SLIGHT_FACTOR
-        and m.by >= _SLIGHT_INCREASE_MS
+        and m.rise_factor >= _SLIGHT_FACTOR
+        and m.increase >= _SLIGHT_INCREASE_MS
     )
 
 
@@ -150,21 +151,25 @@ _BACKGROUND_SERVICE = re.compile(
 
 
 def score_locations(
-    case: Case, graph: dict[str, frozenset[str]], slow: frozenset[str], measured: frozenset[str], little: frozenset[str]
+    case: Case,
+    graph: dict[str, frozenset[str]],
+    slow: frozenset[str],
+    measured: frozenset[str],
+    slightly_slow: frozenset[str],
 ) -> Iterator[tuple[float, FaultLocation]]:
     """Yield the fit of each candidate location, with the location.
 
-    ``graph`` holds the blocking calls, ``measured`` the workloads whose latency is observable, and ``little`` those
-    that are only slightly slower.
+    ``graph`` holds the blocking calls, ``measured`` the workloads whose latency is observable, and ``slightly_slow``
+    those that are only slightly slower.
     """
     observed = measured | slow
     delays = {
-        ref: DelayLevel.MUCH if ref in slow else DelayLevel.LITTLE if ref in little else DelayLevel.NOT
+        ref: DelayLevel.MUCH if ref in slow else DelayLevel.LITTLE if ref in slightly_slow else DelayLevel.NOT
         for ref in observed
     }
     # If alerts are the only data, a workload without an alert is assumed healthy.
     callees = frozenset[str]().union(*(graph.get(ref, frozenset()) for ref in slow)) if measured - slow else frozenset()
-    running = {workload.ref for workload in case.workloads if workload.living}
+    running = {workload.ref for workload in case.workloads if workload.active_pods}
     serving = {ref for ref in running if not stores.detect_datastore(case.by_ref[ref])}
     leaves = {ref for ref in slow & serving if not graph.get(ref, frozenset()) & serving}
     opaque = frozenset(ref for ref in leaves if _may_have_hidden_dependencies(case, case.by_ref[ref]))
@@ -185,37 +190,37 @@ def _may_have_hidden_dependencies(case: Case, workload: Workload) -> bool:
     read.
     """
     registries = {w.ref for w in case.workloads if _BACKGROUND_SERVICE.search(w.image)}
-    specs = fields.items(workload.living[0], "spec", "containers")
+    specs = fields.items(workload.active_pods[0], "spec", "containers")
     secret = any(use.kind is kinds.SECRET for spec in specs for use in iter_env_references(spec))
     return secret or bool(build_call_graph(case).get(workload.ref, frozenset()) & registries)
 
 
 def predict_workload_impact(
-    ref: str, graph: dict[str, frozenset[str]], untold: frozenset[str] = frozenset()
+    ref: str, graph: dict[str, frozenset[str]], unmapped_callers: frozenset[str] = frozenset()
 ) -> FaultLocation:
     """Predict the impact of a delay at a workload.
 
-    A callee is likely affected if this workload is its only caller or an entry point. ``untold`` lists slow workloads
-    that could call anything because their addresses are in a registry, a Secret or code.
+    A callee is likely affected if this workload is its only caller or an entry point. ``unmapped_callers`` lists slow
+    workloads that could call anything because their addresses are in a registry, a Secret or code.
     """
     callers = {callee: {c for c, callees in graph.items() if callee in callees} for callee in graph[ref]}
     is_entry_point = not transitive_callers(graph, ref)
     likely = frozenset(callee for callee, its_callers in callers.items() if is_entry_point or its_callers == {ref})
     upstream = transitive_callers(graph, ref)
-    possible_callers = untold - transitive_callees(graph, ref) - upstream - {ref}
+    possible_callers = unmapped_callers - transitive_callees(graph, ref) - upstream - {ref}
     return FaultLocation(
         ref, frozenset({ref}), upstream | possible_callers, likely, graph[ref] - likely, possible_callers
     )
 
 
-def predict_node_impact(ref: str, graph: dict[str, frozenset[str]], here: set[str]) -> FaultLocation:
+def predict_node_impact(ref: str, graph: dict[str, frozenset[str]], node_workloads: set[str]) -> FaultLocation:
     """Predict the impact of a delay at a node.
 
     Calls that enter or leave the node delay the caller and everything upstream. A callee on the node also appears slow
     because its responses are delayed.
     """
     crossing = {
-        caller: {callee for callee in called if (callee in here) != (caller in here)}
+        caller: {callee for callee in called if (callee in node_workloads) != (caller in node_workloads)}
         for caller, called in graph.items()
     }
     called = frozenset[str]().union(*graph.values())
@@ -223,11 +228,11 @@ def predict_node_impact(ref: str, graph: dict[str, frozenset[str]], here: set[st
     maybe = frozenset[str]().union(*crossing.values())
     hit = (
         {caller for caller, remote_callees in crossing.items() if remote_callees}
-        | (here & maybe - inside)
-        | here - called
+        | (node_workloads & maybe - inside)
+        | node_workloads - called
     )
     upstream = frozenset[str]().union(*(transitive_callers(graph, workload) for workload in hit)) - hit
-    likely = here & maybe - hit - upstream
+    likely = node_workloads & maybe - hit - upstream
     return FaultLocation(ref, frozenset(hit), upstream, frozenset(likely), maybe - hit - upstream - likely)
 
 
@@ -236,18 +241,18 @@ _MIN_BASELINE_SECONDS = 300.0
 """Length of history before the slowdown that establishes a baseline."""
 
 
-def find_slow_throttled_workloads(moved: list[Movement]) -> frozenset[str]:
+def find_slow_throttled_workloads(metric_changes: list[Movement]) -> frozenset[str]:
     """Return the slow workloads that were heavily throttled throughout their series, as new pods have no baseline.
 
     Workloads that were equally throttled while still fast are excluded.
     """
-    slow, refs = find_slow_workloads(moved), set[str]()
-    for throttling in moved:
+    slow, refs = find_slow_workloads(metric_changes), set[str]()
+    for throttling in metric_changes:
         if (
             throttling.measure is Measure.THROTTLING
             and throttling.points
             and throttling.after >= _MIN_THROTTLED_RATIO
-            and throttling.rose < _THROTTLING_RISE_FACTOR
+            and throttling.rise_factor < _THROTTLING_RISE_FACTOR
         ):
             latencies = [m for m in slow.get(throttling.subject, ()) if m.measure is Measure.LATENCY]
             if latencies and not any(

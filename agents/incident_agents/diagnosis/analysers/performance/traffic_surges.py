@@ -24,14 +24,14 @@ _MIN_FORWARDED_RATIO = 0.5
 class Surge:
     """A traffic surge at its entry point.
 
-    ``reached`` holds the workload and everything downstream. ``asking`` holds its callers, whose own request rate did
-    not rise; they may be making more calls per request.
+    ``reached`` holds the workload and everything downstream. ``steady_callers`` holds its callers, whose own request
+    rate did not rise; they may be making more calls per request.
     """
 
     workload: Workload
     requests: Movement
     reached: frozenset[str]
-    asking: frozenset[str]
+    steady_callers: frozenset[str]
 
 
 def list_surges(case: Case) -> list[Surge]:
@@ -43,10 +43,10 @@ def list_surges(case: Case) -> list[Surge]:
     risen: dict[str, Movement] = {}
     for m in requests:
         # A subset, such as failed requests, can multiply and still be a small part of the total.
-        surged = m.rose >= _MIN_SURGE_FACTOR and m.after >= _MIN_SURGE_FACTOR * baselines[m.subject]
+        surged = m.rise_factor >= _MIN_SURGE_FACTOR and m.after >= _MIN_SURGE_FACTOR * baselines[m.subject]
         workload = case.by_ref.get(m.subject) if surged else None
         if workload is not None and not m.passes and not _is_ramp_up(workload, m) and _is_unusual(m):
-            risen[m.subject] = max(m, risen.get(m.subject, m), key=lambda rate: rate.by)
+            risen[m.subject] = max(m, risen.get(m.subject, m), key=lambda rate: rate.increase)
     graph = build_call_graph(case) if risen else {}
     return [
         Surge(
@@ -63,7 +63,7 @@ def list_surges(case: Case) -> list[Surge]:
 def _is_ramp_up(workload: Workload, rate: Movement) -> bool:
     """Return True if the pods are new and their rate rose before it had settled at a non-zero baseline."""
     has_settled = rate.change is not None and rate.change.earliest - rate.points[0][0] >= _MIN_SETTLING_SECONDS
-    starts = (fields.moment(pod, "status", "startTime") for pod in workload.living)
+    starts = (fields.moment(pod, "status", "startTime") for pod in workload.active_pods)
     has_served = any(at and (rate.since or 0.0) - at.timestamp() >= _MIN_SETTLING_SECONDS for at in starts)
     return is_new(workload, rate) and not (rate.before and has_settled and has_served)
 
@@ -76,5 +76,6 @@ def _is_unusual(rate: Movement) -> bool:
 
 def _is_forwarded(graph: dict[str, frozenset[str]], ref: str, risen: Mapping[str, Movement]) -> bool:
     return any(
-        risen[c].by >= _MIN_FORWARDED_RATIO * risen[ref].by for c in transitive_callers(graph, ref) & risen.keys()
+        risen[c].increase >= _MIN_FORWARDED_RATIO * risen[ref].increase
+        for c in transitive_callers(graph, ref) & risen.keys()
     )

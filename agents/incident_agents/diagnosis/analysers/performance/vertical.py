@@ -31,7 +31,7 @@ _UPDATING_MODES = ("", "Auto", "Recreate", "InPlaceOrRecreate", "InPlace")
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for malfunctioning VPAs and for containers whose memory limit is below the recommendation."""
-    for vpa in case.evidence.of(kinds.VERTICAL_POD_AUTOSCALER):
+    for vpa in case.evidence.list_objects(kinds.VERTICAL_POD_AUTOSCALER):
         workload = _find_target(case, vpa)
         yield from _check_conditions(vpa, workload)
         if workload is not None:
@@ -66,7 +66,7 @@ def _build_vpa_finding(
         summary=f"VerticalPodAutoscaler {fields.name(vpa)} {problem}",
         evidence=cited,
         facts={"vpa": fields.name(vpa), "reason": reason},
-        about=[workload],
+        affected=[workload],
     )
 
 
@@ -85,7 +85,7 @@ def _check_memory_recommendation(vpa: Object, workload: Workload) -> Iterator[Fi
     applies = fields.text(vpa, "spec", "updatePolicy", "updateMode") in _UPDATING_MODES
     for n, recommendation in enumerate(fields.items(vpa, "status", "recommendation", "containerRecommendations")):
         name = fields.text(recommendation, "containerName")
-        pod = next(iter(workload.living), None)
+        pod = next(iter(workload.active_pods), None)
         container = pods.container(pod, name) if pod is not None else None
         if pod is None or container is None:
             continue

@@ -68,13 +68,13 @@ class _UpstreamProtocol:
 
     protocol: Protocol | None
     changes: Mapping[Protocol, str]
-    cited: Citation
+    citation: Citation
     guessed: bool = False
 
 
 def find_backend_protocol_mismatches(case: Case) -> Iterator[Finding]:
     """Yield a finding per route and backend Service whose protocols differ and whose requests fail."""
-    for ingress in case.evidence.of(kinds.INGRESS):
+    for ingress in case.evidence.list_objects(kinds.INGRESS):
         controller = _find_controller(case, ingress)
         ports = {fields.text(backend, "name"): fields.mapping(backend, "port") for _, backend in iter_backends(ingress)}
         for name, port in ports.items() if controller is not None else ():
@@ -88,7 +88,7 @@ def find_backend_protocol_mismatches(case: Case) -> Iterator[Finding]:
                     service,
                     service_port,
                 )
-    for route in case.evidence.of(kinds.HTTP_ROUTE):
+    for route in case.evidence.list_objects(kinds.HTTP_ROUTE):
         refs = (ref for rule in fields.items(route, "spec", "rules") for ref in fields.items(rule, "backendRefs"))
         backend_ports = {
             (fields.text(ref, "namespace") or fields.namespace(route), fields.text(ref, "name")): fields.integer(
@@ -206,29 +206,29 @@ def _check_backend(
         or listener.protocol not in upstream.changes
     ):
         return
-    if not listener.shown and (protocol is not Protocol.HTTP or upstream.guessed):
+    if not listener.confirmed and (protocol is not Protocol.HTTP or upstream.guessed):
         return  # the protocol may be deliberate, which outweighs a port name
     failures = _cite_failures(case, route, backend.ready, listener)
     if failures is None:
         return
-    guessed = upstream.guessed and not listener.complains
+    guessed = upstream.guessed and not listener.logs_protocol_errors
     yield build_object_finding(
         Cause.GATEWAY_MISROUTED,
         route,
-        confidence=_OBSERVED_CONFIDENCE if listener.shown and not guessed else _INFERRED_CONFIDENCE,
+        confidence=_OBSERVED_CONFIDENCE if listener.confirmed and not guessed else _INFERRED_CONFIDENCE,
         summary=f"{fields.text(route, 'kind')} {fields.name(route)} {'probably ' if guessed else ''}sends "
         f"{protocol} to port {listener.port} of {backend.ref}, which "
-        f"{'serves' if listener.shown else 'according to the port name serves'} {listener.protocol} there",
-        evidence=[listener.cited, *failures[-2:], upstream.cited],
+        f"{'serves' if listener.confirmed else 'according to the port name serves'} {listener.protocol} there",
+        evidence=[listener.citation, *failures[-2:], upstream.citation],
         facts={
             "route": fields.name(route),
             "backend": f"{fields.name(service)}:{service_port}",
             "remedy": Remedy.of(upstream.changes[listener.protocol]).with_text(
-                f"{upstream.changes[listener.protocol]}, or have {backend.short} serve {protocol}."
+                f"{upstream.changes[listener.protocol]}, or have {backend.short_ref} serve {protocol}."
             ),
             "avoid": "restarting the backend: it is healthy",
         },
-        about=[backend, reference(service)],
+        affected=[backend, reference(service)],
     )
 
 
@@ -245,5 +245,5 @@ def _cite_failures(
         )
     labels = {"namespace": fields.namespace(route), fields.text(route, "kind").lower(): fields.name(route)}
     alerts = [citing.cite_alert(a) for a in case.alerts if a.labels.items() >= labels.items() and is_firing(case, a)]
-    is_subject = case.is_target(route) or (case.evidence.pasted and not case.sick)
-    return alerts if alerts or listener.complains or is_subject else None
+    is_subject = case.is_target(route) or (case.evidence.pasted and not case.unhealthy_pods)
+    return alerts if alerts or listener.logs_protocol_errors or is_subject else None

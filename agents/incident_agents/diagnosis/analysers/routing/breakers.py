@@ -45,7 +45,9 @@ def analyse(case: Case) -> Iterator[Finding]:
     for workload in case.workloads:
         for failing in _SUMMARY_VERBS:
             reported: set[str] = set()
-            for log, line in find_recent_matches(case, workload, external_hosts.PHRASES[failing], often=_MIN_ERRORS):
+            for log, line in find_recent_matches(
+                case, workload, external_hosts.PHRASES[failing], min_matches=_MIN_ERRORS
+            ):
                 hosts = external_hosts.extract_called_hosts(line)
                 if any(external_hosts.is_external_host(case, host) for host in hosts):
                     continue  # reported by the ``external`` analyser
@@ -57,7 +59,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _find_failing_host(case: Case, log: Log) -> list[str]:
     """Return the only host with failed calls in the log, or an empty list. Some breakers do not log their target."""
-    line_groups = case.listen(log).holding(external_hosts.FAILED.texts)
+    line_groups = case.listen(log).iter_containing(external_hosts.FAILED.texts)
     hosts = {
         host
         for r in line_groups
@@ -88,15 +90,15 @@ def _build_finding(
 ) -> Finding:
     """Build the finding for a dependency that the workload's log reports as slow or down."""
     backend = find_service_backend(case, service)
-    unhealthy = case.sick_of(workload)
+    unhealthy = case.list_unhealthy_pods(workload)
     base = build_workload_finding(
         Cause.DEPENDENCY_SLOW if failing.slow else Cause.DEPENDENCY_DOWN,
         backend or workload,
         confidence=54 + (4 if unhealthy else 0),
         summary=f"{name} {_SUMMARY_VERBS[failing]} {workload.ref}: {get_message(quote[1])}",
         evidence=[citing.cite_log(*quote)],
-        facts={"dependency": name, "dependent": workload.short, "reason": failing.value},
+        facts={"dependency": name, "dependent": workload.short_ref, "reason": failing.value},
         depends_on=[service, backend],
     )
     about = frozenset({workload.ref, *(reference(p) for p in unhealthy)})
-    return replace(base, object=base.object if backend is not None else None, about=about)
+    return replace(base, object=base.object if backend is not None else None, affected=about)

@@ -57,7 +57,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     for workload in case.workloads:
         if lines := _find_rejections(case, workload):
             yield _report_rejection(case, workload, lines)
-    for ingress in case.evidence.of(kinds.INGRESS):
+    for ingress in case.evidence.list_objects(kinds.INGRESS):
         for n, tls in enumerate(fields.items(ingress, "spec", "tls")):
             name = fields.text(tls, "secretName")
             if name and is_known_absent(case.evidence, kinds.SECRET, fields.namespace(ingress), name):
@@ -65,7 +65,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 finding = _report_missing_secret(ingress, n, name, fields.get_strings(tls, "hosts"), source_namespace)
                 finding = _attribute_to_certificate(case, finding, fields.namespace(ingress), name)
                 has_secrets = any(
-                    fields.namespace(s) == fields.namespace(ingress) for s in case.evidence.of(kinds.SECRET)
+                    fields.namespace(s) == fields.namespace(ingress) for s in case.evidence.list_objects(kinds.SECRET)
                 )
                 yield finding if has_secrets else replace(finding, confidence=_NO_SECRETS_CONFIDENCE)
 
@@ -87,7 +87,7 @@ def _attribute_to_certificate(case: Case, finding: Finding, namespace: str, secr
         return finding
     name = fields.name(certificate)
     remedy = f"Check why Certificate {name} is not issued: kubectl describe certificate {name} -n {namespace}"
-    return replace(finding, blames=frozenset({reference(certificate)}), facts={**finding.facts, "remedy": remedy})
+    return replace(finding, suspects=frozenset({reference(certificate)}), facts={**finding.facts, "remedy": remedy})
 
 
 def _find_rejections(case: Case, workload: Workload) -> list[tuple[Log, str]]:
@@ -96,8 +96,8 @@ def _find_rejections(case: Case, workload: Workload) -> list[tuple[Log, str]]:
     A single line is enough if the workload is unhealthy and a DNS search domain explains the line.
     """
     lines = find_recent_matches(case, workload, _REFUSED)
-    if not lines and case.sick_of(workload):
-        once = find_recent_matches(case, workload, _REFUSED, often=1)
+    if not lines and case.list_unhealthy_pods(workload):
+        once = find_recent_matches(case, workload, _REFUSED, min_matches=1)
         lines = [
             (log, line) for log, line in once if _explain_search_domain(case, workload, [line], _parse_host(line))[1]
         ]
@@ -140,7 +140,7 @@ def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str
     """Build the finding for a TLS certificate rejected for its expiry, host name or issuer."""
     line = lines[-1][1]
     problem = next((name for name, pattern in _PROBLEMS if pattern.search(line)), "Authority")
-    unhealthy = case.sick_of(workload)
+    unhealthy = case.list_unhealthy_pods(workload)
     address = next(iter(parse_error_addresses(f"connect: network {line}")), None)
     host = _parse_host(line)
     # An expired certificate is attributed to the server that presents it, not to the client.
@@ -171,7 +171,7 @@ def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str
         summary=f"{workload.ref} rejects a certificate ({problem}): {extract_message(line, 300)}{detail}",
         evidence=[citing.cite_log(log, text) for log, text in lines[:3]],
         facts={"host": host, "problem": problem, "remedy": remedy},
-        about=(workload,),
+        affected=(workload,),
     )
 
 
@@ -204,7 +204,7 @@ def _explain_stale_certificate(case: Case, workload: Workload, lines: Sequence[s
     The new certificate must still be valid:
     https://cert-manager.io/docs/reference/api-docs/#cert-manager.io/v1.CertificateStatus
     """
-    for pod in workload.living:
+    for pod in workload.active_pods:
         started_at = fields.moment(pod, "status", "startTime")
         secrets = {fields.text(volume, "secret", "secretName") for volume in fields.items(pod, "spec", "volumes")}
         for certificate in get_resources(case).values():
@@ -234,11 +234,11 @@ def _explain_search_domain(case: Case, workload: Workload, lines: Sequence[str],
     wildcard_domains = {m["domain"].lower() for m in _WILDCARD.finditer(line)}
     domains = {
         fields.text(address, "address").lower().partition(".")[2]
-        for node in case.evidence.of(kinds.NODE)
+        for node in case.evidence.list_objects(kinds.NODE)
         for address in fields.items(node, "status", "addresses")
         if not is_ip(fields.text(address, "address"))
     }
-    domains |= {fields.name(node).lower().partition(".")[2] for node in case.evidence.of(kinds.NODE)}
+    domains |= {fields.name(node).lower().partition(".")[2] for node in case.evidence.list_objects(kinds.NODE)}
     domains |= {
         d
         for note in case.evidence.notes

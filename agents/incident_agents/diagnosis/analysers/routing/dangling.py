@@ -75,7 +75,7 @@ def _list_referrers(case: Case, entry: Reference) -> Iterator[Object]:
 @cached_per_case
 def _index_by_kind(case: Case) -> dict[str, list[Object]]:
     """Group the collected objects by kind. References to a kind with no collected objects cannot be checked."""
-    by_kind: dict[str, list[Object]] = {"Service": list(case.evidence.of(kinds.SERVICE))}
+    by_kind: dict[str, list[Object]] = {"Service": list(case.evidence.list_objects(kinds.SERVICE))}
     for obj in get_resources(case).values():
         by_kind.setdefault(fields.text(obj, "kind"), []).append(obj)
     return by_kind
@@ -123,7 +123,10 @@ def _rate_confidence(case: Case, namespace: str, name: str) -> int:
 def _has_logged_warning(case: Case, namespace: str, name: str) -> bool:
     """Return True if a logged warning or error mentions both the namespace and the name."""
     line_groups = (
-        r for w in case.workloads for indexed_log in case.listen_to(w) for r in indexed_log.holding((name.lower(),))
+        r
+        for w in case.workloads
+        for indexed_log in case.listen_to(w)
+        for r in indexed_log.iter_containing((name.lower(),))
     )
     return any(namespace in r.line and get_level(r.line.encode("utf-8", "replace")) >= Level.WARN for r in line_groups)
 

@@ -27,20 +27,22 @@ _CHANGED_CONFIDENCE, _DENIAL_CONFIDENCE = 84, 76
 def find_proxy_denials(case: Case) -> Iterator[Finding]:
     """Yield a finding per proxy whose latest denial is for a failing workload. Most other denials are intended."""
     for proxy in case.workloads:
-        for log, line in find_recent_matches(case, proxy, _DENIED, often=3)[-1:]:
+        for log, line in find_recent_matches(case, proxy, _DENIED, min_matches=3)[-1:]:
             match = _DENIED.search(line)
             caller = _find_workload_by_ip(case, match["client"]) if match is not None else None
             if match is not None and caller is not None and (failure := measure_failures(case, caller)) is not None:
-                yield _build_finding(proxy, caller, match["host"], [citing.cite_log(log, line), failure.said[0]])
+                yield _build_finding(proxy, caller, match["host"], [citing.cite_log(log, line), failure.citations[0]])
 
 
 def _find_workload_by_ip(case: Case, address: str) -> Workload | None:
-    return next((w for w in case.workloads for pod in w.living if fields.text(pod, "status", "podIP") == address), None)
+    return next(
+        (w for w in case.workloads for pod in w.active_pods if fields.text(pod, "status", "podIP") == address), None
+    )
 
 
 def _build_finding(proxy: Workload, caller: Workload, host: str, citations: list[Citation]) -> Finding:
     """Build the finding for a forward proxy that denies a client's requests."""
-    denial = f"the HTTP proxy {proxy.name} denies requests from {caller.short} to {host}"
+    denial = f"the HTTP proxy {proxy.name} denies requests from {caller.short_ref} to {host}"
     names = [
         fields.text(container, "name")
         for container in fields.items(caller.object, "spec", "template", "spec", "containers")
@@ -51,18 +53,18 @@ def _build_finding(proxy: Workload, caller: Workload, host: str, citations: list
         facts = {
             "variable": variable,
             "address": host,
-            "remedy": Remedy(f"Add {host} back to {variable} of {caller.short}.", target=caller.short),
+            "remedy": Remedy(f"Add {host} back to {variable} of {caller.short_ref}.", target=caller.short_ref),
         }
         cause, suspect, confidence = Cause.DEPENDENCY_ADDRESS_WRONG, caller, _CHANGED_CONFIDENCE
     elif (edit := find_config_edit(proxy)) is not None:
-        summary = f"{denial} since {get_tool_name(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}"
+        summary = f"{denial} since {get_tool_name(edit.author)} changed its ConfigMap {fields.name(edit.config_map)}"
         cause, suspect, confidence, facts = Cause.CONFIGURATION_CHANGED, proxy, _CHANGED_CONFIDENCE, edit.facts
     else:
         remedy = (
             f"Allow {host} in the rules of {proxy.name}. If the host is in the cluster, add it to NO_PROXY instead."
         )
-        summary, facts = denial, {"dependency": proxy.name, "dependent": caller.short, "remedy": remedy}
+        summary, facts = denial, {"dependency": proxy.name, "dependent": caller.short_ref, "remedy": remedy}
         cause, suspect, confidence = Cause.DEPENDENCY_DOWN, proxy, _DENIAL_CONFIDENCE
     return build_workload_finding(
-        cause, suspect, confidence=confidence, summary=summary, evidence=citations, facts=facts, about=[caller]
+        cause, suspect, confidence=confidence, summary=summary, evidence=citations, facts=facts, affected=[caller]
     )

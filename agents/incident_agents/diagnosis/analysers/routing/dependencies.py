@@ -78,7 +78,7 @@ def _find_ready_but_failing(case: Case, workload: Workload) -> Iterator[Finding]
         workload.ready
         or workload.recent_rollout
         or find_stale_config(workload)
-        or not (unhealthy := case.sick_of(workload))
+        or not (unhealthy := case.list_unhealthy_pods(workload))
     ):
         return
     configured_services = find_configured_services(case, workload)
@@ -99,8 +99,8 @@ def _find_ready_but_failing(case: Case, workload: Workload) -> Iterator[Finding]
                 confidence=_SERVER_ERROR_CONFIDENCE,
                 summary=f"{name} is ready but fails requests from {workload.ref}: {extract_message(errors[-1][1])}",
                 evidence=(citing.cite_log(*errors[-1]),),
-                facts=workload.facts(unhealthy[0]) | {"dependency": name, "dependent": workload.short},
-                about=frozenset({workload.ref, *(reference(p) for p in unhealthy)}),
+                facts=workload.facts(unhealthy[0]) | {"dependency": name, "dependent": workload.short_ref},
+                affected=frozenset({workload.ref, *(reference(p) for p in unhealthy)}),
                 depends_on=frozenset({reference(service), backend.ref}),
             )
 
@@ -109,7 +109,7 @@ def _find_errors_mentioning(case: Case, workload: Workload, name: str) -> Iterat
     """Yield repeated errors that mention the dependency, excluding network and client-side errors."""
     name_pattern = re.compile(rf"(?<![\w-]){re.escape(name)}(?![\w-])")
     for indexed_log in case.listen_to(workload):
-        for line_group in indexed_log.holding((name,)):
+        for line_group in indexed_log.iter_containing((name,)):
             is_ongoing = line_group.count >= _MIN_ERRORS and indexed_log.recency(line_group.last) >= RECENCY_CURRENT
             excluded = _NETWORK_ERRORS.search(line_group.line) or _CLIENT_SIDE_ERRORS.search(line_group.low)
             if (
@@ -124,7 +124,7 @@ def _find_errors_mentioning(case: Case, workload: Workload, name: str) -> Iterat
 def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependency]:
     """Return the in-cluster dependencies in the workload's errors and, if unhealthy, its configuration."""
     dependencies: dict[str, _Dependency] = {}
-    for error in case.complaints[workload.ref]:
+    for error in case.connection_errors[workload.ref]:
         service = case.service_at(error.address, workload.namespace)
         if service is not None and case.is_behind(workload, service):
             continue
@@ -132,7 +132,7 @@ def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependen
             continue  # reported by the ``external`` and ``control_plane`` analysers
         name = fields.name(service) if service is not None else format_address(error.address.host, error.address.port)
         dependencies.setdefault(name, _Dependency(name, service)).errors.append(error)
-    if any(case.unwell(p) for p in workload.living):
+    if any(case.is_unhealthy(p) for p in workload.active_pods):
         for service in find_configured_services(case, workload).values():
             if not case.is_behind(workload, service):
                 name = fields.name(service)
@@ -142,7 +142,7 @@ def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependen
 
 def _build_finding(case: Case, workload: Workload, dependency: _Dependency) -> Finding | None:
     """Build the finding for an unreachable dependency, or return None if the evidence does not support it."""
-    unhealthy = case.sick_of(workload)
+    unhealthy = case.list_unhealthy_pods(workload)
     confidence, reason = _assess_dependency(case, workload, dependency, unhealthy)
     if confidence == 0:
         return None
@@ -158,15 +158,15 @@ def _build_finding(case: Case, workload: Workload, dependency: _Dependency) -> F
             *_cite_state(case, dependency.service, backend),
         ),
         facts=workload.facts(next(iter(unhealthy), None))
-        | {"dependency": dependency.name, "dependent": workload.short},
-        about=frozenset({workload.ref, *(reference(p) for p in unhealthy)}),
+        | {"dependency": dependency.name, "dependent": workload.short_ref},
+        affected=frozenset({workload.ref, *(reference(p) for p in unhealthy)}),
         depends_on=frozenset(points_to),
     )
 
 
 def _find_workload_by_host(case: Case, workload: Workload, dependency: _Dependency) -> Workload | None:
     """Return the workload named like the dependency's host, if Services were not collected."""
-    if dependency.service is not None or case.evidence.asked(kinds.SERVICE):
+    if dependency.service is not None or case.evidence.was_collected(kinds.SERVICE):
         return None
     name, namespace = (*dependency.name.partition(":")[0].split("."), "")[:2]
     namespaces = (workload.namespace, namespace)
@@ -227,7 +227,7 @@ def _assess_remote_service(
     if health is not None and health.is_down:
         return (86 if len(dependency.errors) >= 2 else 80), reason
     is_severe = len(dependency.errors) >= _MIN_ERRORS or any(is_fatal_line(c.line) for c in dependency.errors)
-    if case.sick_of(workload):
+    if case.list_unhealthy_pods(workload):
         return (54 if is_severe else 40), reason
     return (48 if is_severe and case.incident is not None and workload.ref in case.target_refs else 0), reason
 
@@ -240,7 +240,11 @@ def _resolve_target(
     points_to = [reference(dependency.service)] if dependency.service is not None else []
     if backend is None:
         return build_target_ref(dependency.service) if dependency.service is not None else None, points_to
-    return backend.target, [*points_to, backend.ref, *(reference(p) for p in backend.living if case.unwell(p))]
+    return backend.target, [
+        *points_to,
+        backend.ref,
+        *(reference(p) for p in backend.active_pods if case.is_unhealthy(p)),
+    ]
 
 
 def _cite_state(case: Case, service: Object | None, backend: Workload | None) -> list[Citation]:
@@ -248,7 +252,7 @@ def _cite_state(case: Case, service: Object | None, backend: Workload | None) ->
         return []
     citations = endpoints.cite_endpoints(case, service)[:1]
     if backend is not None:
-        unready = [p for p in backend.living if not pods.is_ready(p)]
+        unready = [p for p in backend.active_pods if not pods.is_ready(p)]
         citations += [citing.cite_object(p, "status.phase") for p in unready[:1]]
         if backend.kind == "Deployment":
             citations.append(citing.cite_object(backend.object, "status.readyReplicas"))

@@ -63,7 +63,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         if w is not cluster_dns(case) and (failures := _collect_failures(case, w)).errors
     ]
     cluster_dns_clients = [
-        failures for failures in affected if not _describe_custom_resolver(case, failures.workload.living[0])[0]
+        failures for failures in affected if not _describe_custom_resolver(case, failures.workload.active_pods[0])[0]
     ]
     if len(cluster_dns_clients) > 1 or (
         cluster_dns_clients and (_is_cluster_dns_down(case) or _find_coredns_errors(case))
@@ -77,7 +77,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 case, failures, alone=len(affected) == 1
             )
     reported = {failures.workload.ref for failures in affected}
-    yield from _check_pod_specs(case, [w for w in case.workloads if w.living and w.ref not in reported])
+    yield from _check_pod_specs(case, [w for w in case.workloads if w.active_pods and w.ref not in reported])
     yield from _find_missing_services(case)
     yield from _find_search_domain_failures(case)
     yield from _find_upstream_failures(case)
@@ -87,7 +87,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
     """Collect the workload's ongoing DNS errors for names that should resolve."""
     failures = _LookupFailures(workload)
-    for error in case.complaints[workload.ref]:
+    for error in case.connection_errors[workload.ref]:
         address = error.address
         affects_all_names = _is_cluster_dns_down(case) and not is_ip(address.host)
         service = case.service_at(address, workload.namespace)
@@ -95,7 +95,7 @@ def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
         affects_all_names |= (
             address.host.split(".")[2:3] == ["svc"] and _RESOLVER_FAILURE.search(error.line) is not None
         )
-        if error.of_name and (
+        if error.is_dns_failure and (
             affects_all_names or (service is not None and not _is_empty_headless_service(case, workload, service))
         ):
             failures.errors.setdefault(address.host.split(".")[0], []).append(error)
@@ -103,7 +103,7 @@ def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
     failures.errors = {
         name: errors for name, errors in failures.errors.items() if not name.isdigit()
     } or failures.errors
-    custom_resolver = bool(failures.errors) and bool(_describe_custom_resolver(case, workload.living[0])[0])
+    custom_resolver = bool(failures.errors) and bool(_describe_custom_resolver(case, workload.active_pods[0])[0])
     failures.errors = {
         name: errors
         for name, errors in failures.errors.items()
@@ -122,7 +122,7 @@ def _is_empty_headless_service(case: Case, client: Workload, service: Object) ->
 def _is_ongoing(workload: Workload, errors: list[LoggedConnectionError], *, custom_resolver: bool) -> bool:
     """Return True if lookups still fail. With a custom resolver, older errors qualify because they will recur."""
     last = max(c.at for c in errors)
-    has_unready_pod = any(not pods.is_ready(p) for p in workload.living)
+    has_unready_pod = any(not pods.is_ready(p) for p in workload.active_pods)
     if custom_resolver and (has_unready_pod or len(errors) >= _MIN_ERRORS):
         return True
     return (last >= RECENCY_CURRENT and len(errors) >= _MIN_ERRORS) or (has_unready_pod and last >= RECENCY_CURRENT)
@@ -131,9 +131,9 @@ def _is_ongoing(workload: Workload, errors: list[LoggedConnectionError], *, cust
 def _report_workload_failure(case: Case, failures: _LookupFailures, *, alone: bool) -> Finding:
     """Build the finding for one workload's DNS failures."""
     workload, names = failures.workload, ", ".join(sorted(failures.errors)[:4])
-    pod = workload.living[0]
+    pod = workload.active_pods[0]
     custom_resolver, evidence = _describe_custom_resolver(case, pod)
-    unhealthy = case.sick_of(workload)
+    unhealthy = case.list_unhealthy_pods(workload)
     confidence = 92 if custom_resolver else 72 if alone else 60
     errors = [c for group in failures.errors.values() for c in group[-2:]]
     has_newline = any(
@@ -181,10 +181,10 @@ def _report_missing_record(case: Case, failures: _LookupFailures) -> Finding | N
         cause=Cause.DNS_RESOLUTION_FAILURE,
         object=explanation.object,
         confidence=88,
-        summary=f"{explanation.words}; {failures.workload.ref} looks up {', '.join(sorted(failures.errors)[:4])}",
-        evidence=(explanation.cited, *(citing.cite_log(c.log, c.line) for c in errors[-2:])),
+        summary=f"{explanation.description}; {failures.workload.ref} looks up {', '.join(sorted(failures.errors)[:4])}",
+        evidence=(explanation.citation, *(citing.cite_log(c.log, c.line) for c in errors[-2:])),
         facts={"host": sorted(failures.errors)[0], "reason": explanation.reason, "remedy": explanation.remedy},
-        about=frozenset({str(explanation.object), failures.workload.ref}),
+        affected=frozenset({str(explanation.object), failures.workload.ref}),
     )
 
 
@@ -221,10 +221,13 @@ def _advise_cluster_dns(workload: Workload, pod: Object) -> str:
     policy = "ClusterFirstWithHostNet" if host_network else "ClusterFirst"
     if fields.text(pod, "spec", "dnsPolicy") == policy:
         return Remedy(
-            f"Remove the nameservers from dnsConfig in the pod template of {workload.short}.", target=workload.short
+            f"Remove the nameservers from dnsConfig in the pod template of {workload.short_ref}.",
+            target=workload.short_ref,
         )
     reason = ": with hostNetwork, ClusterFirst uses the node's resolver" if host_network else ""
-    return Remedy(f"Set dnsPolicy: {policy} in the pod template of {workload.short}{reason}.", target=workload.short)
+    return Remedy(
+        f"Set dnsPolicy: {policy} in the pod template of {workload.short_ref}{reason}.", target=workload.short_ref
+    )
 
 
 @cached_per_case
@@ -238,8 +241,8 @@ def _check_pod_specs(case: Case, workloads: list[Workload]) -> Iterator[Finding]
     """Check workloads without logged lookup errors for a custom resolver or a host alias that shadows a Service."""
     dns = cluster_dns(case)
     for workload in (w for w in workloads if w is not dns):  # the cluster DNS always uses upstream resolvers
-        pod = workload.living[0]
-        unhealthy = case.sick_of(workload)
+        pod = workload.active_pods[0]
+        unhealthy = case.list_unhealthy_pods(workload)
         custom_resolver, evidence = _describe_custom_resolver(case, pod)
         host, confidence, reason = "", 62, f"it does not use the cluster DNS{custom_resolver}"
         if (shadowed := _find_shadowing_alias(case, pod)) is not None:
@@ -267,8 +270,8 @@ def _check_pod_specs(case: Case, workloads: list[Workload]) -> Iterator[Finding]
                     "remedy": _advise_cluster_dns(workload, pod)
                     if shadowed is None
                     else Remedy(
-                        f"Remove {host} from hostAliases in the pod template of {workload.short}.",
-                        target=workload.short,
+                        f"Remove {host} from hostAliases in the pod template of {workload.short_ref}.",
+                        target=workload.short_ref,
                     ),
                 },
             )
@@ -291,7 +294,7 @@ def _find_shadowing_alias(case: Case, pod: Object) -> tuple[str, list[Citation]]
 def _is_cluster_dns_down(case: Case) -> bool:
     """Return True if the cluster DNS has no ready pod, so that both internal and external lookups fail."""
     dns = cluster_dns(case)
-    return dns is not None and bool(dns.living) and not dns.ready
+    return dns is not None and bool(dns.active_pods) and not dns.ready
 
 
 def _find_dns_service(case: Case) -> TargetRef:
@@ -313,7 +316,7 @@ def _report_cluster_failure(case: Case, affected: list[_LookupFailures]) -> Find
     if _is_cluster_dns_down(case) or _find_coredns_errors(
         case
     ):  # include every unhealthy workload, with or without logs
-        callers |= {workload.ref for workload, _ in case.sick if workload is not dns}
+        callers |= {workload.ref for workload, _ in case.unhealthy_pods if workload is not dns}
     subject = f"{len(affected)} workloads" if len(affected) > 1 else affected[0].workload.ref
     summary = f"{subject} cannot resolve {names}" + (
         "" if _is_cluster_dns_down(case) else f", {_describe_services(len(unresolved))}"
@@ -326,12 +329,12 @@ def _report_cluster_failure(case: Case, affected: list[_LookupFailures]) -> Find
         )
         return Finding(Cause.DNS_RESOLUTION_FAILURE, service, 72, summary, tuple(citations), facts, callers)
     unhealthy = [p for p in dns.pods if not pods.is_ready(p)]
-    last = [citations for pod in unhealthy[:1] for citations in quote(case, pod, most=1, at_least=COMPLAINT)]
+    last = [citations for pod in unhealthy[:1] for citations in quote(case, pod, limit=1, at_least=COMPLAINT)]
     detail = f"; its last error is: {get_message(last[0].value, 300)}" if last else ""
     known_error = known_errors.match_known_error(known_errors.DISTINCTIVE_ERRORS, last[0].value) if last else None
     if known_error is None and (dns_error := next(iter(_find_coredns_errors(case)), None)) is not None:
         known_error, last = dns_error[0], [dns_error[1]]
-        detail = f"; it logs: {extract_message(dns_error[1].value, 300, about=known_error.said.re)}"
+        detail = f"; it logs: {extract_message(dns_error[1].value, 300, preferred=known_error.match.re)}"
     remedy = (
         known_error.advice
         if known_error is not None
@@ -354,11 +357,13 @@ def _find_upstream_failures(case: Case) -> Iterator[Finding]:
     affected = {
         w.ref: c
         for w in case.workloads
-        for c in case.complaints[w.ref]
-        if c.of_name and is_external_host(case, c.address.host)
+        for c in case.connection_errors[w.ref]
+        if c.is_dns_failure and is_external_host(case, c.address.host)
     }
     for workload in case.workloads if affected else ():
-        error_lines = [(log, r.line) for log in case.listen_to(workload) for r in log.holding(("plugin/errors",))]
+        error_lines = [
+            (log, r.line) for log in case.listen_to(workload) for r in log.iter_containing(("plugin/errors",))
+        ]
         matches = [
             (log, known_error)
             for log, line in error_lines
@@ -369,10 +374,11 @@ def _find_upstream_failures(case: Case) -> Iterator[Finding]:
             yield Finding(
                 Cause.DNS_RESOLUTION_FAILURE,
                 workload.target,
-                _UNHEALTHY_RESOLVER_CONFIDENCE if case.sick_of(workload) else 92,
-                f"{workload.ref} gets no response from {known_error.named}, its upstream resolver for external names",
+                _UNHEALTHY_RESOLVER_CONFIDENCE if case.list_unhealthy_pods(workload) else 92,
+                f"{workload.ref} gets no response from {known_error.captured_name}, its upstream resolver for "
+                "external names",
                 (
-                    citing.cite_log(log.log, known_error.said.string),
+                    citing.cite_log(log.log, known_error.match.string),
                     *(citing.cite_log(c.log, c.line) for c in affected.values()),
                 ),
                 {"reason": "Upstream", **known_error.advice},
@@ -392,7 +398,7 @@ def _find_coredns_errors(case: Case) -> Iterator[tuple[known_errors.KnownErrorMa
     dns = cluster_dns(case)
     for indexed_log in case.listen_to(dns) if dns is not None else ():
         for line_group in reversed(
-            list(indexed_log.holding([text for error in _COREDNS_ERRORS for text in error.phrases.texts]))
+            list(indexed_log.iter_containing([text for error in _COREDNS_ERRORS for text in error.phrases.texts]))
         ):
             known_error = known_errors.match_known_error(_COREDNS_ERRORS, line_group.line)
             if (
@@ -410,9 +416,9 @@ def _find_search_domain_failures(case: Case) -> Iterator[Finding]:
     """
     for workload in case.workloads:
         errors: list[LoggedConnectionError] = []
-        for error in case.complaints[workload.ref]:
+        for error in case.connection_errors[workload.ref]:
             host, suffix, rest = error.address.host.partition(f".{workload.namespace}.svc.")
-            if suffix and rest and "." in host and error.of_name and is_external_host(case, host):
+            if suffix and rest and "." in host and error.is_dns_failure and is_external_host(case, host):
                 errors.append(error)
         if len(errors) < _MIN_ERRORS or max(c.at for c in errors) < RECENCY_CURRENT:
             continue
@@ -420,7 +426,7 @@ def _find_search_domain_failures(case: Case) -> Iterator[Finding]:
         yield build_workload_finding(
             Cause.DNS_RESOLUTION_FAILURE,
             workload,
-            case.sick_of(workload),
+            case.list_unhealthy_pods(workload),
             confidence=56,
             summary=(
                 f"{workload.ref} fails to look up external names with the cluster's search domains appended: {host}; "
@@ -438,10 +444,10 @@ def _find_missing_services(case: Case) -> Iterator[Finding]:
     }
     reported: set[str] = set()
     for caller in case.workloads:
-        for error in case.complaints[caller.ref]:
+        for error in case.connection_errors[caller.ref]:
             name, _, namespace = error.address.host.partition(".")
             callee = by_name.get((namespace.partition(".")[0] or caller.namespace, name))
-            if callee is None or callee is caller or callee.ref in reported or not error.of_name:
+            if callee is None or callee is caller or callee.ref in reported or not error.is_dns_failure:
                 continue
             if any(case.service_at(a, caller.namespace) for a in (error.address, Address(name, None))):
                 continue
@@ -453,7 +459,7 @@ def _find_missing_services(case: Case) -> Iterator[Finding]:
             remedy = advise_creating_service(case, callee, name, deletion[1] if deletion is not None else None)
             if other_services and deletion is None:
                 remedy = (
-                    f"Create a Service {name} for {callee.short}, or point the clients at "
+                    f"Create a Service {name} for {callee.short_ref}, or point the clients at "
                     f"{fields.name(other_services[0])}."
                 )
             finding = build_workload_finding(
@@ -463,7 +469,7 @@ def _find_missing_services(case: Case) -> Iterator[Finding]:
                 summary=f"{caller.ref} looks up {name}, but no Service has that name{deletion_note}{service_note}",
                 evidence=[citing.cite_log(error.log, error.line)],
                 facts={"host": name, "reason": "ServiceMissing", "remedy": remedy},
-                about=[caller, *other_services[:1]],
+                affected=[caller, *other_services[:1]],
             )
             yield (
                 replace(finding, object=build_target_ref(other_services[0])) if other_services else finding

@@ -37,7 +37,7 @@ def find_early_exits(case: Case) -> Iterator[Finding]:
     for workload in case.workloads:
         terminations = (
             _list_terminations(case, workload)
-            if workload.ready and not case.sick_of(workload) and not _has_pre_stop_hook(workload)
+            if workload.ready and not case.list_unhealthy_pods(workload) and not _has_pre_stop_hook(workload)
             else []
         )
         if not terminations:
@@ -56,7 +56,7 @@ def find_early_exits(case: Case) -> Iterator[Finding]:
 
 @cached_per_case
 def _list_killing_events(case: Case) -> list[Object]:
-    return [event for event in case.evidence.of(kinds.EVENT) if fields.text(event, "reason") == "Killing"]
+    return [event for event in case.evidence.list_objects(kinds.EVENT) if fields.text(event, "reason") == "Killing"]
 
 
 def _list_terminations(case: Case, workload: Workload) -> list[tuple[str, datetime]]:
@@ -113,8 +113,8 @@ def _build_finding(workload: Workload, dropped: Sequence[Citation]) -> Finding:
         facts={
             "remedy": Remedy(
                 "Add a preStop hook that sleeps 15 s (less than terminationGracePeriodSeconds) to the pod template "
-                f"of {workload.short}, so that pods keep serving until they are deregistered.",
-                target=workload.short,
+                f"of {workload.short_ref}, so that pods keep serving until they are deregistered.",
+                target=workload.short_ref,
             ),
             "avoid": "rolling back: it replaces all pods again and causes the same errors",
         },

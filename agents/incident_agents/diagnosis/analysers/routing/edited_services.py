@@ -22,18 +22,18 @@ from incident_commander.ports import Object
 
 
 def find_retargeted_callers(
-    case: Case, service: Object, port: dict[str, Any], offered: Collection[int | str]
+    case: Case, service: Object, port: dict[str, Any], container_ports: Collection[int | str]
 ) -> list[Workload]:
     """Return the unhealthy callers of a Service port whose targetPort was valid before an edit."""
     old_ports = (p for before in _list_previous_versions(case, service) for p in fields.items(before, "spec", "ports"))
     old_targets = {p.get("targetPort", p.get("port")) for p in old_ports if p.get("port") == port.get("port")}
     backend = find_service_backend(case, service)
-    if backend is None or not old_targets & {*offered}:
+    if backend is None or not old_targets & {*container_ports}:
         return []
     callers = [
         caller
         for caller in case.workloads
-        if backend.ref in build_call_graph(case)[caller.ref] and case.sick_of(caller)
+        if backend.ref in build_call_graph(case)[caller.ref] and case.list_unhealthy_pods(caller)
     ]
     return callers or infer_callers_from_edit(case, service)
 
@@ -57,7 +57,9 @@ def find_callers_of_removed_port(case: Case, service: Object) -> list[tuple[Work
     if any(port in current_ports - old_ports for _, port in caller_ports):
         return []
     stranded = (
-        (caller, port) for caller, port in caller_ports if port in old_ports - current_ports and case.sick_of(caller)
+        (caller, port)
+        for caller, port in caller_ports
+        if port in old_ports - current_ports and case.list_unhealthy_pods(caller)
     )
     # A caller's own rollout may have reintroduced an old address.
     return [(caller, port) for caller, port in stranded if not caller.recent_release]
@@ -72,7 +74,9 @@ def _list_caller_ports(case: Case, service: Object) -> list[tuple[Workload, int]
         if address.host.startswith(fields.name(service))
     )
     from_scripts = [(w, address.port) for w, address in candidates if case.service_at(address, w.namespace) is service]
-    from_logs = [(w, requested_port(error)) for w, error in case.complaints_about.get(reference(service), ())]
+    from_logs = [
+        (w, requested_port(error)) for w, error in case.connection_errors_by_service.get(reference(service), ())
+    ]
     return [(w, port) for w, port in (*configured_ports(case, service), *from_scripts, *from_logs) if port is not None]
 
 

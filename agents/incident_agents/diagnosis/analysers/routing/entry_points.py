@@ -39,13 +39,13 @@ _WARNING_REASONS = re.compile(
 
 def find_unserved_entry_points(case: Case) -> Iterator[Finding]:
     """Yield a finding per Ingress or LoadBalancer Service that is not served."""
-    for service in case.evidence.of(kinds.SERVICE):
+    for service in case.evidence.list_objects(kinds.SERVICE):
         if (
             fields.text(service, "spec", "type") == "LoadBalancer"
             and (finding := _check_load_balancer(case, service)) is not None
         ):
             yield finding
-    for ingress in case.evidence.of(kinds.INGRESS):
+    for ingress in case.evidence.list_objects(kinds.INGRESS):
         if (finding := _check_ingress(case, ingress)) is not None:
             yield finding
 
@@ -57,7 +57,7 @@ def _has_address(obj: Object) -> bool:
 def _find_controller_error(case: Case, obj: Object) -> tuple[str, Citation] | None:
     """Return the controller's error about the object, from its log or else from a Warning event."""
     for entry in find_reconcile_errors(case, obj):
-        return unwrap_error(entry.error), entry.cited
+        return unwrap_error(entry.error), entry.citation
     for event in case.events(obj):
         if event.get("type") == "Warning" and _WARNING_REASONS.fullmatch(fields.text(event, "reason")):
             return unwrap_error(fields.text(event, "message")), citing.cite_event(event)
@@ -105,7 +105,7 @@ def _check_load_balancer(case: Case, service: Object) -> Finding | None:
         if _is_gateway_without_traffic(case, service)
         else _NO_IMPACT_CONFIDENCE
     )
-    if case.evidence.pasted and case.sick:
+    if case.evidence.pasted and case.unhealthy_pods:
         confidence = _NO_IMPACT_CONFIDENCE  # many clusters have no such controller; the paste is about the failing pod
     if controllers := find_controllers(case, fields.text(service, "spec", "loadBalancerClass") or BALANCER):
         remedy = (
@@ -126,10 +126,10 @@ def _check_load_balancer(case: Case, service: Object) -> Finding | None:
 def _is_gateway_without_traffic(case: Case, service: Object) -> bool:
     """Return True if a gateway with Ingresses has logs but no requests. Otherwise it may be reached by NodePort."""
     backend = find_service_backend(case, service)
-    if backend is None or not has_gateway_name(backend) or not case.evidence.of(kinds.INGRESS):
+    if backend is None or not has_gateway_name(backend) or not case.evidence.list_objects(kinds.INGRESS):
         return False
     logs = list(case.listen_to(backend))
-    return bool(logs) and not any(any(log.holding(_REQUEST_KEYWORDS)) for log in logs)
+    return bool(logs) and not any(any(log.iter_containing(_REQUEST_KEYWORDS)) for log in logs)
 
 
 _REQUEST_KEYWORDS = ('"get ', '"post ', "http/1.1", "http/2")
@@ -149,7 +149,9 @@ def _find_missing_pool(case: Case, service: Object) -> Finding | None:
     pools = any(objects for name, objects in case.evidence.objects.items() if name.startswith("ipaddresspools."))
     if controller is None or _has_address(service) or pools:
         return None
-    config_maps = (c for c in case.evidence.of(kinds.CONFIG_MAP) if fields.namespace(c) == controller.namespace)
+    config_maps = (
+        c for c in case.evidence.list_objects(kinds.CONFIG_MAP) if fields.namespace(c) == controller.namespace
+    )
     legacy = next((c for c in config_maps if fields.name(c) == _LEGACY_CONFIG_MAP), None)
     if legacy is None:
         return None
@@ -207,7 +209,7 @@ def _find_pods_on_excluded_nodes(case: Case, service: Object) -> Finding | None:
         return None
     backend = find_service_backend(case, service)
     names = {fields.text(pod, "spec", "nodeName") for pod in (backend.ready if backend is not None else ())}
-    nodes = [node for node in case.evidence.of(kinds.NODE) if fields.name(node) in names]
+    nodes = [node for node in case.evidence.list_objects(kinds.NODE) if fields.name(node) in names]
     if (
         backend is None
         or not nodes
@@ -221,9 +223,9 @@ def _find_pods_on_excluded_nodes(case: Case, service: Object) -> Finding | None:
     advice = {
         "remedy": (
             Remedy(
-                f"Move the pods of {backend.short} to the other nodes: cordon the old ones, then "
+                f"Move the pods of {backend.short_ref} to the other nodes: cordon the old ones, then "
                 f"kubectl rollout restart {backend.kind.lower()}/{backend.name} -n {backend.namespace}",
-                target=backend.short,
+                target=backend.short_ref,
             )
         ),
         "avoid": "continuing the drain: it evicts the remaining pods",
@@ -236,7 +238,7 @@ def _find_pods_on_excluded_nodes(case: Case, service: Object) -> Finding | None:
 def _find_all_nodes_excluded(case: Case, service: Object) -> Finding | None:
     """Detect a MetalLB address that cannot be announced because every node is excluded from load balancers."""
     speaker = next((w for w in case.workloads if w.kind == "DaemonSet" and "metallb/speaker" in w.image), None)
-    nodes = case.evidence.of(kinds.NODE)
+    nodes = case.evidence.list_objects(kinds.NODE)
     excluded = [n for n in nodes if _EXCLUDE_LABEL in fields.strings(n, "metadata", "labels")]
     if speaker is None or not _has_address(service) or len(excluded) < len(nodes) or not nodes:
         return None
@@ -269,7 +271,9 @@ def _check_ingress(case: Case, ingress: Object) -> Finding | None:
         )
     if (finding := _find_risky_annotation(case, ingress)) is not None:
         return finding
-    classes = {fields.name(ingress_class): ingress_class for ingress_class in case.evidence.of(kinds.INGRESS_CLASS)}
+    classes = {
+        fields.name(ingress_class): ingress_class for ingress_class in case.evidence.list_objects(kinds.INGRESS_CLASS)
+    }
     class_name = fields.text(ingress, "spec", "ingressClassName")
     legacy_class = fields.strings(ingress, "metadata", "annotations").get("kubernetes.io/ingress.class", "")
     created_at = fields.created(ingress)
@@ -327,7 +331,7 @@ def _cite_ignored_ingress(case: Case, ingress: Object) -> Citation | None:
     log_field = f'ingress="{fields.namespace(ingress)}/{fields.name(ingress)}"'
     for workload in case.workloads:
         for indexed_log in case.listen_to(workload):
-            for line_group in indexed_log.holding(("ignoring ingress because",)):
+            for line_group in indexed_log.iter_containing(("ignoring ingress because",)):
                 if log_field in line_group.line:
                     return citing.cite_log(indexed_log.log, line_group.line)
     return None
@@ -347,11 +351,11 @@ def _find_risky_annotation(case: Case, ingress: Object) -> Finding | None:
     ]
     for workload in case.workloads if annotation_names else ():
         for indexed_log in case.listen_to(workload):
-            for line_group in indexed_log.holding(("contains risky annotation",)):
+            for line_group in indexed_log.iter_containing(("contains risky annotation",)):
                 match = _RISKY_ANNOTATION.search(line_group.line)
                 if match is None or indexed_log.log.previous or match["group"].lower() not in annotation_names:
                     continue
-                has_impact = any(r.count >= _MIN_REQUESTS for r in indexed_log.holding((_DEFAULT_BACKEND,)))
+                has_impact = any(r.count >= _MIN_REQUESTS for r in indexed_log.iter_containing((_DEFAULT_BACKEND,)))
                 group = re.sub(r"(?<!^)(?=[A-Z])", "-", match["group"]).lower()
                 advice = {
                     "remedy": (
@@ -415,7 +419,7 @@ def _report_rejected_solver(case: Case, ingress: Object, error: str, citation: C
                 'acme.cert-manager.io/http01-edit-in-place: "true", or switch to a DNS-01 challenge.'
             ),
         },
-        about=related,
+        affected=related,
     )
 
 
@@ -474,7 +478,7 @@ def _report_unserved_solver(
                 "spec.acme.solvers[].http01.ingress.ingressClassName."
             ),
         },
-        about=[ingress, *challenges],
+        affected=[ingress, *challenges],
     )
 
 
@@ -490,5 +494,5 @@ def _build_finding(
         summary=f"{kind} {fields.name(obj)} {problem}",
         evidence=evidence,
         facts={"route": fields.name(obj), **advice},
-        about=[find_service_backend(case, obj)] if kind == "Service" else (),
+        affected=[find_service_backend(case, obj)] if kind == "Service" else (),
     )

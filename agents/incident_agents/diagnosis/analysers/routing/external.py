@@ -53,14 +53,14 @@ class _FailedCalls:
     host: str
     count: int = 0
     recency: float = 0.0
-    share: float = 0.0
+    ratio: float = 0.0
     before: float = 0.0
-    lately: float = 0.0
+    recent: float = 0.0
     """Errors per hour, earlier and recently (``Listened.pace``)."""
     is_fatal: bool = False
     errors: list[tuple[Log, str]] = field(default_factory=list)
     kinds: dict[CallFailure, int] = field(default_factory=dict)
-    given_up: bool = False
+    not_retried: bool = False
     """Whether any failed call was not retried."""
 
     @property
@@ -84,21 +84,21 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _collect_failed_calls(case: Case, workload: Workload) -> list[_FailedCalls]:
     """Group the workload's logged call failures by external host."""
     by_host: dict[str, _FailedCalls] = {}
-    total = max(1, sum(len(log.lines) for pod in workload.living for log in case.logs(pod)))
+    total = max(1, sum(len(log.lines) for pod in workload.active_pods for log in case.logs(pod)))
     for indexed_log in case.listen_to(workload):
-        for line_group in indexed_log.holding(external_hosts.FAILED.texts):
+        for line_group in indexed_log.iter_containing(external_hosts.FAILED.texts):
             kind = external_hosts.classify_call_failure(line_group.line)
             if kind is None:
                 continue
-            lines = [indexed_log.log.lines[index] for index in line_group.places[-_MAX_SAMPLED_LINES:]]
+            lines = [indexed_log.log.lines[index] for index in line_group.indexes[-_MAX_SAMPLED_LINES:]]
             hosts = {host for line in lines for host in external_hosts.extract_called_hosts(line)}
             for host in sorted(host for host in hosts if external_hosts.is_external_host(case, host)):
                 calls = by_host.setdefault(host, _FailedCalls(workload, host))
                 calls.count += line_group.count
-                calls.share += line_group.count / total
-                before, recent = indexed_log.pace(line_group.places)
-                calls.before, calls.lately = calls.before + before, calls.lately + recent
-                calls.given_up = calls.given_up or _RETRY.search(line_group.line) is None
+                calls.ratio += line_group.count / total
+                before, recent = indexed_log.compute_hourly_rates(line_group.indexes)
+                calls.before, calls.recent = calls.before + before, calls.recent + recent
+                calls.not_retried = calls.not_retried or _RETRY.search(line_group.line) is None
                 calls.recency = max(calls.recency, indexed_log.recency(line_group.last))
                 calls.is_fatal = calls.is_fatal or is_fatal_line(line_group.line)
                 calls.kinds[kind] = calls.kinds.get(kind, 0) + line_group.count
@@ -112,7 +112,7 @@ def _collect_failed_calls(case: Case, workload: Workload) -> list[_FailedCalls]:
 
 def _rate_confidence(case: Case, calls: _FailedCalls) -> int:
     """Return the confidence that the host is at fault, or 0 for no finding."""
-    unhealthy = any(case.unwell(p) for p in calls.workload.living)
+    unhealthy = any(case.is_unhealthy(p) for p in calls.workload.active_pods)
     is_repeated = calls.count >= _MIN_ERRORS
     if not is_repeated and not unhealthy:
         return 0
@@ -120,19 +120,19 @@ def _rate_confidence(case: Case, calls: _FailedCalls) -> int:
         return 40 if unhealthy else 0
     if not is_repeated and not calls.is_fatal:
         return 40
-    floods_log = calls.share >= _MIN_FLOOD_RATIO and calls.count >= _MIN_FLOOD_ERRORS and calls.given_up
-    confidence = 54 + (6 if is_repeated and calls.share >= _SIGNIFICANT_RATIO else 0) + (18 if floods_log else 0)
+    floods_log = calls.ratio >= _MIN_FLOOD_RATIO and calls.count >= _MIN_FLOOD_ERRORS and calls.not_retried
+    confidence = 54 + (6 if is_repeated and calls.ratio >= _SIGNIFICANT_RATIO else 0) + (18 if floods_log else 0)
     # The cluster DNS logs only errors, and a few of its many upstream queries always time out.
     is_dns_noise = calls.workload is cluster_dns(case) and calls.count < _MIN_FLOOD_ERRORS
     is_noise = (
         is_dns_noise
-        or calls.share < _NOISE_RATIO
-        or is_background_noise(case, calls.workload, calls.before, calls.lately)
+        or calls.ratio < _NOISE_RATIO
+        or is_background_noise(case, calls.workload, calls.before, calls.recent)
     )
-    if (is_noise or (calls.share < _SIGNIFICANT_RATIO and not calls.given_up)) and not unhealthy:
+    if (is_noise or (calls.ratio < _SIGNIFICANT_RATIO and not calls.not_retried)) and not unhealthy:
         confidence -= 12
     # If in-cluster calls fail too, the client's own network is the more likely cause.
-    recent_addresses = (c.address for c in case.complaints[calls.workload.ref] if c.at >= RECENCY_RECENT)
+    recent_addresses = (c.address for c in case.connection_errors[calls.workload.ref] if c.at >= RECENCY_RECENT)
     return confidence - (
         12 if any(case.service_at(address, calls.workload.namespace) for address in recent_addresses) else 0
     )
@@ -148,7 +148,7 @@ def _find_client_dns_fault(case: Case, host: str, callers: list[tuple[int, _Fail
     return build_workload_finding(
         Cause.DNS_RESOLUTION_FAILURE,
         calls.workload,
-        case.sick_of(calls.workload),
+        case.list_unhealthy_pods(calls.workload),
         confidence=confidence,
         summary=(
             f"{calls.workload.ref} fails to look up {host}, although the host responds to other calls from this "
@@ -175,8 +175,8 @@ def _build_finding(host: str, callers: list[tuple[int, _FailedCalls]]) -> Findin
         confidence=confidence + (6 if len(callers) > 1 else 0),
         summary=f"external host {host} {verb} {names}: {extract_message(worst.errors[-1][1])}",
         evidence=tuple(citing.cite_log(log, line) for _, calls in callers[:3] for log, line in calls.errors[-2:]),
-        facts={"dependency": host, "dependent": workload.short, "reason": worst.failing.value},
-        about=frozenset(calls.workload.ref for _, calls in callers),
+        facts={"dependency": host, "dependent": workload.short_ref, "reason": worst.failing.value},
+        affected=frozenset(calls.workload.ref for _, calls in callers),
     )
 
 
@@ -205,7 +205,7 @@ def _find_slow_hosts(case: Case, reported: Collection[str]) -> Iterator[Finding]
                 "dependent": "/".join(slowest.caller.split("/")[::2]),
                 "reason": CallFailure.LATE.value,
             },
-            about=frozenset(callers),
+            affected=frozenset(callers),
         )
 
 

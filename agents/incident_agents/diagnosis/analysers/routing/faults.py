@@ -41,7 +41,7 @@ def analyse(case: Case) -> Iterator[Finding]:
         yield build_workload_finding(
             Cause.FAULT_INJECTED,
             workload,
-            case.sick_of(workload),
+            case.list_unhealthy_pods(workload),
             confidence=max(confidences) + (6 if len(confidences) > 1 else 0),
             summary=f"faults are deliberately injected into {workload.ref}{source} ({fault})",
             evidence=list(dict.fromkeys(c for _, _, _, c, _ in signals))[:4],
@@ -64,7 +64,7 @@ def _detect_in_metrics(case: Case) -> Iterator[_Signal]:
     for name, group in case.evidence.series.items():
         for series in group:
             fault = next((_FLAGS[f] for f in series.labels.get("response_flags", "").split(",") if f in _FLAGS), "")
-            workload = case.by_ref.get(subjects.of(series.labels)) if fault else None
+            workload = case.by_ref.get(subjects.resolve(series.labels)) if fault else None
             recent_rates = compute_rates(drop_corrupt_points(series).points)[-4:] if workload is not None else []
             if workload is not None and any(rate > 0 for _, rate in recent_rates):
                 description = f"{max(rate for _, rate in recent_rates):.3g} requests per second"
@@ -73,8 +73,8 @@ def _detect_in_metrics(case: Case) -> Iterator[_Signal]:
 
 def _detect_in_events(case: Case) -> Iterator[_Signal]:
     """Yield a signal for each recent event from a chaos API group whose message names a pod."""
-    pods = {(fields.namespace(p), fields.name(p)): p for p in case.evidence.of(kinds.POD)}
-    for event in case.evidence.of(kinds.EVENT):
+    pods = {(fields.namespace(p), fields.name(p)): p for p in case.evidence.list_objects(kinds.POD)}
+    for event in case.evidence.list_objects(kinds.EVENT):
         involved = fields.mapping(event, "involvedObject")
         if "chaos" not in fields.text(involved, "apiVersion").split("/")[0] or not case.is_fresh(event):
             continue

@@ -29,7 +29,7 @@ _READ_ONLY = get_phrases("ReadOnly")
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload whose writes are rejected through a Service that no other client uses."""
-    if not case.evidence.asked(kinds.SERVICE):
+    if not case.evidence.was_collected(kinds.SERVICE):
         return
     for workload in case.workloads:
         rejection = next(iter(find_recent_matches(case, workload, _READ_ONLY)[-1:]), None)
@@ -76,7 +76,7 @@ def _build_finding(
     return build_workload_finding(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
-        case.sick_of(workload),
+        case.list_unhealthy_pods(workload),
         confidence=90,
         summary=f"{workload.ref} is configured to call {name}, which is read-only; other clients call {expected}",
         evidence=[setting.citation, citing.cite_log(*rejection), citing.cite_object(service, "spec.selector")],

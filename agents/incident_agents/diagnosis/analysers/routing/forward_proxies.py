@@ -38,8 +38,8 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload with ongoing proxy errors."""
     yield from find_proxy_denials(case)
     for workload in case.workloads:
-        unhealthy = any(case.unwell(pod) for pod in workload.living)
-        if lines := find_recent_matches(case, workload, _PROXY_ERRORS, often=1 if unhealthy else _MIN_ERRORS):
+        unhealthy = any(case.is_unhealthy(pod) for pod in workload.active_pods)
+        if lines := find_recent_matches(case, workload, _PROXY_ERRORS, min_matches=1 if unhealthy else _MIN_ERRORS):
             yield _build_finding(case, workload, lines)
 
 
@@ -71,9 +71,9 @@ def _build_finding(case: Case, workload: Workload, lines: list[tuple[Log, str]])
         ),
         facts={
             "dependency": proxy or "HTTP proxy",
-            "dependent": workload.short,
+            "dependent": workload.short_ref,
             "reason": (CallFailure.ERRORS if rejection else CallFailure.UNREACHED).value,
         },
-        about=frozenset({workload.ref}),
+        affected=frozenset({workload.ref}),
         depends_on=frozenset({reference(service)} if service is not None else ()),
     )

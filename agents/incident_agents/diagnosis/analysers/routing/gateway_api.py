@@ -88,7 +88,7 @@ _CONFIDENCE, _INFERRED_CONFIDENCE, _UNKNOWN_REASON_CONFIDENCE = 88, 78, 70
 
 def find_rejected_routes(case: Case) -> Iterator[Finding]:
     """Yield a finding per failing route and per Gateway with a failing listener."""
-    objects = [*case.evidence.of(kinds.HTTP_ROUTE), *get_resources(case).values()]
+    objects = [*case.evidence.list_objects(kinds.HTTP_ROUTE), *get_resources(case).values()]
     for obj in (o for o in objects if fields.text(o, "apiVersion").startswith(f"{_GROUP}/")):
         if fields.text(obj, "kind") in _ROUTE_KINDS:
             failure = next(_list_failed_conditions(obj, "parents"), None)

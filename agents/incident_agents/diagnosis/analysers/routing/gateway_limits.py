@@ -131,7 +131,7 @@ def _build_finding(case: Case, gateway: Workload, limit: _Limit, errors: list[tu
             "remedy": f"Raise {annotation or limit.setting + ' of'} {fields.name(target)}, {limit.instead}.",
             "avoid": f"restarting the backend{'' if limit.may_be_symptom else ': it responds correctly'}",
         },
-        about=[gateway, *_list_backend_refs(case, route)],
+        affected=[gateway, *_list_backend_refs(case, route)],
     )
 
 
@@ -144,7 +144,7 @@ def _rate_confidence(limit: _Limit, *, has_impact: bool, hits_default: bool) -> 
 def _is_configured(case: Case, gateway: Workload, route: Object, limit: _Limit) -> bool:
     """Return True if the limit is set on the Ingress or in the gateway's ConfigMap."""
     annotation_map = fields.strings(route, "metadata", "annotations")
-    config_maps = (c for c in case.evidence.of(kinds.CONFIG_MAP) if fields.namespace(c) == gateway.namespace)
+    config_maps = (c for c in case.evidence.list_objects(kinds.CONFIG_MAP) if fields.namespace(c) == gateway.namespace)
     return any(key.endswith(f"/{limit.annotation}") for key in annotation_map) or any(
         limit.annotation in fields.strings(config_map, "data") for config_map in config_maps
     )
@@ -152,13 +152,15 @@ def _is_configured(case: Case, gateway: Workload, route: Object, limit: _Limit) 
 
 def _count_errors(case: Case, gateway: Workload, limit: _Limit) -> int:
     return sum(
-        line_group.count for indexed_log in case.listen_to(gateway) for line_group in indexed_log.heard(limit.phrases)
+        line_group.count
+        for indexed_log in case.listen_to(gateway)
+        for line_group in indexed_log.find_matching_groups(limit.phrases)
     )
 
 
 def _find_ingress(case: Case, host: str) -> Object | None:
     """Return the first Ingress with a rule for the host."""
-    for ingress in case.evidence.of(kinds.INGRESS) if host else ():
+    for ingress in case.evidence.list_objects(kinds.INGRESS) if host else ():
         if any(fields.text(rule, "host") == host for rule in fields.items(ingress, "spec", "rules")):
             return ingress
     return None

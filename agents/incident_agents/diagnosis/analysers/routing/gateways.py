@@ -46,9 +46,12 @@ _MIN_CONVENTION_ROUTES, _MIN_CONVENTION_RATIO, _MIN_PREFIX_LENGTH = 4, 0.8, 4
 
 @dataclass(frozen=True, slots=True)
 class _Conventions:
-    """Naming conventions of a gateway's routes. ``known`` maps candidate Services to the words in their names."""
+    """Naming conventions of a gateway's routes.
 
-    known: dict[str, tuple[Object, frozenset[str]]]
+    ``service_keywords`` maps candidate Services to the words in their names.
+    """
+
+    service_keywords: dict[str, tuple[Object, frozenset[str]]]
     reached: frozenset[str]
     """The hosts that the routes target."""
     uses_full_names: bool
@@ -76,7 +79,7 @@ def _find_shadowing_route(case: Case, workload: Workload, routes: list[Entry]) -
     longest path.
     """
     for n, route in enumerate(routes):
-        for path in (p for p in route.said.split() if p.endswith("/**")):
+        for path in (p for p in route.nearby_names.split() if p.endswith("/**")):
             shadowed = [r for r in routes[n + 1 :] if r.host != route.host and _is_below(path, r)]
             if len(shadowed) >= _MIN_SHADOWED_ROUTES:
                 not_found = _cite_not_found_below(case, path)
@@ -95,13 +98,13 @@ def _find_shadowing_route(case: Case, workload: Workload, routes: list[Entry]) -
 
 
 def _is_below(path: str, route: Entry) -> bool:
-    return any(other.startswith(path.removesuffix("**")) and other != path for other in route.said.split())
+    return any(other.startswith(path.removesuffix("**")) and other != path for other in route.nearby_names.split())
 
 
 def _cite_not_found_below(case: Case, path: str) -> list[Citation]:
     """Cite a not-found response for a request under the wildcard path."""
     for indexed_log in (log for workload in case.workloads for log in case.listen_to(workload)):
-        for line_group in indexed_log.heard(UNKNOWN):
+        for line_group in indexed_log.find_matching_groups(UNKNOWN):
             if f"/{extract_unknown_path(line_group.line).lstrip('/')}".startswith(path.removesuffix("**")):
                 return [citing.cite_log(indexed_log.log, line_group.line)]
     return []
@@ -117,11 +120,11 @@ def _check_route(case: Case, workload: Workload, route: Entry, conventions: _Con
     return build_workload_finding(
         Cause.GATEWAY_MISROUTED,
         workload,
-        case.sick_of(workload),
+        case.list_unhealthy_pods(workload),
         confidence=confidence,
-        summary=f"{workload.ref} sends {route.said or 'requests'} to {route.to}{detail}",
+        summary=f"{workload.ref} sends {route.nearby_names or 'requests'} to {route.to}{detail}",
         evidence=[route.citation],
-        facts={"route": route.said, "backend": route.to, "expected": expected},
+        facts={"route": route.nearby_names, "backend": route.to, "expected": expected},
     )
 
 
@@ -139,7 +142,7 @@ def _infer_conventions(case: Case, namespace: str, routes: list[Entry]) -> _Conv
     candidates = _index_services(case, namespace, routes)
     hosts: dict[str, list[frozenset[str]]] = {}
     for route in routes:
-        hosts.setdefault(route.host, []).append(name_keywords(route.said))
+        hosts.setdefault(route.host, []).append(name_keywords(route.nearby_names))
     # Exclude Services whose routes are all named after a different Service.
     reached = frozenset(
         host
@@ -175,9 +178,9 @@ def _find_mismatch(
 ) -> tuple[int, str, str] | None:
     """Return the confidence, summary suffix and expected backend of a misdirected route, or None if it looks right."""
     route_words, name_words, candidates, namespace = (
-        name_keywords(route.said),
-        name_keywords(route.named),
-        conventions.known,
+        name_keywords(route.nearby_names),
+        name_keywords(route.own_names),
+        conventions.service_keywords,
         workload.namespace,
     )
     host = address.host.split(".")[0]
@@ -191,7 +194,9 @@ def _find_mismatch(
         if name != host
     ]
     if host in candidates and elsewhere and not is_ip(address.host):
-        unresolved = [c for c in case.complaints[workload.ref] if c.of_name and c.address.host == address.host]
+        unresolved = [
+            c for c in case.connection_errors[workload.ref] if c.is_dns_failure and c.address.host == address.host
+        ]
         detail = f", but no such Service was found there; {namespace} has one"
         return (88 if unresolved else _UNCONFIRMED_CONFIDENCE), detail, f"{host}.{namespace}"
     if (
@@ -221,7 +226,7 @@ def _find_mismatch(
             service_words <= route_words if conventions.uses_full_names else service_words & route_words
         ):
             # /customers/7/orders may belong to orders, provided another route targets customers.
-            confidence = _SUBPATH_CONFIDENCE if _is_more_specific(route.named, candidates[expected[0]][1]) else 84
+            confidence = _SUBPATH_CONFIDENCE if _is_more_specific(route.own_names, candidates[expected[0]][1]) else 84
             confidence = confidence if expected[0] not in conventions.reached else _ALREADY_ROUTED_CONFIDENCE
             return confidence, f"; its name and path suggest Service {expected[0]}", expected[0]
         # If other clients use the same port, the Service is at fault.

@@ -40,14 +40,14 @@ class _HealthCheck:
     """A health check path and the object and field that set it. ``field`` is empty for the default path."""
 
     path: str
-    where: Object
+    source: Object
     field: str
-    cited: Citation
+    citation: Citation
 
 
 def find_failing_health_checks(case: Case) -> Iterator[Finding]:
     """Yield a finding per Service whose ready pods fail the load balancer's health check."""
-    for service in case.evidence.of(kinds.SERVICE):
+    for service in case.evidence.list_objects(kinds.SERVICE):
         backend = find_service_backend(case, service)
         check = (
             _find_configured_check(case, service) or _find_default_check(case, service)
@@ -66,7 +66,7 @@ def _build_finding(
     service: Object, backend: Workload, check: _HealthCheck, probe_paths: list[str], failures: list[Citation]
 ) -> Finding:
     """Build the finding for a load balancer health check that fails on ready pods."""
-    kind, name = fields.text(check.where, "kind"), fields.name(check.where)
+    kind, name = fields.text(check.source, "kind"), fields.name(check.source)
     probe_note = f"; the pod's probe uses {probe_paths[0]}" if probe_paths else ""
     expected = probe_paths[0] if probe_paths else "a path that returns 200"
     if check.field:
@@ -81,13 +81,13 @@ def _build_finding(
         )
     return build_object_finding(
         Cause.GATEWAY_MISROUTED,
-        check.where,
+        check.source,
         confidence=92,
         summary=(
             f"the load balancer marks {backend.ref} unhealthy although its pods are ready: its health check requests "
             f"{check.path} ({kind} {name}){_describe_response(failures)}{probe_note}"
         ),
-        evidence=(check.cited, *failures[:3]),
+        evidence=(check.citation, *failures[:3]),
         facts={
             "route": fields.name(service),
             "backend": check.path,
@@ -95,7 +95,7 @@ def _build_finding(
             "remedy": remedy,
             "avoid": "restarting the pods: the health check path is wrong",
         },
-        about=[service, backend],
+        affected=[service, backend],
     )
 
 
@@ -170,7 +170,7 @@ def _cite_unhealthy_backends(case: Case, service: Object) -> Iterator[Citation]:
 def _cite_failed_checks(case: Case, backend: Workload, path: str) -> Iterator[Citation]:
     path_pattern = re.compile(rf"{re.escape(path)}(?![\w/])")
     for indexed_log in case.listen_to(backend):
-        for line_group in indexed_log.holding((path.lower(),)):
+        for line_group in indexed_log.iter_containing((path.lower(),)):
             line = line_group.line
             if path_pattern.search(line) and _CLIENT_ERROR_STATUS.search(line) and _CHECKER_USER_AGENTS.search(line):
                 yield citing.cite_log(indexed_log.log, line)

@@ -44,10 +44,10 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from find_broken_subsets(case)
     yield from find_dangling_references(case)
     yield from find_backend_protocol_mismatches(case)
-    if not case.evidence.asked(kinds.SERVICE):
+    if not case.evidence.was_collected(kinds.SERVICE):
         return
     for kind, backends in ((kinds.INGRESS, _list_ingress_backends), (kinds.HTTP_ROUTE, _list_route_backends)):
-        for backend in (backend for route in case.evidence.of(kind) for backend in backends(route)):
+        for backend in (backend for route in case.evidence.list_objects(kind) for backend in backends(route)):
             yield from _check_backend(case, backend)
 
 

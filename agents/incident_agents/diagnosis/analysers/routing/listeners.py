@@ -54,7 +54,7 @@ def _check_service(
     case: Case, service: Object, caller: Workload, errors: list[LoggedConnectionError]
 ) -> Finding | None:
     backends = {w.ref: w for p in case.topology.pods_of(service) if (w := case.workload_of(p)) is not None}
-    if any(case.unwell(p) for w in backends.values() for p in w.living):
+    if any(case.is_unhealthy(p) for w in backends.values() for p in w.active_pods):
         return None
     requested_port = next((c.address.port for c in reversed(errors) if not is_ip(c.address.host)), None)
     unprobed = (
@@ -122,7 +122,7 @@ def _build_finding(
             facts={
                 "remedy": f"Make {unprobed.container} listen on all interfaces: 0.0.0.0, not 127.0.0.1 (--host, HOST)."
             },
-            about=[caller, service],
+            affected=[caller, service],
         )
     return build_object_finding(
         Cause.SERVICE_WRONG_PORT,
@@ -141,7 +141,7 @@ def _build_finding(
             "targetPort": str(target),
             **({"containerPorts": ",".join(map(str, other_ports[:4]))} if other_ports else {}),
         },
-        about=[caller, *selected],
+        affected=[caller, *selected],
     )
 
 

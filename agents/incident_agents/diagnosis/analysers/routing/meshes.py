@@ -59,7 +59,7 @@ def _find_clients_logging_resets(case: Case, workload: Workload) -> dict[str, tu
         caller.ref: (caller, citing.cite_log(error.log, error.line))
         for service in case.services(workload.namespace)
         if case.is_behind(workload, service)
-        for caller, error in case.complaints_about.get(reference(service), ())
+        for caller, error in case.connection_errors_by_service.get(reference(service), ())
         if not has_istio_sidecar(caller) and _CLOSED.search(error.line)
     }
 
@@ -68,7 +68,7 @@ def _find_clients_rejected_by_sidecar(case: Case, workload: Workload) -> dict[st
     """Return the clients outside the mesh that the workload's sidecar recently rejected."""
     clients = {}
     for indexed_log in case.listen_to(workload):
-        for line_group in indexed_log.holding((_PLAINTEXT_REJECTED,)):
+        for line_group in indexed_log.iter_containing((_PLAINTEXT_REJECTED,)):
             peers = (_index_by_pod_ip(case).get(m["ip"]) for m in _PEER.finditer(line_group.line))
             caller = next((w for w in peers if w is not None and w is not workload), None)
             if (
@@ -82,7 +82,7 @@ def _find_clients_rejected_by_sidecar(case: Case, workload: Workload) -> dict[st
 
 @cached_per_case
 def _index_by_pod_ip(case: Case) -> dict[str, Workload]:
-    return {ip: w for w in case.workloads for pod in w.living if (ip := fields.text(pod, "status", "podIP"))}
+    return {ip: w for w in case.workloads for pod in w.active_pods if (ip := fields.text(pod, "status", "podIP"))}
 
 
 def _find_strict_policy(case: Case, workload: Workload) -> Object | None:
@@ -119,14 +119,14 @@ def _build_finding(
             "networkPolicy": name,
             "direction": "Ingress",
             "dependency": workload.name,
-            "dependent": caller.short,
+            "dependent": caller.short_ref,
             "remedy": Remedy(
-                f"Give {caller.short} a sidecar (label istio-injection=enabled on its "
+                f"Give {caller.short_ref} a sidecar (label istio-injection=enabled on its "
                 "namespace, then restart it), or set mode PERMISSIVE in PeerAuthentication "
                 f"{name} until it has one.",
-                target=caller.short,
+                target=caller.short_ref,
             ),
             "avoid": "raising timeouts, or restarting the client or the server",
         },
-        about=[caller, workload],
+        affected=[caller, workload],
     )

@@ -77,11 +77,11 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _find_paths_served_elsewhere(case: Case, gateway: Workload) -> Iterator[Finding]:
     """Yield findings for routes whose path appears in the logs of exactly one workload, which is not their backend."""
-    routes = [route for route in list_routes(case, gateway) if route.service is not None and "/" in route.said]
+    routes = [route for route in list_routes(case, gateway) if route.service is not None and "/" in route.label]
     for route in routes:
         backend = stores.find_service_backend(case, route.service)
         segment = next(
-            iter(_list_significant_segments(next(word for word in route.said.split()[::-1] if "/" in word))), ""
+            iter(_list_significant_segments(next(word for word in route.label.split()[::-1] if "/" in word))), ""
         )
         if (
             backend is None
@@ -94,7 +94,7 @@ def _find_paths_served_elsewhere(case: Case, gateway: Workload) -> Iterator[Find
             w for w in case.workloads if w is not gateway and not is_gateway(case, w) and _serves_path(case, w, segment)
         ]
         if len(serving) == 1 and serving[0] is not backend and _PATH.search(_join_served_lines(case, backend)):
-            owner = next((r.said for r in routes if stores.find_service_backend(case, r.service) is serving[0]), "")
+            owner = next((r.label for r in routes if stores.find_service_backend(case, r.service) is serving[0]), "")
             yield build_workload_finding(
                 Cause.GATEWAY_MISROUTED,
                 gateway,
@@ -115,7 +115,7 @@ def _list_unknown_paths(case: Case, workload: Workload) -> Iterator[_UnknownPath
     name_words, name = _collect_name_words(case, workload), _NON_LETTERS.sub("", workload.name)
     for indexed_log in case.listen_to(workload):
         by_segment: dict[str, list[LineGroup]] = {}
-        for line_group in indexed_log.holding(UNKNOWN.texts):
+        for line_group in indexed_log.iter_containing(UNKNOWN.texts):
             # Skip segments that it also serves. They are shared prefixes, such as /shop in /shop/orders/17.
             segment = next(
                 (
@@ -172,7 +172,9 @@ def _serves_path(case: Case, workload: Workload, segment: str) -> bool:
 
 @cached_per_case
 def _join_served_lines(case: Case, workload: Workload) -> str:
-    line_groups = (line_group for indexed_log in case.listen_to(workload) for line_group in indexed_log.holding(("/",)))
+    line_groups = (
+        line_group for indexed_log in case.listen_to(workload) for line_group in indexed_log.iter_containing(("/",))
+    )
     return "\n".join(line_group.line for line_group in line_groups if not extract_unknown_path(line_group.line))
 
 
@@ -187,7 +189,7 @@ def _check_unknown_path(
         return None
     path_words = name_keywords(unknown.part)
     owner = _find_path_owner(case, gateway, routes, workload, unknown.part)
-    named_route = next((r for r in backend_routes if path_words <= name_keywords(r.said)), None)
+    named_route = next((r for r in backend_routes if path_words <= name_keywords(r.label)), None)
     if named_route is None and not owner:
         return None
     route = named_route or backend_routes[-1]
@@ -195,7 +197,7 @@ def _check_unknown_path(
     cause, facts = Cause.GATEWAY_MISROUTED, {"route": f"/{unknown.part}", "backend": route.to, "expected": owner}
     if named_route is not None and not is_gateway(case, gateway):  # a dependency address, not a route
         cause = Cause.DEPENDENCY_ADDRESS_WRONG
-        facts = {"variable": route.said, "address": route.to, "expected": owner, "problem": "Service"}
+        facts = {"variable": route.label, "address": route.to, "expected": owner, "problem": "Service"}
     return build_workload_finding(
         cause,
         gateway,
@@ -215,7 +217,7 @@ def _find_path_owner(case: Case, gateway: Workload, routes: list[Route], exclude
     """Return the name of the path's intended backend, found by another route, a Service name or workload logs."""
     path_words = name_keywords(segment)
     for route in routes:
-        if route.service is not None and path_words <= name_keywords(route.said):
+        if route.service is not None and path_words <= name_keywords(route.label):
             backend = stores.find_service_backend(case, route.service)
             if backend is not None and backend is not excluded:
                 return fields.name(route.service)

@@ -14,9 +14,9 @@ from incident_commander.evidence.versions import list_versions
 from incident_commander.ports import Object
 
 
-def find_service_deletion(case: Case, place: str, name: str) -> tuple[datetime, Object] | None:
+def find_service_deletion(case: Case, namespace: str, name: str) -> tuple[datetime, Object] | None:
     """Return the deletion time and last content of a Service, or None if the change journal has no record."""
-    versions = list_versions(case.evidence.versions, kinds.SERVICE, place, name)
+    versions = list_versions(case.evidence.versions, kinds.SERVICE, namespace, name)
     if len(versions) < 2 or versions[0].digest or versions[1].content is None:
         return None
     return versions[0].at, versions[1].content
@@ -35,7 +35,7 @@ def advise_creating_service(case: Case, workload: Workload, name: str, before: O
             f"-n {workload.namespace} --name={name} --port={port} --target-port={target}{selector_flag}"
         )
     port_note = f" (port {', '.join(f'{port} to {target}' for port, target in ports[:4])})" if ports else ""
-    return f"Create a Service {name} for {workload.short}{port_note}."
+    return f"Create a Service {name} for {workload.short_ref}{port_note}."
 
 
 def _list_port_mappings(service: Object) -> Sequence[tuple[object, object]]:

@@ -24,7 +24,7 @@ _CONFIDENCE = 76
 
 def check_pasted_services(case: Case) -> Iterator[Finding]:
     """Yield a finding per Service whose application listens on a different port or only on loopback."""
-    for service in case.evidence.of(kinds.SERVICE) if case.evidence.pasted else ():
+    for service in case.evidence.list_objects(kinds.SERVICE) if case.evidence.pasted else ():
         ports = fields.items(service, "spec", "ports")
         target = (
             (fields.integer(ports[0], "targetPort") or fields.integer(ports[0], "port")) if len(ports) == 1 else None
@@ -32,7 +32,7 @@ def check_pasted_services(case: Case) -> Iterator[Finding]:
         for workload in _list_backends(case, service)[:1]:
             listeners = [
                 listener
-                for pod in workload.living
+                for pod in workload.active_pods
                 for c in pods.containers(pod)
                 for listener in iter_listening_ports(case, pod, c.name)
             ]
@@ -57,7 +57,7 @@ def _check_listeners(
             ),
             evidence=[citing.cite_object(service, "spec.ports"), citing.cite_log(*listeners[-1][1:])],
             facts={"service": name, "targetPort": str(target), "containerPorts": ",".join(map(str, other_ports[:4]))},
-            about=[workload],
+            affected=[workload],
         )
     elif all(LOOPBACK.search(line) for _, line in on_target):
         yield build_workload_finding(
@@ -74,7 +74,7 @@ def _check_listeners(
                     "Make the application listen on all interfaces: 0.0.0.0, not 127.0.0.1 or localhost (--host, HOST)."
                 )
             },
-            about=[service],
+            affected=[service],
         )
 
 
@@ -84,4 +84,4 @@ def _list_backends(case: Case, service: Object) -> list[Workload]:
     same_name = (
         w for w in case.workloads if w.namespace == fields.namespace(service) and w.name == fields.name(service)
     )
-    return list(selected.values()) or [w for w in same_name if w.living]
+    return list(selected.values()) or [w for w in same_name if w.active_pods]

@@ -38,12 +38,12 @@ _EQUALITY = re.compile(r"(?P<key>[\w./-]+)\s*==\s*['\"](?P<value>[^'\"]*)['\"]")
 def find_cni_policy_drops(case: Case) -> Iterator[Finding]:
     """Yield a finding per new policy, client and healthy Service that the client cannot reach."""
     recent = [policy for policy in get_resources(case).values() if _is_new(case, policy)]
-    for service in case.evidence.of(kinds.SERVICE) if recent else ():
+    for service in case.evidence.list_objects(kinds.SERVICE) if recent else ():
         backend_pods = case.topology.pods_of(service)
         if not backend_pods or not endpoints.count_ready_endpoints(case, service):
             continue
         labels = fields.strings(backend_pods[0], "metadata", "labels")
-        for caller, error in case.complaints_about.get(reference(service), ()):
+        for caller, error in case.connection_errors_by_service.get(reference(service), ()):
             if not _DROPPED.search(error.line):
                 continue
             citation = citing.cite_log(error.log, error.line)
@@ -64,14 +64,14 @@ def find_cni_policy_drops(case: Case) -> Iterator[Finding]:
                         description,
                         citation,
                     )
-                    yield replace(finding, about=finding.about | {reference(service)})
+                    yield replace(finding, affected=finding.affected | {reference(service)})
     yield from _find_api_server_drops(case, [policy for policy in recent if _restricts_direction(policy, "egress")])
 
 
 def _find_api_server_drops(case: Case, recent: Sequence[Object]) -> Iterator[Finding]:
     """Yield findings for new egress policies that select a client that cannot reach the API server."""
     for caller in case.workloads if recent else ():
-        errors = (c for c in case.complaints[caller.ref] if is_api_server(c.address) and _DROPPED.search(c.line))
+        errors = (c for c in case.connection_errors[caller.ref] if is_api_server(c.address) and _DROPPED.search(c.line))
         error = next(errors, None)
         for policy in recent if error is not None else ():
             if error is not None and _selects_pod(policy, caller.labels, caller.namespace):
@@ -162,8 +162,8 @@ def _build_finding(
             "networkPolicy": name,
             "direction": direction,
             "dependency": dependency,
-            "dependent": caller.short,
+            "dependent": caller.short_ref,
             "remedy": remedy,
         },
-        about=[caller],
+        affected=[caller],
     )

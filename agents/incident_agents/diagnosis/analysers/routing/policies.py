@@ -52,17 +52,17 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from find_strict_mtls_rejections(case)
     yield from find_captured_init_traffic(case)
     yield from find_cni_policy_drops(case)
-    if not case.evidence.of(kinds.NETWORK_POLICY):
+    if not case.evidence.list_objects(kinds.NETWORK_POLICY):
         return
     yield from _find_blocked_dns(case)
     yield from _find_blocked_egress(case)
     yield from _find_blocked_cache_sync(case)
-    for service in case.evidence.of(kinds.SERVICE):
+    for service in case.evidence.list_objects(kinds.SERVICE):
         backend_pods = case.topology.pods_of(service)
         if not backend_pods or not endpoints.count_ready_endpoints(case, service):
             continue
-        for caller, error in case.complaints_about.get(reference(service), ()):
-            for pod in caller.living[:1]:
+        for caller, error in case.connection_errors_by_service.get(reference(service), ()):
+            for pod in caller.active_pods[:1]:
                 for policy, direction in _find_blocking_policies(case, pod, backend_pods[0], service):
                     citation = citing.cite_log(error.log, error.line)
                     yield _build_finding(case, policy, direction, caller, service, citation)
@@ -73,7 +73,7 @@ def _find_blocked_dns(case: Case) -> Iterator[Finding]:
     resolver = {"metadata": {"namespace": "kube-system", "labels": {"k8s-app": "kube-dns"}}}
     cache = _find_node_dns_cache(case)
     for workload in case.workloads:
-        unresolved = [c for c in case.complaints[workload.ref] if c.of_name]
+        unresolved = [c for c in case.connection_errors[workload.ref] if c.is_dns_failure]
         policies = _list_egress_policies(case, workload) if unresolved else []
         if not policies:
             continue
@@ -89,7 +89,10 @@ def _find_blocked_dns(case: Case) -> Iterator[Finding]:
 def _list_egress_policies(case: Case, workload: Workload) -> list[Object]:
     """Return the policies that restrict the workload's egress."""
     return [
-        p for p in case.evidence.of(kinds.NETWORK_POLICY) for pod in workload.living[:1] if _applies(p, pod, "Egress")
+        p
+        for p in case.evidence.list_objects(kinds.NETWORK_POLICY)
+        for pod in workload.active_pods[:1]
+        if _applies(p, pod, "Egress")
     ]
 
 
@@ -149,7 +152,9 @@ def _block_contains(block: dict[str, Any], address: str) -> bool:
 def _find_blocked_egress(case: Case) -> Iterator[Finding]:
     """Yield findings for blocked egress to the API server or external hosts, which only an ``ipBlock`` can match."""
     for workload in case.workloads:
-        timeouts = [c for c in case.complaints[workload.ref] if not c.of_name and _TIMED_OUT.search(c.line)]
+        timeouts = [
+            c for c in case.connection_errors[workload.ref] if not c.is_dns_failure and _TIMED_OUT.search(c.line)
+        ]
         is_ongoing = len(timeouts) >= _MIN_ERRORS and max(c.at for c in timeouts) >= RECENCY_CURRENT
         policies = _list_egress_policies(case, workload) if is_ongoing else []
         for error in timeouts if policies else ():
@@ -169,9 +174,11 @@ def _find_blocked_egress(case: Case) -> Iterator[Finding]:
 def _find_blocked_cache_sync(case: Case) -> Iterator[Finding]:
     """Yield findings for controllers whose cache sync times out. The error omits the API server's address."""
     for workload in case.workloads:
-        policies = _list_egress_policies(case, workload) if case.sick_of(workload) else []
+        policies = _list_egress_policies(case, workload) if case.list_unhealthy_pods(workload) else []
         is_blocked = policies and not _may_allow_api_server(policies, 443)
-        if is_blocked and (errors := log_matches.find_recent_matches(case, workload, _CACHE_SYNC_ERRORS, often=1)):
+        if is_blocked and (
+            errors := log_matches.find_recent_matches(case, workload, _CACHE_SYNC_ERRORS, min_matches=1)
+        ):
             citation = citing.cite_log(*errors[-1])
             yield _report_missing_ip_block(
                 _pick_strictest(policies, "Egress"), workload, *_describe_api_server(case), citation
@@ -200,7 +207,7 @@ def _describe_api_server(case: Case) -> tuple[str, list[str], str]:
     ]
     slices = [
         address
-        for part in case.evidence.of(kinds.ENDPOINT_SLICE)
+        for part in case.evidence.list_objects(kinds.ENDPOINT_SLICE)
         if (fields.namespace(part), fields.text(part, "metadata", "labels", "kubernetes.io/service-name"))
         == ("default", "kubernetes")
         for entry in fields.items(part, "endpoints")
@@ -226,12 +233,12 @@ def _report_missing_ip_block(
             "networkPolicy": name,
             "direction": "Egress",
             "dependency": destination,
-            "dependent": caller.short,
+            "dependent": caller.short_ref,
             "remedy": Remedy(
                 f"Add an egress rule to NetworkPolicy {name}: to {peer}, port {ports}.", target=f"NetworkPolicy/{name}"
             ),
         },
-        about=[caller],
+        affected=[caller],
     )
 
 
@@ -251,7 +258,7 @@ def _find_blocking_policies(
     """Yield a policy and direction for each side of the connection on which no policy allows it."""
     ports = _resolve_target_ports(service, callee)
     for subject, other, direction, key in ((callee, caller, "Ingress", "from"), (caller, callee, "Egress", "to")):
-        policies = [p for p in case.evidence.of(kinds.NETWORK_POLICY) if _applies(p, subject, direction)]
+        policies = [p for p in case.evidence.list_objects(kinds.NETWORK_POLICY) if _applies(p, subject, direction)]
         if policies and not any(_allows_pod(case, p, other, direction, key, ports) for p in policies):
             near_misses = (
                 p
@@ -357,13 +364,13 @@ def _build_finding(
     """Report a blocked connection to a Service, or to the cluster DNS if ``service`` is None."""
     name, dependency = fields.name(policy), fields.name(service) if service is not None else "kube-dns"
     action, remedy = f"reach Service {dependency}", _advise_target_port(case, policy, direction, service)
-    label = _find_missing_namespace_label(case, policy, caller.living[0]) if direction == "Ingress" else ""
+    label = _find_missing_namespace_label(case, policy, caller.active_pods[0]) if direction == "Ingress" else ""
     if label:
         action += f": it allows namespaces with the label {label}, which {caller.namespace} does not have"
         remedy = (
             f"If the client should have access, label its namespace: kubectl label namespace {caller.namespace} {label}"
         )
-    elif direction == "Ingress" and _uses_host_network(caller.living[0]):
+    elif direction == "Ingress" and _uses_host_network(caller.active_pods[0]):
         action += f": {caller.name} uses hostNetwork, so no pod or namespace selector matches it"
         remedy = Remedy(
             f"Add an ipBlock with the node addresses under ingress.from of NetworkPolicy {name}.",
@@ -390,10 +397,10 @@ def _build_finding(
             "networkPolicy": name,
             "direction": direction,
             "dependency": dependency,
-            "dependent": caller.short,
+            "dependent": caller.short_ref,
             **({"remedy": remedy} if remedy else {}),
         },
-        about=[caller, service],
+        affected=[caller, service],
     )
 
 

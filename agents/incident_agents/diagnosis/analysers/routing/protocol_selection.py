@@ -31,7 +31,7 @@ _DATABASE_UNREACHABLE = get_phrases("DatabaseNotReached")
 
 def find_misdeclared_protocols(case: Case) -> Iterator[Finding]:
     """Yield a finding per database port that is declared as HTTP and whose meshed clients fail."""
-    for service in case.evidence.of(kinds.SERVICE):
+    for service in case.evidence.list_objects(kinds.SERVICE):
         for n, port in enumerate(fields.items(service, "spec", "ports")):
             declared, number = _get_declared_protocol(port), fields.integer(port, "port")
             kind = stores.get_datastore_for_port(number) if declared in _HTTP_PROTOCOLS else ""
@@ -59,7 +59,7 @@ def find_misdeclared_protocols(case: Case) -> Iterator[Finding]:
                         target=f"Service/{name}",
                     ),
                 },
-                about=[caller for caller, _ in errors],
+                affected=[caller for caller, _ in errors],
             )
 
 
@@ -71,7 +71,7 @@ def find_undeclared_protocols(case: Case) -> Iterator[Finding]:
             backend = stores.find_service_backend(case, service)
             port = (
                 find_undeclared_protocol(backend, service, number)
-                if backend and backend.ready and not case.sick_of(backend)
+                if backend and backend.ready and not case.list_unhealthy_pods(backend)
                 else None
             )
             if port is None or backend is None or reference(service) in reported:
@@ -99,18 +99,18 @@ def find_undeclared_protocols(case: Case) -> Iterator[Finding]:
                     ),
                     "avoid": "restarting the client or the server: both are healthy",
                 },
-                about=(workload, backend),
+                affected=(workload, backend),
             )
 
 
 def _list_unreachable_services(case: Case, workload: Workload) -> Iterator[tuple[Object, int | None, Citation]]:
     """Yield each Service and port that the workload cannot reach. The port is None if the driver omits it."""
-    for error in case.complaints[workload.ref]:
+    for error in case.connection_errors[workload.ref]:
         service = case.service_at(error.address, workload.namespace) if error.at >= RECENCY_RECENT else None
         if service is not None:
             yield service, error.address.port, citing.cite_log(error.log, error.line)
     for indexed_log in case.listen_to(workload):
-        for line_group in indexed_log.heard(_DATABASE_UNREACHABLE)[-1:]:
+        for line_group in indexed_log.find_matching_groups(_DATABASE_UNREACHABLE)[-1:]:
             if indexed_log.recency(line_group.last) >= RECENCY_RECENT:
                 for service, _ in stores.find_used_datastores(case, workload, "mysql"):
                     if service is not None:

@@ -47,7 +47,7 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _suspect_sole_callee(case: Case, caller: Workload) -> Iterator[Finding]:
     """Suspect the only dependency of a caller whose readiness probe returns 5xx, since the caller is not hung."""
     callees = unchanged_callees(case, caller)
-    events = (event for pod in case.sick_of(caller) for event in case.events(pod, "Unhealthy"))
+    events = (event for pod in case.list_unhealthy_pods(caller) for event in case.events(pod, "Unhealthy"))
     probe_failure = next(
         (candidate for candidate in events if _READINESS_5XX.search(fields.text(candidate, "message"))), None
     )
@@ -56,7 +56,9 @@ def _suspect_sole_callee(case: Case, caller: Workload) -> Iterator[Finding]:
             Cause.APP_NOT_ANSWERING,
             callees[0],
             confidence=_NO_LOGS_CONFIDENCE - 1,
-            summary=f"{callees[0].ref} is ready, but may be the reason that {caller.short} reports itself unhealthy",
+            summary=(
+                f"{callees[0].ref} is ready, but may be the reason that {caller.short_ref} reports itself unhealthy"
+            ),
             evidence=[citing.cite_event(probe_failure)],
             facts={"remedy": f"Check the logs of {caller.name} and {callees[0].name} to see which one fails."},
         )
@@ -70,7 +72,7 @@ def _suspect_changed_callees(case: Case) -> Iterator[Finding]:
     """
     for suspect in changed_callees(case):
         caller, callee, change = suspect
-        caller_ready = not case.sick_of(caller)
+        caller_ready = not case.list_unhealthy_pods(caller)
         is_rollout = change.edit is None and change.secret is None
         if caller_ready and is_rollout and measure_failures(case, callee) is not None:
             continue  # regressions.py reports the callee's own failures
@@ -78,7 +80,9 @@ def _suspect_changed_callees(case: Case) -> Iterator[Finding]:
         change_text, citation, facts = _describe_change(suspect)
         is_downstream = callee.ref in transitive_callees(build_call_graph(case), caller.ref)
         caller_text = (
-            f"its caller {caller.short}" if is_downstream else f"{caller.short}, whose database it may write to,"
+            f"its caller {caller.short_ref}"
+            if is_downstream
+            else f"{caller.short_ref}, whose database it may write to,"
         )
         weak = caller_ready and not (error and change.edit and callee.ref in build_call_graph(case)[caller.ref])
         quoted = error or find_downstream_failure(case, caller)
@@ -92,9 +96,9 @@ def _suspect_changed_callees(case: Case) -> Iterator[Finding]:
             else _rate_unready_caller(case, has_errors=error is not None),
             summary=f"{callee.ref} is ready, but {caller_text} has been failing since {change_text} at "
             f"{change.at:%H:%M:%S} UTC" + (quoted.after(caller, 200) if quoted else ""),
-            evidence=[quoted.cited, citation] if quoted else [citation],
+            evidence=[quoted.citation, citation] if quoted else [citation],
             facts={"avoid": f"restarting {caller.name}: it would get the same responses"} | facts,
-            about=[caller, *case.sick_of(caller)] if error and not weak else [],
+            affected=[caller, *case.list_unhealthy_pods(caller)] if error and not weak else [],
         )
         if is_rollout:
             finding = _add_rollout_advice(finding, callee, manual=caller_ready)
@@ -109,14 +113,18 @@ def _describe_change(suspect: ChangedCallee) -> tuple[str, Citation, dict[str, s
     """Return the description, citation and facts of the callee's change."""
     caller, callee, (_, edit, secret) = suspect
     if edit is not None:
-        citation = citing.cite_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")
-        return f"{get_tool_name(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}", citation, edit.facts
+        citation = citing.cite_object(edit.config_map, f"metadata.managedFields[{edit.entry_index}].time")
+        return (
+            f"{get_tool_name(edit.author)} changed its ConfigMap {fields.name(edit.config_map)}",
+            citation,
+            edit.facts,
+        )
     if secret is not None:
-        name, manager = fields.name(secret[0]), get_tool_name(secret[1].by)
+        name, manager = fields.name(secret[0]), get_tool_name(secret[1].author)
         remedy = Remedy(
-            f"Give {caller.short} the key or certificate that matches the new Secret {name}, and "
+            f"Give {caller.short_ref} the key or certificate that matches the new Secret {name}, and "
             f"restart it. Or restore that Secret, unless it had leaked, and restart {callee.name}.",
-            target=caller.short,
+            target=caller.short_ref,
         )
         citation = citing.cite_object(secret[0], secret[1].path)
         return f"{manager} changed its Secret {name}", citation, {"changedBy": manager, "remedy": remedy}
@@ -159,7 +167,7 @@ def _find_related_errors(case: Case, suspect: ChangedCallee) -> Iterator[Failure
     name_pattern = re.compile(
         rf"(?<![a-z0-9-])(?:{'|'.join(map(re.escape, sorted(path_names)))})(?![a-z0-9-])", re.IGNORECASE
     )
-    unhealthy = case.sick_of(suspect.caller)
+    unhealthy = case.list_unhealthy_pods(suspect.caller)
     for pod in unhealthy or suspect.caller.ready:
         errors = quote(case, pod, at_least=COMPLAINT)
         yield from (Failure(suspect.caller, citation) for citation in errors if name_pattern.search(citation.value))

@@ -70,7 +70,7 @@ class _Mismatch:
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload and wrong address."""
-    if not case.evidence.asked(kinds.SERVICE):
+    if not case.evidence.was_collected(kinds.SERVICE):
         return
     yield from find_stale_addresses(case)
     for workload in case.workloads:
@@ -101,18 +101,20 @@ def _build_finding(case: Case, workload: Workload, setting: Setting, mismatch: _
         facts = {"route": setting.name, "backend": address, "expected": mismatch.expected}
     if mismatch.problem == "Scheme":
         facts["remedy"] = Remedy(
-            f"Use {mismatch.expected} in {setting.name} of {workload.short}.", target=workload.short
+            f"Use {mismatch.expected} in {setting.name} of {workload.short_ref}.", target=workload.short_ref
         )
     evidence = [setting.citation, *(citing.cite_log(c.log, c.line) for c in errors[:2])]
     evidence += [citing.cite_object(mismatch.service, "spec.ports")] if mismatch.service is not None else []
-    running_init = (c.name for pod in case.sick_of(workload) for c in pods.containers(pod) if c.init and c.running)
+    running_init = (
+        c.name for pod in case.list_unhealthy_pods(workload) for c in pods.containers(pod) if c.init and c.running
+    )
     init = next(
         (f"init container {name} of " for name in running_init if any(c.log.container == name for c in errors)), ""
     )
     return build_workload_finding(
         cause,
         workload,
-        case.sick_of(workload),
+        case.list_unhealthy_pods(workload),
         confidence=mismatch.confidence,
         summary=f"{init}{workload.ref} is configured to call {address}, but {mismatch.detail}",
         evidence=evidence,
@@ -167,7 +169,7 @@ def _check_scheme(case: Case, workload: Workload, setting: Setting, service: Obj
     ):
         return None
     listener = detect_protocol(case, service, setting.port, backend.ready[0])
-    scheme = _SCHEMES.get(listener.protocol) if listener is not None and listener.shown else None
+    scheme = _SCHEMES.get(listener.protocol) if listener is not None and listener.confirmed else None
     if listener is None or scheme in (None, setting.scheme):
         return None
     address = f"{scheme}://{format_address(setting.address.host, setting.port)}"
@@ -184,7 +186,7 @@ def _find_common_port(case: Case, workload: Workload, service: Object) -> int | 
         return None
     others = [(caller.ref, port) for caller, port in configured_ports(case, service) if caller is not workload]
     ports = {port for _, port in others}
-    is_failing = any(case.unwell(p) for p in workload.living) or measure_failures(case, workload) is not None
+    is_failing = any(case.is_unhealthy(p) for p in workload.active_pods) or measure_failures(case, workload) is not None
     return (
         min(ports)
         if len(ports) == 1 and len({ref for ref, _ in others}) >= _MIN_AGREEING_CLIENTS and is_failing
@@ -195,7 +197,9 @@ def _find_common_port(case: Case, workload: Workload, service: Object) -> int | 
 def _list_host_errors(case: Case, workload: Workload, setting: Setting) -> list[LoggedConnectionError]:
     """Return the workload's connection errors for the setting's host."""
     return [
-        c for c in case.complaints[workload.ref] if c.address.host.split(".")[0] == setting.address.host.split(".")[0]
+        c
+        for c in case.connection_errors[workload.ref]
+        if c.address.host.split(".")[0] == setting.address.host.split(".")[0]
     ]
 
 
@@ -203,7 +207,7 @@ def _check_unknown_host(case: Case, workload: Workload, setting: Setting, namesp
     """Return a mismatch if a configured host that matches no Service looks like a mistake."""
     host = setting.address.host
     labels = host.split(".")
-    if is_ip(host) or host in ("localhost", "kubernetes") or not setting.sure:
+    if is_ip(host) or host in ("localhost", "kubernetes") or not setting.is_certain:
         return None
     if not is_cluster_host(host, namespace):
         return _check_namespace(case, workload, setting, namespace)
@@ -216,13 +220,15 @@ def _check_unknown_host(case: Case, workload: Workload, setting: Setting, namesp
     previous = _find_previous_service(case, workload, setting, namespace)
     if not errors and not closest and not previous:
         return None  # an optional dependency that is not installed
-    has_logs = any(True for p in workload.living for log in case.logs(p) if log.lines)
+    has_logs = any(True for p in workload.active_pods for log in case.logs(p) if log.lines)
     is_ambiguous = setting.address.port is None and _AMBIGUOUS_VARIABLE.search(setting.name) is not None
     confidence = (
         (90 if closest else 78) if errors else (_SIMILAR_NAME_CONFIDENCE if is_ambiguous else 46) if has_logs else 66
     )
     confidence = max(confidence, _CHANGED_CONFIDENCE if previous else 0)
-    if (_TELEMETRY.search(setting.name) or _TELEMETRY.search(labels[0])) and not any(map(case.unwell, workload.living)):
+    if (_TELEMETRY.search(setting.name) or _TELEMETRY.search(labels[0])) and not any(
+        map(case.is_unhealthy, workload.active_pods)
+    ):
         confidence = min(confidence, _NO_IMPACT_CONFIDENCE)
     if (
         len({w.ref for w, _ in settings_by_host(case, namespace).get(labels[0], ()) if w is not workload})
@@ -243,8 +249,8 @@ def _check_unknown_host(case: Case, workload: Workload, setting: Setting, namesp
 def _check_short_name(case: Case, workload: Workload, setting: Setting) -> _Mismatch | None:
     """Detect a short name that fails to resolve because its Service is in another namespace."""
     host, namespace = setting.address.host, workload.namespace
-    unresolved = any(c.of_name and c.address.host == host for c in _list_host_errors(case, workload, setting))
-    matches = [s for s in case.evidence.of(kinds.SERVICE) if fields.name(s) == host] if unresolved else []
+    unresolved = any(c.is_dns_failure and c.address.host == host for c in _list_host_errors(case, workload, setting))
+    matches = [s for s in case.evidence.list_objects(kinds.SERVICE) if fields.name(s) == host] if unresolved else []
     if len(matches) != 1 or fields.namespace(matches[0]) == namespace:
         return None
     service_namespace = fields.namespace(matches[0])
@@ -282,7 +288,9 @@ def _check_namespace(case: Case, workload: Workload, setting: Setting, namespace
     labels = setting.address.host.split(".")
     local_service = case.find(kinds.SERVICE, namespace, labels[0])
     lookup_errors = [
-        c for c in _list_host_errors(case, workload, setting) if c.of_name and c.address.host == setting.address.host
+        c
+        for c in _list_host_errors(case, workload, setting)
+        if c.is_dns_failure and c.address.host == setting.address.host
     ]
     if local_service is None or not lookup_errors or is_external_host(case, setting.address.host):
         return None
@@ -324,7 +332,7 @@ def _check_unexposed_port(
 
 
 def _list_port_errors(case: Case, workload: Workload, service: Object, port: int | None) -> list[LoggedConnectionError]:
-    errors = (c for c in case.complaints[workload.ref] if c.address.port == port)
+    errors = (c for c in case.connection_errors[workload.ref] if c.address.port == port)
     return [c for c in errors if case.service_at(c.address, workload.namespace) is service]
 
 
@@ -344,7 +352,7 @@ def _check_variable_name(
         ]
     service_words = get_services(case, fields.namespace(service))[fields.name(service)][1]
     backend = stores.find_service_backend(case, service)
-    if not setting.sure or (backend is not None and is_gateway(case, backend)):
+    if not setting.is_certain or (backend is not None and is_gateway(case, backend)):
         return None  # not certainly an address, or routed through a gateway
     if (
         not expected

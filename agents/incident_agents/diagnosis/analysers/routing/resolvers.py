@@ -64,7 +64,9 @@ def _find_unresolved_host(case: Case) -> tuple[str, Log, str] | None:
     unresolved = external_hosts.PHRASES[CallFailure.UNRESOLVED]
     for workload in (w for w in case.workloads if w is not cluster_dns(case)):
         for indexed_log in case.listen_to(workload):
-            for line_group in indexed_log.heard(unresolved) if indexed_log.possible(unresolved).texts else ():
+            for line_group in (
+                indexed_log.find_matching_groups(unresolved) if indexed_log.prefilter(unresolved).texts else ()
+            ):
                 hosts = (
                     external_hosts.extract_called_hosts(line_group.line)
                     if indexed_log.recency(line_group.last) >= RECENCY_RECENT

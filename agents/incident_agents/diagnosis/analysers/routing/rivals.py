@@ -53,7 +53,7 @@ def _find_competing_jobs(case: Case, workload: Workload, since: datetime) -> Ite
         for job in (
             w
             for w in case.workloads
-            if w.kind == "Job" and w.living and dependency.ref in build_call_graph(case)[w.ref]
+            if w.kind == "Job" and w.active_pods and dependency.ref in build_call_graph(case)[w.ref]
         ):
             started_at = fields.moment(job.object, "status", "startTime")
             if started_at is not None and timedelta(0) <= since - started_at <= _MAX_ONSET_DELAY:
@@ -62,29 +62,29 @@ def _find_competing_jobs(case: Case, workload: Workload, since: datetime) -> Ite
                     job.object,
                     confidence=_JOB_CONFIDENCE,
                     summary=(
-                        f"{workload.ref} has been unready since the start of {job.short}, which also calls "
+                        f"{workload.ref} has been unready since the start of {job.short_ref}, which also calls "
                         f"{dependency.name} and may use all of its connections"
                     ),
                     evidence=[citing.cite_object(job.object, "status.startTime")],
-                    facts={"dependency": dependency.name, "dependent": workload.short},
-                    about=[workload],
+                    facts={"dependency": dependency.name, "dependent": workload.short_ref},
+                    affected=[workload],
                 )
                 yield replace(finding, coincides=True)
 
 
 def _list_healthy_dependencies(case: Case, workload: Workload) -> Iterator[Workload]:
     """Yield healthy dependencies without a recent rollout. If the workload has logs, its errors must name them."""
-    has_no_logs = not any(log.lines for pod in workload.living for log in case.logs(pod))
+    has_no_logs = not any(log.lines for pod in workload.active_pods for log in case.logs(pod))
     for ref in sorted(build_call_graph(case).get(workload.ref, ())):
         callee = case.by_ref.get(ref)
-        if callee is None or not callee.ready or callee.recent_rollout or case.sick_of(callee):
+        if callee is None or not callee.ready or callee.recent_rollout or case.list_unhealthy_pods(callee):
             continue
         if has_no_logs or _list_errors_about(case, workload, callee):
             yield callee
 
 
 def _list_errors_about(case: Case, workload: Workload, callee: Workload) -> Sequence[LoggedConnectionError]:
-    services = ((c, case.service_at(c.address, workload.namespace)) for c in case.complaints[workload.ref])
+    services = ((c, case.service_at(c.address, workload.namespace)) for c in case.connection_errors[workload.ref])
     return [c for c, service in services if service is not None and find_service_backend(case, service) is callee]
 
 
@@ -116,7 +116,7 @@ def _build_finding(
         confidence=_LOGGED_CONFIDENCE if errors else _NO_LOGS_CONFIDENCE,
         summary=(
             f"{workload.ref} has been waiting for {dependency.name}, which is healthy, since another client, "
-            f"{competitor.short}, was rolled out at {rolled_out_at:%H:%M:%S} UTC{detail}"
+            f"{competitor.short_ref}, was rolled out at {rolled_out_at:%H:%M:%S} UTC{detail}"
         ),
         evidence=[
             *(citing.cite_log(error.log, error.line) for error in errors),
@@ -124,9 +124,9 @@ def _build_finding(
         ],
         facts={
             "dependency": dependency.name,
-            "dependent": workload.short,
+            "dependent": workload.short_ref,
             "servedRevision": str(served.number) if served is not None else "",
             "avoid": f"restarting {workload.name} or {dependency.name}",
         },
-        about=[workload, *case.sick_of(workload), dependency],
+        affected=[workload, *case.list_unhealthy_pods(workload), dependency],
     )

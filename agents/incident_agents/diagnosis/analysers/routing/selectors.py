@@ -27,7 +27,7 @@ _REFUSED_CONFIDENCE, _IMPACT_CONFIDENCE = 92, 74
 
 def find_overbroad_selectors(case: Case) -> Iterator[Finding]:
     """Yield a finding per Service whose selector also matches an unintended workload."""
-    for service in case.evidence.of(kinds.SERVICE):
+    for service in case.evidence.list_objects(kinds.SERVICE):
         backends = _list_ready_backends(case, service)
         if len(backends) < 2 or fields.text(service, "spec", "clusterIP") == "None":
             continue
@@ -85,7 +85,7 @@ def _report_overlap(service: Object, overlapping: Object, backends: list[Workloa
                 f" ({label or 'app.kubernetes.io/instance'})."
             ),
         },
-        about=[intended, other, overlapping],
+        affected=[intended, other, overlapping],
     )
 
 
@@ -134,13 +134,13 @@ def _build_finding(
     selector = fields.strings(service, "spec", "selector")
     label = _find_distinguishing_label(serving, not_listening, selector)
     remedy = Remedy(
-        f"Add {label} to the selector of Service {name}: the pods of {not_listening[0].short} do not have it.",
+        f"Add {label} to the selector of Service {name}: the pods of {not_listening[0].short_ref} do not have it.",
         target=f"Service/{name}",
     )
     if not label:
         remedy = Remedy(
-            f"Give the pods of {serving.short} a unique label, and add it to the selector of Service {name}.",
-            target=serving.short,
+            f"Give the pods of {serving.short_ref} a unique label, and add it to the selector of Service {name}.",
+            target=serving.short_ref,
         )
     return build_object_finding(
         Cause.SERVICE_WRONG_PORT,
@@ -163,7 +163,7 @@ def _build_finding(
             "targetPort": str(target),
             "remedy": remedy,
         },
-        about=[serving, *not_listening, *affected],
+        affected=[serving, *not_listening, *affected],
     )
 
 

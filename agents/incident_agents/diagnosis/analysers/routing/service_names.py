@@ -21,16 +21,18 @@ class MissingRecord:
     """The explanation for a missing record. ``object`` is misconfigured; ``reason`` is a one-word fact value."""
 
     object: TargetRef
-    words: str
+    description: str
     reason: str
-    cited: Citation
+    citation: Citation
     remedy: str = ""
 
 
-def explain_missing_record(case: Case, asking: Workload, said: Sequence[LoggedConnectionError]) -> MissingRecord | None:
+def explain_missing_record(
+    case: Case, client: Workload, errors: Sequence[LoggedConnectionError]
+) -> MissingRecord | None:
     """Explain a workload's failed lookups of a single Service, or return None if the objects show no reason."""
-    namespace = asking.namespace
-    services = {reference(s): s for c in said if (s := case.service_at(c.address, namespace)) is not None}
+    namespace = client.namespace
+    services = {reference(s): s for c in errors if (s := case.service_at(c.address, namespace)) is not None}
     if len(services) != 1:
         return None
     [service] = services.values()
@@ -42,7 +44,7 @@ def explain_missing_record(case: Case, asking: Workload, said: Sequence[LoggedCo
         )
     if fields.text(service, "spec", "clusterIP") != "None":
         return None
-    return _check_pod_subdomain(case, service, said) or _check_unpublished_peers(case, asking, service)
+    return _check_pod_subdomain(case, service, errors) or _check_unpublished_peers(case, client, service)
 
 
 def _check_pod_subdomain(case: Case, service: Object, errors: Sequence[LoggedConnectionError]) -> MissingRecord | None:

@@ -29,8 +29,8 @@ ClientErrors = Sequence[tuple[Workload, LoggedConnectionError]]
 
 def check_service_types(case: Case) -> Iterator[Finding]:
     """Yield a finding per Service whose type or traffic policy explains its clients' errors."""
-    for service in case.evidence.of(kinds.SERVICE):
-        errors = case.complaints_about.get(reference(service), ())
+    for service in case.evidence.list_objects(kinds.SERVICE):
+        errors = case.connection_errors_by_service.get(reference(service), ())
         if not errors:
             continue
         external_name = fields.text(service, "spec", "externalName")
@@ -64,7 +64,7 @@ def _check_headless_ports(service: Object, errors: ClientErrors) -> Iterator[Fin
     for n, port in enumerate(fields.items(service, "spec", "ports")):
         number, target = fields.integer(port, "port"), fields.integer(port, "targetPort")
         callers = [
-            (w, c) for w, c in errors if not c.of_name and not is_ip(c.address.host) and c.address.port == number
+            (w, c) for w, c in errors if not c.is_dns_failure and not is_ip(c.address.host) and c.address.port == number
         ]
         if target is not None and target != number and callers:
             problem = (
@@ -84,7 +84,7 @@ def _check_local_traffic_policy(case: Case, service: Object, errors: ClientError
     callers = [
         (w, c)
         for w, c in errors
-        if any(fields.text(p, "spec", "nodeName") not in backend_nodes for p in w.living) and not c.of_name
+        if any(fields.text(p, "spec", "nodeName") not in backend_nodes for p in w.active_pods) and not c.is_dns_failure
     ]
     if backend_nodes and callers:
         problem = "is reachable only from nodes that run one of its pods (internalTrafficPolicy: Local)"
@@ -105,5 +105,5 @@ def _build_finding(service: Object, path: str, problem: str, remedy: str, errors
         summary=f"Service {fields.name(service)} {problem}",
         evidence=(citing.cite_object(service, path), *(citing.cite_log(c.log, c.line) for _, c in errors[:3])),
         facts={"service": fields.name(service), "port": str(first.get("port", "")), "remedy": remedy},
-        about=[w for w, _ in errors],
+        affected=[w for w, _ in errors],
     )

@@ -50,13 +50,13 @@ _CROSSED_PORT_CONFIDENCE = 76
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding per misconfigured Service."""
-    if not case.evidence.asked(kinds.POD):
+    if not case.evidence.was_collected(kinds.POD):
         return
     yield from find_overbroad_selectors(case)
     yield from check_service_types(case)
     yield from find_misdeclared_protocols(case)
     yield from find_undeclared_protocols(case)
-    for service in case.evidence.of(kinds.SERVICE):
+    for service in case.evidence.list_objects(kinds.SERVICE):
         selector = fields.strings(service, "spec", "selector")
         if not selector or fields.text(service, "spec", "type") == "ExternalName":
             continue
@@ -90,7 +90,9 @@ def _check_empty_selection(case: Case, service: Object, selector: dict[str, str]
     if intended is not None:
         evidence.append(citing.cite_object(intended.object, "spec.template.metadata.labels"))
         # In pasted input the workload may only be inferred from its pods.
-        evidence += [citing.cite_object(pod, "metadata.labels") for pod in intended.living[:1] if case.evidence.pasted]
+        evidence += [
+            citing.cite_object(pod, "metadata.labels") for pod in intended.active_pods[:1] if case.evidence.pasted
+        ]
     callers = [caller for caller, _ in find_client_errors(case, service)]
     is_intended = intended is not None and (active is not None or not _is_superseded(case, service, intended))
     # An operator creates its Services before their pods.
@@ -111,13 +113,13 @@ def _check_empty_selection(case: Case, service: Object, selector: dict[str, str]
         ),
         evidence=evidence,
         facts={"service": fields.name(service), "selector": selector_text},
-        about=[intended, *callers, *presumed],
+        affected=[intended, *callers, *presumed],
     )
 
 
 def _is_only_candidate(case: Case, service: Object) -> bool:
     """Return True if this is the only pasted Service, or the only one without endpoints."""
-    pasted = case.evidence.of(kinds.SERVICE)
+    pasted = case.evidence.list_objects(kinds.SERVICE)
     empty = [
         s for s in pasted if fields.strings(s, "spec", "selector") and endpoints.count_ready_endpoints(case, s) == 0
     ]
@@ -191,10 +193,12 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
     # A DNS failure is unrelated to the port, and a database error shows that the port was reached.
     errors = (
         c
-        for _, c in case.complaints_about.get(reference(service), ())
+        for _, c in case.connection_errors_by_service.get(reference(service), ())
         if not bypasses_service(case, service, c.address)
     )
-    failed_ports = [requested_port(c) for c in errors if not c.of_name and _DATABASE_ERRORS.search(c.line) is None]
+    failed_ports = [
+        requested_port(c) for c in errors if not c.is_dns_failure and _DATABASE_ERRORS.search(c.line) is None
+    ]
     exposed = [fields.integer(p, "port") for p in fields.items(service, "spec", "ports")]
     for n, port in enumerate(fields.items(service, "spec", "ports")):
         target, affected = port.get("targetPort", port.get("port")), list[Workload]()
@@ -222,7 +226,7 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
             problem = f"sends port {port.get('port')} to {target}, though its pods listen on both"
         if wrong:
             finding = _report_wrong_port(case, service, port, n, confidence, problem, declared)
-            yield replace(finding, about=finding.about | {caller.ref for caller in affected})
+            yield replace(finding, affected=finding.affected | {caller.ref for caller in affected})
     requested = {p for p in failed_ports if p is not None and p not in exposed}
     if exposed and (stranded := find_callers_of_removed_port(case, service)):
         caller, old_port = stranded[0]
@@ -235,7 +239,7 @@ def _check_ports(case: Case, service: Object, selected: list[Object]) -> Iterato
             target=f"Service/{fields.name(service)}",
         )
         yield replace(
-            finding, facts={**finding.facts, "remedy": remedy}, about=finding.about | {w.ref for w, _ in stranded}
+            finding, facts={**finding.facts, "remedy": remedy}, affected=finding.affected | {w.ref for w, _ in stranded}
         )
     elif requested and exposed and all(p is not None for p in exposed):
         problem = f"is called on port {', '.join(str(p) for p in sorted(requested)[:3])}, which it does not expose"
@@ -332,7 +336,7 @@ def _is_declared_port_exposed(case: Case, service: Object, declared: set[int | s
     pod_names = {fields.name(p) for p in case.topology.pods_of(service)}
     return any(
         _get_target_port(port) in declared
-        for other in case.evidence.of(kinds.SERVICE)
+        for other in case.evidence.list_objects(kinds.SERVICE)
         if fields.namespace(other) == fields.namespace(service)
         and fields.strings(other, "spec", "selector")
         and {fields.name(p) for p in case.topology.pods_of(other)} >= pod_names
@@ -369,7 +373,7 @@ def _check_protocols(case: Case, service: Object, selected: list[Object]) -> Ite
                 *(quote for _, quote in errors[:3]),
             ),
             facts={"service": fields.name(service), "port": str(port.get("port", "")), "protocol": protocol},
-            about=[caller for caller, _ in errors],
+            affected=[caller for caller, _ in errors],
         )
 
 
@@ -404,7 +408,7 @@ def _report_wrong_port(
         ],
         facts={k: v for k, v in facts.items() if v},
         # Include every configured client: the process on the wrong port may reject them with other errors.
-        about=[*(w for w, _ in errors), *(w for w, p in configured_ports(case, service) if p == port.get("port"))],
+        affected=[*(w for w, _ in errors), *(w for w, p in configured_ports(case, service) if p == port.get("port"))],
     )
 
 

@@ -69,7 +69,7 @@ _CONFIDENCE = 94
 def find_captured_init_traffic(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload whose init container fails because its traffic is redirected."""
     reported: set[str] = set()
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         mesh = (
             next((mesh for mesh in _MESHES if _has_regular_sidecar(pod, mesh)), None)
             if workload.ref not in reported
@@ -119,7 +119,7 @@ def _build_finding(
         evidence=[citation, citing.cite_object(pod, "spec.initContainers")],
         facts={
             "direction": "Egress",
-            "dependent": workload.short,
+            "dependent": workload.short_ref,
             "remedy": (
                 f'Exclude the port (pod annotation {mesh.exclude_annotation}: "{ports}"), use native sidecars '
                 f"({mesh.native}), or move that work to a Job without a sidecar."

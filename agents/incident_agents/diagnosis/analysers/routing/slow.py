@@ -68,7 +68,7 @@ def _is_baseline_rate(case: Case, workload: Workload, errors: list[LoggedConnect
         indexed_log = case.listen(log)
         for line_group in indexed_log.remarks:
             if line_group.line in lines:
-                earlier, now = indexed_log.pace(line_group.places)
+                earlier, now = indexed_log.compute_hourly_rates(line_group.indexes)
                 before, recent = before + earlier, recent + now
     return is_background_noise(case, workload, before, recent)
 
@@ -90,7 +90,7 @@ def _find_hot_grpc_pod(case: Case, backend: Workload | None, errors: list[Logged
 
     https://kubernetes.io/blog/2018/11/07/grpc-load-balancing-on-kubernetes-without-tears/
     """
-    ready = [pod for pod in backend.living if pods.is_ready(pod)] if backend is not None else []
+    ready = [pod for pod in backend.active_pods if pods.is_ready(pod)] if backend is not None else []
     if len(ready) < 2 or not any(_RPC.search(error.line) for error in errors):
         return ""
     line_counts = {fields.name(pod): sum(len(log.lines) for log in case.logs(pod) if not log.previous) for pod in ready}
@@ -108,7 +108,7 @@ def _build_finding(case: Case, service: Object, callers: Callers) -> Finding:
     errors = [c for _, group in callers.values() for c in group[-2:]]
     hot_pod, facts = (
         _find_hot_grpc_pod(case, backend, errors),
-        {"dependency": fields.name(service), "dependent": first.short},
+        {"dependency": fields.name(service), "dependent": first.short_ref},
     )
     if hot_pod:
         facts["remedy"] = (
@@ -123,6 +123,6 @@ def _build_finding(case: Case, service: Object, callers: Callers) -> Finding:
         + (f": all calls go to one pod ({hot_pod}), since gRPC keeps one connection" if hot_pod else ""),
         evidence=(*(citing.cite_log(c.log, c.line) for c in errors[:4]), *endpoints.cite_endpoints(case, service)[:1]),
         facts=facts,
-        about=frozenset({*callers, reference(service), *([backend.ref] if backend is not None else [])}),
+        affected=frozenset({*callers, reference(service), *([backend.ref] if backend is not None else [])}),
         depends_on=frozenset({backend.ref} if backend is not None else ()),
     )

@@ -32,15 +32,17 @@ _CONFIGURED_CONFIDENCE, _INFERRED_CONFIDENCE = 82, 68
 
 def find_stale_addresses(case: Case) -> Iterator[Finding]:
     """Yield a finding per workload that keeps calling IP addresses that are neither in use nor configured."""
-    in_use = {fields.text(pod, "status", "podIP") for workload in case.workloads for pod in workload.living}
-    in_use |= {fields.text(service, "spec", "clusterIP") for service in case.evidence.of(kinds.SERVICE)}
+    in_use = {fields.text(pod, "status", "podIP") for workload in case.workloads for pod in workload.active_pods}
+    in_use |= {fields.text(service, "spec", "clusterIP") for service in case.evidence.list_objects(kinds.SERVICE)}
     in_use |= {
         fields.text(address, "address")
-        for node in case.evidence.of(kinds.NODE)
+        for node in case.evidence.list_objects(kinds.NODE)
         for address in fields.items(node, "status", "addresses")
     }
     for workload in case.workloads:
-        errors = [error for error in case.complaints[workload.ref] if error.address.port and is_ip(error.address.host)]
+        errors = [
+            error for error in case.connection_errors[workload.ref] if error.address.port and is_ip(error.address.host)
+        ]
         known = (
             in_use | {setting.address.host for setting in list_address_settings(case, workload)} if errors else in_use
         )
@@ -60,7 +62,7 @@ def _build_finding(case: Case, workload: Workload, errors: Sequence[LoggedConnec
     """Build the finding for a client that calls a stale IP address, if exactly one Service fits."""
     last = max(errors, key=lambda error: error.at)
     callee_pods = {
-        pod for ref in build_call_graph(case)[workload.ref] for pod in map(reference, case.by_ref[ref].living)
+        pod for ref in build_call_graph(case)[workload.ref] for pod in map(reference, case.by_ref[ref].active_pods)
     }
     routed = (s for s in case.services(workload.namespace) if callee_pods & {*map(reference, case.topology.pods_of(s))})
     dependencies = find_configured_services(case, workload) | {reference(service): service for service in routed}
@@ -103,7 +105,7 @@ def _build_finding(case: Case, workload: Workload, errors: Sequence[LoggedConnec
             ),
         }
         | ({"changedSinceStart": f"Service/{name}"} if moved and not _is_headless(service) else {}),
-        about=(*find_affected_workloads(case, workload), *workload.living),
+        affected=(*find_affected_workloads(case, workload), *workload.active_pods),
     )
 
 

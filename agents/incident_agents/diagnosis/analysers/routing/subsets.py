@@ -36,7 +36,7 @@ class _Route:
     source: Object
     path: str
     subset: str
-    always: bool
+    unconditional: bool
     """Whether the route has no match conditions."""
 
 
@@ -105,7 +105,7 @@ def _check_empty_subset(
     required = _format_labels(selector)
     actual = _format_labels({key: labels.get(key, "") for key in selector if labels.get(key) != selector[key]})
     backend = find_service_backend(case, service)
-    owner = backend.short if backend is not None else f"Service {fields.name(service)}"
+    owner = backend.short_ref if backend is not None else f"Service {fields.name(service)}"
     yield _build_finding(
         case,
         rule,
@@ -168,10 +168,10 @@ def _build_finding(
         confidence=_IMPACT_CONFIDENCE
         if has_impact
         else _UNCONDITIONAL_CONFIDENCE
-        if route.always
+        if route.unconditional
         else _NO_IMPACT_CONFIDENCE,
         summary=summary,
         evidence=[*citations, citing.cite_object(route.source, route.path)],
         facts={"route": fields.name(service), "backend": route.subset, "remedy": remedy},
-        about=[service, backend],
+        affected=[service, backend],
     )

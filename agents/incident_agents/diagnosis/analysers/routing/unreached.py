@@ -57,9 +57,9 @@ def _find_driver_error(case: Case, workload: Workload) -> tuple[Log, str] | None
     """
     if stores.detect_datastore(workload):
         return None
-    unhealthy = {fields.name(pod) for pod in case.sick_of(workload) if not pods.is_ready(pod)}
+    unhealthy = {fields.name(pod) for pod in case.list_unhealthy_pods(workload) if not pods.is_ready(pod)}
     for indexed_log in case.listen_to(workload):
-        log, errors = indexed_log.log, indexed_log.heard(_DATABASE_UNREACHABLE)
+        log, errors = indexed_log.log, indexed_log.find_matching_groups(_DATABASE_UNREACHABLE)
         min_recency = RECENCY_RECENT if log.pod in unhealthy else RECENCY_CURRENT
         if errors and (log.pod in unhealthy if log.previous else indexed_log.recency(errors[-1].last) >= min_recency):
             return log, errors[-1].line
@@ -76,7 +76,7 @@ def _report_sole_failing_client(case: Case, workload: Workload, error: tuple[Log
                 or (service and has_istio_sidecar(workload) and find_undeclared_protocol(database, service, None))
             ):
                 continue
-            unhealthy = case.sick_of(workload)
+            unhealthy = case.list_unhealthy_pods(workload)
             yield build_workload_finding(
                 Cause.DEPENDENCY_ADDRESS_WRONG,
                 workload,
@@ -95,7 +95,7 @@ def _find_unexposed_ports(case: Case, workload: Workload, configured: Sequence[S
     """Yield findings for logged calls to a port that the Service lacks and that no visible setting contains."""
     seen = {(s.address.host, s.address.port) for s in configured}
     by_service: dict[str, tuple[Object, list[LoggedConnectionError]]] = {}
-    for error in case.complaints[workload.ref]:
+    for error in case.connection_errors[workload.ref]:
         service = case.service_at(error.address, workload.namespace)
         host, port = error.address.host, error.address.port
         if service is None or port is None or (host, port) in seen:
@@ -115,7 +115,7 @@ def _find_unexposed_ports(case: Case, workload: Workload, configured: Sequence[S
         evidence = [*(citing.cite_log(c.log, c.line) for c in errors[-2:]), citing.cite_object(service, "spec.ports")]
         problem = f"calls Service {fields.name(service)} on port {port}, but the Service exposes {ports}"
         facts = {"problem": "Port", "protocol": stores.detect_service_datastore(case, service)}
-        confidence = 86 if case.sick_of(workload) else 80
+        confidence = 86 if case.list_unhealthy_pods(workload) else 80
         yield _build_finding(case, workload, problem, address, ports, confidence, evidence, facts)
 
 
@@ -135,7 +135,7 @@ def _build_finding(
     return build_workload_finding(
         Cause.GATEWAY_MISROUTED if gateway else Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
-        case.sick_of(workload),
+        case.list_unhealthy_pods(workload),
         confidence=confidence,
         summary=f"{workload.ref} {problem}",
         evidence=evidence,
@@ -153,10 +153,10 @@ def _find_unknown_hosts(case: Case, workload: Workload, configured_hosts: set[st
     if not names:
         return
     unresolved: dict[str, list[LoggedConnectionError]] = {}
-    for error in case.complaints[workload.ref]:
+    for error in case.connection_errors[workload.ref]:
         host = error.address.host
         is_candidate = is_cluster_host(host, namespace) and not is_ip(host) and host not in configured_hosts
-        if is_candidate and error.of_name and case.service_at(error.address, namespace) is None:
+        if is_candidate and error.is_dns_failure and case.service_at(error.address, namespace) is None:
             unresolved.setdefault(host.split(".")[0], []).append(error)
     for name, errors in unresolved.items():
         closest = find_closest_name(name, names)
@@ -166,7 +166,7 @@ def _find_unknown_hosts(case: Case, workload: Workload, configured_hosts: set[st
         )
         if exists or max(c.at for c in errors) < RECENCY_RECENT or not is_relevant:
             continue
-        unhealthy = case.sick_of(workload)
+        unhealthy = case.list_unhealthy_pods(workload)
         if not unhealthy and all(TELEMETRY.search(c.line) for c in errors):
             continue
         hint = f" (closest match: {closest})" if closest else ""
@@ -181,13 +181,15 @@ def _find_localhost_calls(case: Case, workload: Workload) -> Iterator[Finding]:
 
     Pods with several containers are skipped because one may be a proxy.
     """
-    for pod in workload.living[:1]:
+    for pod in workload.active_pods[:1]:
         specs = [c.spec for c in pods.containers(pod)]
         declared = {fields.integer(p, "containerPort") for spec in specs for p in fields.items(spec, "ports")}
         for log in case.logs(pod) if len(specs) == 1 else ():
             indexed_log = case.listen(log)
             matches = [
-                (r, match) for r in indexed_log.heard(_LOCALHOST) if (match := _LOCALHOST.search(r.line)) is not None
+                (r, match)
+                for r in indexed_log.find_matching_groups(_LOCALHOST)
+                if (match := _LOCALHOST.search(r.line)) is not None
             ]
             refused = [
                 (r, p)
@@ -222,7 +224,7 @@ def _blocks_init_container(workload: Workload, errors: Sequence[LoggedConnection
     """Return True if the errors come from an unfinished init container, which blocks the pod's startup."""
     waiting = {
         (fields.name(pod), container.name)
-        for pod in workload.living
+        for pod in workload.active_pods
         for container in pods.containers(pod)
         if container.init and container.status
         if fields.integer(container.status, "state", "terminated", "exitCode") != 0
@@ -233,5 +235,5 @@ def _blocks_init_container(workload: Workload, errors: Sequence[LoggedConnection
 def _is_port_used_by_others(case: Case, workload: Workload, service: Object, port: int) -> bool:
     """Return True if other clients use the same port, which suggests that the Service changed."""
     configured = configured_ports(case, service)
-    logged = ((w, error.address.port) for w, error in case.complaints_about.get(reference(service), ()))
+    logged = ((w, error.address.port) for w, error in case.connection_errors_by_service.get(reference(service), ()))
     return any(requested == port and w is not workload for w, requested in (*configured, *logged))

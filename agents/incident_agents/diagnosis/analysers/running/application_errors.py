@@ -94,7 +94,7 @@ def _check_workloads(case: Case) -> Iterator[Finding]:
         {workload.ref for _, workload in find_workload_alerts(case)} | case.target_refs | get_backlogs(case).keys()
     )
     for workload in case.workloads:
-        unhealthy = case.sick_of(workload)
+        unhealthy = case.list_unhealthy_pods(workload)
         affected = (
             bool(unhealthy)
             or workload.ref in alerting
@@ -160,15 +160,15 @@ def _find_initial_login_error(case: Case, workload: Workload) -> _LoggedError | 
     Clients often log it once, then only generic errors.
     """
     failures = measure_failures(case, workload)
-    if failures is None or failures.began is None or stores.detect_datastore(workload):
+    if failures is None or failures.started_at is None or stores.detect_datastore(workload):
         return None
     for parsed_log in (candidate for candidate in case.listen_to(workload) if not candidate.log.previous):
-        for remark in parsed_log.holding([text for error in _LOGIN_ERRORS for text in error.phrases.texts]):
-            signature, at = match_known_error(_LOGIN_ERRORS, remark.line), parsed_log.told_at(remark.last)
+        for remark in parsed_log.iter_containing([text for error in _LOGIN_ERRORS for text in error.phrases.texts]):
+            signature, at = match_known_error(_LOGIN_ERRORS, remark.line), parsed_log.get_timestamp(remark.last)
             if (
                 signature is not None
                 and at is not None
-                and at >= failures.began - _LOGIN_LOOKBACK
+                and at >= failures.started_at - _LOGIN_LOOKBACK
                 and not _is_below_warning(remark.line)
             ):
                 return _LoggedError(signature, parsed_log.log, remark)
@@ -180,8 +180,8 @@ _STOPPED_CONFIDENCE, _MIN_QUIET_INTERVALS, _MIN_QUIET_PERIOD = 56, 10, timedelta
 
 def _stopped_before_alert(case: Case, logged: _LoggedError) -> bool:
     """Return True if a repeated error stopped before the alert while the log continued."""
-    parsed_log, indexes = case.listen(logged.log), logged.remark.places
-    first, last, log_end = (parsed_log.told_at(n) for n in (indexes[0], indexes[-1], len(logged.log.lines) - 1))
+    parsed_log, indexes = case.listen(logged.log), logged.remark.indexes
+    first, last, log_end = (parsed_log.get_timestamp(n) for n in (indexes[0], indexes[-1], len(logged.log.lines) - 1))
     if (
         first is None
         or last is None
@@ -222,7 +222,7 @@ def _find_logged_errors(case: Case, workload: Workload, *, affected: bool) -> It
     """Yield current known errors from running containers. The ``crashes`` analyser covers terminated ones."""
     terminated = {
         (fields.name(pod), container.name)
-        for pod in workload.living
+        for pod in workload.active_pods
         for container in pods.containers(pod)
         if (not container.running or _is_between_crashes(case, container)) and not _has_completed_unexpectedly(workload)
     }
@@ -230,8 +230,8 @@ def _find_logged_errors(case: Case, workload: Workload, *, affected: bool) -> It
         log = parsed_log.log
         if log.previous or (log.pod, log.container) in terminated:
             continue
-        candidates = prefilter_known_errors(parsed_log.everything) if affected else _ALWAYS_REPORTED
-        for remark in parsed_log.holding([text for error in candidates for text in error.phrases.texts]):
+        candidates = prefilter_known_errors(parsed_log.substring_index) if affected else _ALWAYS_REPORTED
+        for remark in parsed_log.iter_containing([text for error in candidates for text in error.phrases.texts]):
             signature = match_known_error(candidates, remark.line)
             if signature is None or (signature.error.asked and not case.evidence.pasted):
                 continue
@@ -262,14 +262,16 @@ def _is_between_crashes(case: Case, container: pods.Container) -> bool:
 
 def _has_completed_unexpectedly(workload: Workload) -> bool:
     """Return True if a pod of a non-Job workload exited successfully, as a worker may when its server rejects it."""
-    return workload.kind not in ("Job", "CronJob") and any(pods.phase(pod) == "Succeeded" for pod in workload.living)
+    return workload.kind not in ("Job", "CronJob") and any(
+        pods.phase(pod) == "Succeeded" for pod in workload.active_pods
+    )
 
 
 def _find_only_affected_node(case: Case, workload: Workload, errors: list[_LoggedError], logged: _LoggedError) -> str:
     """Return the only node whose pods log the error while ready replicas elsewhere do not, or an empty string."""
     if not logged.signature.error.of_node:
         return ""
-    nodes = {fields.name(pod): fields.text(pod, "spec", "nodeName") for pod in workload.living}
+    nodes = {fields.name(pod): fields.text(pod, "spec", "nodeName") for pod in workload.active_pods}
     affected_nodes = {nodes[other.log.pod] for other in errors if other.signature.error is logged.signature.error}
     others = {nodes[fields.name(pod)] for pod in workload.ready if any(case.logs(pod))} - affected_nodes
     return next(iter(affected_nodes)) if len(affected_nodes) == 1 and others else ""
@@ -283,21 +285,21 @@ def _is_below_warning(line: str) -> bool:
 def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: str) -> Finding:
     """Build the finding for a known error in an application's log."""
     error, line = logged.signature.error, logged.remark.line
-    pod = next(pod for pod in workload.living if fields.name(pod) == logged.log.pod)
+    pod = next(pod for pod in workload.active_pods if fields.name(pod) == logged.log.pod)
     # In a running container, a command error refers to a subprocess, not the entrypoint.
     cause = error.cause if error.cause not in (None, Cause.BAD_COMMAND) else Cause.APPLICATION_ERROR
     context, remedy = describe_shared_claim(workload, logged.signature)
     facts = {**logged.signature.advice, **remedy, "resource": error.resource}
     account = find_account(case, workload) if error.right else None
     if account is not None:
-        facts["remedy"] = Remedy(advise_grant(account, logged.signature.named), target=reference(account))
+        facts["remedy"] = Remedy(advise_grant(account, logged.signature.captured_name), target=reference(account))
     monitor = find_probing_resource(case, workload) if error.by_others else None
     if monitor is not None:
         context = f"; {fields.text(monitor, 'kind')} {fields.name(monitor)} targets the same address{context}"
     store = _find_responsible_workload(case, workload, error)
     missing_role = without_role(case, workload, pod) if error.system == "accounts" else None
     if missing_role is not None:
-        context = f"; {missing_role.words}{context}"
+        context = f"; {missing_role.description}{context}"
         facts |= {
             "remedy": missing_role.remedy,
             "avoid": "adding permissions to the node role: every pod on those nodes would get them",
@@ -316,17 +318,18 @@ def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: s
         store or workload,
         [pod] if store is None else [],
         logged.log.container if store is None else "",
-        confidence=76 if case.unwell(pod) else 70 if not error.resource else 62,
+        confidence=76 if case.is_unhealthy(pod) else 70 if not error.resource else 62,
         summary=f"container {logged.log.container}{owner_suffix} {state}: "
-        f"{extract_message(line, _MAX_QUOTE_LENGTH, about=logged.signature.said.re)}{logged.signature.meaning}{suffix}",
+        f"{extract_message(line, _MAX_QUOTE_LENGTH, preferred=logged.signature.match.re)}"
+        f"{logged.signature.meaning}{suffix}",
         evidence=[
             citing.cite_log(logged.log, line),
             *([citing.cite_object(pod, "spec.nodeName")] if node else []),
             *(citing.cite_object(source, "spec") for source in (account, monitor) if source is not None),
-            *([missing_role.cited] if missing_role is not None else []),
+            *([missing_role.citation] if missing_role is not None else []),
         ],
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
-        about=[workload, pod, coordinator],
+        affected=[workload, pod, coordinator],
         depends_on=build_call_graph(case)[workload.ref] if cause in CAUSES.values() else (),
     )
     if coordinator is not None:

@@ -38,7 +38,7 @@ def find_cardinality_source(case: Case, collector: Workload) -> Iterator[Finding
         confidence=64,
         summary=(
             f"{workload.ref} probably exposes too many series since its release {hours} h ago, the only recent "
-            f"release among the workloads that {collector.short} scrapes"
+            f"release among the workloads that {collector.short_ref} scrapes"
         ),
         evidence=[citing.cite_object(workload.revisions[0].source, "metadata.creationTimestamp")],
         facts={"remedy": _REMEDY},

@@ -28,7 +28,7 @@ def detect_format_changes(case: Case) -> Iterator[Finding]:
     released = [w for w in case.workloads if w.recent_release and w.ready and not detect_datastore(w)]
     for reader in case.workloads if released else ():
         failures = measure_failures(case, reader) if is_unchanged(reader) else None
-        if failures is None or not _UNREADABLE.search(failures.said[0].value):
+        if failures is None or not _UNREADABLE.search(failures.citations[0].value):
             continue
         rollouts = ((w, w.revisions[0].since) for w in released if w.namespace == reader.namespace)
         writers = [w for w, since in rollouts if since is not None and failures.began_after(since, _MAX_FAILURE_DELAY)]
@@ -39,10 +39,10 @@ def detect_format_changes(case: Case) -> Iterator[Finding]:
                 confidence=_CONFIDENCE,
                 summary=(
                     f"{reader.ref} cannot parse its input since the rollout of {writers[0].ref}, which probably "
-                    f"changed the format: {extract_message(failures.said[0].value, 200)}"
+                    f"changed the format: {extract_message(failures.citations[0].value, 200)}"
                 ),
                 evidence=[
-                    failures.said[0],
+                    failures.citations[0],
                     citing.cite_object(writers[0].revisions[0].source, "metadata.creationTimestamp"),
                 ],
                 facts={
@@ -52,5 +52,5 @@ def detect_format_changes(case: Case) -> Iterator[Finding]:
                     ),
                     "avoid": f"restarting {reader.name}: it would receive the same messages",
                 },
-                about=[reader],
+                affected=[reader],
             )

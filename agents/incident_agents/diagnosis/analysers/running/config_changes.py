@@ -57,7 +57,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """
     yield from find_stale_configuration(case)
     for workload in case.workloads:
-        unhealthy = case.sick_of(workload)
+        unhealthy = case.list_unhealthy_pods(workload)
         not_found = find_recent_matches(case, workload, NOT_THERE) if not detect_datastore(workload) else []
         edit = find_config_edit(workload)
         if edit is None or (was_oom_killed(unhealthy) and _has_memory_limit(unhealthy)):
@@ -67,13 +67,15 @@ def analyse(case: Case) -> Iterator[Finding]:
             continue
         serving = [container.status for pod in workload.ready for container in pods.containers(pod)]
         starts = [fields.moment(status, "state", "running", "startedAt") for status in serving]
-        older_pods_healthy = edit.at_start and any(start is not None and start < edit.at for start in starts)
+        older_pods_healthy = edit.read_at_startup and any(start is not None and start < edit.at for start in starts)
         keys = ", ".join(edit.keys)
         minutes = max(0, round((case.now - edit.at).total_seconds() / 60))
         name = fields.name(edit.config_map)
         changed = f"{keys} in ConfigMap {name}" if keys else f"ConfigMap {name}"
         match = NOT_THERE.match(not_found[-1][1]) if not_found else None
-        detail = f": {extract_message(match.string, _MAX_QUOTE_LENGTH, about=match.re)}" if match is not None else ""
+        detail = (
+            f": {extract_message(match.string, _MAX_QUOTE_LENGTH, preferred=match.re)}" if match is not None else ""
+        )
         yield build_workload_finding(
             Cause.CONFIGURATION_CHANGED,
             workload,
@@ -83,7 +85,8 @@ def analyse(case: Case) -> Iterator[Finding]:
             + (_OLDER_PODS_HEALTHY_BONUS if older_pods_healthy else 0)
             + (_NOT_FOUND_BONUS if not_found else 0),
             summary=(
-                f"pods of {workload.ref} have been failing since {get_tool_name(edit.by)} changed {changed}, {minutes} min "
+                f"pods of {workload.ref} have been failing since {get_tool_name(edit.author)} changed {changed}, "
+                f"{minutes} min "
                 f"ago{detail}"
             ),
             evidence=[
@@ -91,7 +94,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 *_cite_edit(edit),
             ],
             facts=edit.facts | _suggest_helm_rollback(workload, edit),
-            about=[reference(edit.config_map)],
+            affected=[reference(edit.config_map)],
         )
 
 
@@ -121,18 +124,19 @@ def _check_ready_pods(case: Case, workload: Workload, edit: ConfigEdit) -> Itera
     minutes = max(1, round((alert.starts_at - edit.at).total_seconds() / 60))
     affected = find_affected_workloads(case, workload)
     deepest = deepest_failure(case, [workload]) or deepest_failure(case, affected)
-    errors = [deepest] if deepest is not None and get_level(deepest.cited.value) >= Level.ERROR else []
+    errors = [deepest] if deepest is not None and get_level(deepest.citation.value) >= Level.ERROR else []
     detail = "".join(error.after(workload, _MAX_QUOTE_LENGTH) for error in errors)
     yield build_workload_finding(
         Cause.CONFIGURATION_CHANGED,
         workload,
         workload.ready,
         confidence=_BEFORE_ALERT_CONFIDENCE + (_IMPACT_BONUS if affected else 0),
-        summary=f"{get_tool_name(edit.by)} changed ConfigMap {fields.name(edit.config_map)}, pods of {workload.ref} started "
+        summary=f"{get_tool_name(edit.author)} changed ConfigMap {fields.name(edit.config_map)}, "
+        f"pods of {workload.ref} started "
         f"with it, and alert {alert.name} began {minutes} min later{detail}",
-        evidence=[*(error.cited for error in errors), *_cite_edit(edit), citing.cite_alert(alert)],
+        evidence=[*(error.citation for error in errors), *_cite_edit(edit), citing.cite_alert(alert)],
         facts=edit.facts,
-        about=[reference(edit.config_map), *affected],
+        affected=[reference(edit.config_map), *affected],
     )
 
 
@@ -145,15 +149,15 @@ def _check_logged_failures(case: Case, workload: Workload, edit: ConfigEdit) -> 
             workload.ready,
             confidence=CONFIDENCE_THRESHOLD,
             summary=(
-                f"since {workload.ref} was restarted after {get_tool_name(edit.by)} changed ConfigMap "
-                f"{fields.name(edit.config_map)}, {failures.share:.0%} of its log lines are failures"
+                f"since {workload.ref} was restarted after {get_tool_name(edit.author)} changed ConfigMap "
+                f"{fields.name(edit.config_map)}, {failures.ratio:.0%} of its log lines are failures"
             ),
-            evidence=[*failures.said, *_cite_edit(edit)],
+            evidence=[*failures.citations, *_cite_edit(edit)],
             facts=edit.facts,
         )
         yield replace(finding, coincides=True)
 
 
 def _cite_edit(edit: ConfigEdit) -> list[Citation]:
-    path = f"metadata.managedFields[{edit.place}]"
+    path = f"metadata.managedFields[{edit.entry_index}]"
     return [citing.cite_object(edit.config_map, f"{path}.{part}") for part in ("manager", "time")]

@@ -95,7 +95,9 @@ def analyse(case: Case) -> Iterator[Finding]:
 def _check_containers(case: Case) -> Iterator[Finding]:
     """Yield a finding for each crashing container of each workload."""
     candidates = (
-        (w, _detect_crash(case, w, pod, container)) for w, pod in case.sick for container in pods.containers(pod)
+        (w, _detect_crash(case, w, pod, container))
+        for w, pod in case.unhealthy_pods
+        for container in pods.containers(pod)
     )
     crashed = ((workload, crash) for workload, crash in candidates if crash is not None)
     for group in group_by(crashed, lambda pair: (pair[0].ref, pair[1].container.name)).values():
@@ -136,7 +138,8 @@ def _explain_missing_files(
         return ShadowingMount(
             f"; its image is swapped with that of container {other}",
             Remedy(
-                f"Swap the images of containers {name} and {other} in {workload.short} back.", target=workload.short
+                f"Swap the images of containers {name} and {other} in {workload.short_ref} back.",
+                target=workload.short_ref,
             ),
         )
     return find_shadowing_mount(case, crash.pod, crash.container, crash.message, error_line, new="volumes" in changed)
@@ -157,14 +160,14 @@ def _image_repositories(template: Object) -> dict[str, str]:
 
 def _has_unhealthy_dependency(case: Case, workload: Workload, pod: Object) -> bool:
     """Return True if the pod logged failed calls to an unhealthy workload, so its crash is only a symptom."""
-    for failed_call in case.complaints[workload.ref]:
+    for failed_call in case.connection_errors[workload.ref]:
         service = (
             case.service_at(failed_call.address, workload.namespace)
             if failed_call.log.pod == fields.name(pod)
             else None
         )
         backend = find_service_backend(case, service)
-        if backend is not None and backend is not workload and case.sick_of(backend):
+        if backend is not None and backend is not workload and case.list_unhealthy_pods(backend):
             return True
     return False
 
@@ -187,7 +190,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     reason = exit_reason(case, worst.pod, name, _MAX_QUOTE_LENGTH)
     error = reason.error if reason is not None else None
     evidence = _cite_crash(case, worst, reason)
-    detail = f": {reason.said}{reason.meaning}" if reason is not None else _describe_silent_exit(worst, evidence[0])
+    detail = f": {reason.excerpt}{reason.meaning}" if reason is not None else _describe_silent_exit(worst, evidence[0])
     hook_events = (
         case.events(worst.pod, "FailedPostStartHook") if fields.mapping(worst.container.spec, "lifecycle") else []
     )
@@ -197,7 +200,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     if error is not None and error.of_node and (node := _find_only_affected_node(workload, unhealthy)):
         detail += f"; only on node {node}"
         evidence.append(citing.cite_object(worst.pod, "spec.nodeName"))
-    sharing_note, sharing_advice = describe_shared_claim(workload, reason.known if reason is not None else None)
+    sharing_note, sharing_advice = describe_shared_claim(workload, reason.known_error if reason is not None else None)
     detail += sharing_note
     share = network_share(case, worst.pod) if error is not None and error.single and not sharing_note else ""
     if share:
@@ -206,7 +209,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
             "remedy": "Move its files to a dedicated volume (block storage, ReadWriteOnce), or use a database server."
         }
     stale_file_advice = (
-        advise_on_stale_state(case, workload, worst.pod, worst.container, reason.cited.value)
+        advise_on_stale_state(case, workload, worst.pod, worst.container, reason.citation.value)
         if reason is not None
         else ""
     )
@@ -228,14 +231,14 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     else:
         facts |= (
             reason.advice
-            | likely_advice(case, worst.pod, reason.known)
+            | likely_advice(case, worst.pod, reason.known_error)
             | _held_lock_advice(case, workload, worst, reason)
             | sharing_advice
         )
 
-    error_line = reason.cited.value if reason is not None else ""
+    error_line = reason.citation.value if reason is not None else ""
     missing_files = _explain_missing_files(case, workload, worst, error_line, changed if since_rollout else ())
-    detail += missing_files.words
+    detail += missing_files.description
     facts |= missing_files.advice(now=not should_roll_back or workload.served is None)
     if _cannot_start(worst.code, worst.reason, worst.message) or (error and error.cause is Cause.BAD_COMMAND):
         evident = error is not None or worst.reason in _START_REASONS or bool(_CANNOT_START.search(worst.message))
@@ -272,7 +275,9 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
         )
     if any(case.logs(worst.pod, name)):
         folder = (
-            find_resettable_dir(workload, worst.pod, worst.container, reason.cited.value) if reason is not None else ""
+            find_resettable_dir(workload, worst.pod, worst.container, reason.citation.value)
+            if reason is not None
+            else ""
         )
         facts["damagedFiles"] = folder or "none"
     cause = _select_cause(case, worst, reason)
@@ -280,7 +285,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
     settled = reason is not None and reason.settled and not _has_unhealthy_dependency(case, workload, worst.pod)
     tail = "; no rollout explains it" if error is None and not _lacks_rollout_history(case, workload) else ""
     facts |= {
-        "key": reason.named if reason is not None else "",
+        "key": reason.captured_name if reason is not None else "",
         "resource": error.resource if error is not None else "",
     }
     dns = cluster_dns(case)
@@ -297,7 +302,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
         evidence=evidence,
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         depends_on=[dns.ref]
-        if reason is not None and _DNS_FAILURE.match(reason.cited.value) and dns is not None
+        if reason is not None and _DNS_FAILURE.match(reason.citation.value) and dns is not None
         else [],
     )
     return replace(finding, settled=settled)
@@ -305,7 +310,7 @@ def _build_finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Fin
 
 def _held_lock_advice(case: Case, workload: Workload, crash: _Crash, reason: ExitReason) -> dict[str, str]:
     """Return advice that starts with a warning if the lock holder may still be running."""
-    caution = advise_on_held_lock(case, workload, crash.pod, reason.cited.value)
+    caution = advise_on_held_lock(case, workload, crash.pod, reason.citation.value)
     return {"remedy": _join_advice(caution, reason.advice.get("remedy", ""))} if caution else {}
 
 
@@ -362,11 +367,13 @@ def _describe_silent_exit(crash: _Crash, first: Citation) -> str:
     )
     if (signature := _match_termination(crash)) is not None:
         detail = (
-            f": {extract_message(signature.said.string, _MAX_QUOTE_LENGTH, about=signature.said.re)}{signature.meaning}"
+            ": "
+            f"{extract_message(signature.match.string, _MAX_QUOTE_LENGTH, preferred=signature.match.re)}"
+            f"{signature.meaning}"
         )
         return detail + last if crash.signal else detail
     if (start_error := _CANNOT_START.search(crash.message)) is not None:
-        return f": {extract_message(crash.message, _MAX_QUOTE_LENGTH, about=start_error.re)}"
+        return f": {extract_message(crash.message, _MAX_QUOTE_LENGTH, preferred=start_error.re)}"
     return last
 
 
@@ -390,7 +397,7 @@ def _select_cause(case: Case, crash: _Crash, reason: ExitReason | None) -> Cause
     error = reason.error if reason is not None else None
     if reason is None or error is None or error.cause is None or (error.everyday and error.cause in CAUSES.values()):
         return Cause.CRASH_LOOP
-    if error.cause is Cause.CONFIG_MISSING and has_variable(case, crash.pod, crash.container, reason.named):
+    if error.cause is Cause.CONFIG_MISSING and has_variable(case, crash.pod, crash.container, reason.captured_name):
         return Cause.CRASH_LOOP
     return Cause.CRASH_LOOP if error.cause is Cause.RESOURCE_LIMIT_REACHED and list_claims(crash.pod) else error.cause
 
@@ -415,12 +422,12 @@ def _describe_previous_revision(workload: Workload) -> str:
 
 def _cite_crash(case: Case, crash: _Crash, reason: ExitReason | None) -> list[Citation]:
     """Return citations for the crash. Log lines come first because an exit code alone is not actionable."""
-    log_lines = [reason.cited] if reason is not None else []
+    log_lines = [reason.citation] if reason is not None else []
     if reason is None and crash.code:
         log_lines = [
             last for last in cite_last_lines(case, crash.pod, crash.container.name)[:1] if _is_exit_message(last.value)
         ]
-    log_lines += [cited for cited in quote(case, crash.pod, crash.container.name, most=3) if cited not in log_lines]
+    log_lines += [cited for cited in quote(case, crash.pod, crash.container.name, limit=3) if cited not in log_lines]
     log_lines = log_lines[:3] or cite_last_lines(case, crash.pod, crash.container.name)[:1]
     known = {"reason": crash.reason, "exitCode": crash.code is not None, "message": crash.message}
     paths = [f"{crash.path}.{part}" for part, is_known in known.items() if is_known]

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class DiskConsumer:
-    """A kind of data that fills volumes. ``files`` matches the error; ``words`` follows "it cannot write"."""
+    """A kind of data that fills volumes. ``files`` matches the error; ``description`` follows "it cannot write"."""
 
     files: re.Pattern[str]
-    words: str
+    description: str
     remedy: str
 
 
@@ -55,6 +55,6 @@ _CONSUMERS = (
 )
 
 
-def find_disk_consumer(said: str) -> DiskConsumer | None:
+def find_disk_consumer(message: str) -> DiskConsumer | None:
     """Return the kind of data that the error message refers to, or None if it names no known file."""
-    return next((consumer for consumer in _CONSUMERS if consumer.files.search(said)), None)
+    return next((consumer for consumer in _CONSUMERS if consumer.files.search(message)), None)

@@ -129,9 +129,9 @@ def _build_node_finding(case: Case, name: str, evicted: list[tuple[Workload, Obj
     if consumer is not None and usage is not None:
         detail = f"; container {usage['container']} used {usage['used']} and requests {usage['request']}"
         facts["remedy"] = Remedy(
-            f"Raise the {resource} request of container {usage['container']} in {consumer.short} to its usage "
+            f"Raise the {resource} request of container {usage['container']} in {consumer.short_ref} to its usage "
             f"({usage['used']}), so that it is scheduled on a node with enough capacity.",
-            target=consumer.short,
+            target=consumer.short_ref,
         )
     elif (error := match_node_error(evicted[0][2].value)) is not None:
         facts["remedy"] = format_node_remedy(error, name)
@@ -149,7 +149,7 @@ def _build_node_finding(case: Case, name: str, evicted: list[tuple[Workload, Obj
         summary=f"{node_label} ran out of {resource} and evicted pods of {victims}{detail}",
         evidence=tuple(citation for _, _, citation, _ in evicted[:4]),
         facts=facts,
-        about=[disk_consumer, *(affected for workload, pod, *_ in evicted for affected in (workload, pod))],
+        affected=[disk_consumer, *(affected for workload, pod, *_ in evicted for affected in (workload, pod))],
     )
 
 
@@ -174,7 +174,7 @@ def _find_top_disk_consumer(case: Case, node: str) -> Object | None:
     """Return the pod with over half of all pods' disk usage on the node, according to ``du`` output in the
     evidence.
     """
-    node_pods = [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") == node]
+    node_pods = [p for p in case.evidence.list_objects(kinds.POD) if fields.text(p, "spec", "nodeName") == node]
     owners = {folder: pod for pod in node_pods for folder in _pod_directories(pod)}
     usages = [
         (float(m["count"]) * _UNITS[m["unit"]], owners[folder])

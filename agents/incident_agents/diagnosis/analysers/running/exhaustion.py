@@ -39,9 +39,9 @@ def analyse(case: Case) -> Iterator[Finding]:
     The ``memory`` analyser covers OOM kills.
     """
     for workload in case.workloads:
-        heap, killed = (find_recent_matches(case, workload, pattern, often=1) for pattern in (_HEAP, _KILLED))
+        heap, killed = (find_recent_matches(case, workload, pattern, min_matches=1) for pattern in (_HEAP, _KILLED))
         killed = [] if killed and has_worker_timeouts(case, workload) else killed
-        if (heap or killed) and not any(map(pods.was_oom_killed, workload.living)):
+        if (heap or killed) and not any(map(pods.was_oom_killed, workload.active_pods)):
             yield _build_log_finding(case, workload, heap or killed, heap_full=bool(heap))
         elif (gc_time := _find_gc_pressure(case).get(workload.ref)) is not None:
             yield _build_gc_finding(workload, gc_time)
@@ -54,13 +54,13 @@ def _find_gc_pressure(case: Case) -> dict[str, Movement]:
         m.subject: m
         for m in list_metric_changes(case)
         if m.measure is Measure.COLLECTING and m.after >= _MIN_GC_TIME_RATIO and not m.passes
-        if m.rose >= _MIN_RISE_FACTOR
+        if m.rise_factor >= _MIN_RISE_FACTOR
         or (m.after >= _SEVERE_GC_TIME_RATIO and (w := case.by_ref.get(m.subject)) is not None and is_new(w, m))
     }
 
 
 def _build_gc_finding(workload: Workload, gc_time: Movement) -> Finding:
-    before = f", up from {gc_time.before or 0:.0%}" if gc_time.rose >= _MIN_RISE_FACTOR else ""
+    before = f", up from {gc_time.before or 0:.0%}" if gc_time.rise_factor >= _MIN_RISE_FACTOR else ""
     return build_workload_finding(
         Cause.MEMORY_LIMIT_TOO_LOW,
         workload,
@@ -76,9 +76,9 @@ def _build_gc_finding(workload: Workload, gc_time: Movement) -> Finding:
 def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, str]], *, heap_full: bool) -> Finding:
     """Build the finding for a logged heap exhaustion or OOM kill of a process inside the container."""
     log, line = matches[-1]
-    pod = next(p for p in workload.living if fields.name(p) == log.pod)
+    pod = next(p for p in workload.active_pods if fields.name(p) == log.pod)
     container = pods.container(pod, log.container)
-    unhealthy = case.unwell(pod)
+    unhealthy = case.is_unhealthy(pod)
     evidence = [citing.cite_log(log_, text) for log_, text in matches[:3]]
     if container is not None and container.restarts:
         evidence.append(citing.cite_object(pod, f"{container.path}.restartCount"))

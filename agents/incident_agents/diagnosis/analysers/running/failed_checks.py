@@ -26,13 +26,13 @@ _MAX_RECORD_LINES = 4
 class FailedCheck:
     """A failing health check.
 
-    ``of_others`` is True if a dependency is unreachable, which a restart cannot fix. ``missed`` is its address, if
-    logged.
+    ``dependency_failed`` is True if a dependency is unreachable, which a restart cannot fix. ``missed`` is its address,
+    if logged.
     """
 
     name: str
-    cited: Citation
-    of_others: bool
+    citation: Citation
+    dependency_failed: bool
     missed: Address | None = None
 
 
@@ -40,7 +40,7 @@ def find_failed_check(case: Case, failing: FailingProbe) -> FailedCheck | None:
     """Return the most recent failed check in the container's current or previous log."""
     for log in case.logs(failing.pod, failing.container.name):
         parsed_log = case.listen(log)
-        failures = (remark for remark in parsed_log.holding(_FAILED.texts) if _FAILED.search(remark.line))
+        failures = (remark for remark in parsed_log.iter_containing(_FAILED.texts) if _FAILED.search(remark.line))
         last = max(failures, key=lambda remark: remark.last, default=None)
         match = _FAILED.search(last.line) if last is not None else None
         if last is not None and match is not None and parsed_log.recency(last.last) >= RECENCY_RECENT:
@@ -60,7 +60,7 @@ def find_unreachable_host(case: Case, failing: FailingProbe) -> str:
     candidates = (
         address.host
         for log in map(case.listen, case.logs(failing.pod, failing.container.name))
-        for group in log.holding(FAILED.texts)
+        for group in log.iter_containing(FAILED.texts)
         if log.recency(group.last) >= RECENCY_RECENT and classify_call_failure(group.line)
         for address in parse_hosts(group.line)
         if address.host in extract_called_hosts(group.line) and not case.service_at(address, failing.workload.namespace)

@@ -31,9 +31,9 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding if the target is missing or was recreated. Requires that its kind could be listed."""
     ref = case.evidence.target
     kind = kinds.find_kind(ref.api_version, ref.kind) if ref is not None else None
-    if ref is None or kind is None or not case.evidence.asked(kind):
+    if ref is None or kind is None or not case.evidence.was_collected(kind):
         return
-    if case.called and case.target is None and all_explained(case):
+    if case.is_alert_triggered and case.target is None and all_explained(case):
         return  # routine deletion of a pod, node or namespace
     uid = fields.text(case.target, "metadata", "uid")
     if case.target is None and is_fully_listed(case.evidence, kind):  # a truncated list may omit the target
@@ -66,11 +66,11 @@ def _cite_incident(case: Case, ref: TargetRef) -> tuple[Citation, ...]:
 
 def cite_references(evidence: Evidence, ref: TargetRef, alerts: Sequence[Alert]) -> tuple[Citation, ...]:
     """Cite a few events, owned objects and alerts that refer to a missing object."""
-    events = [e for e in evidence.of(kinds.EVENT) if _refers_to(fields.mapping(e, "involvedObject"), ref)]
+    events = [e for e in evidence.list_objects(kinds.EVENT) if _refers_to(fields.mapping(e, "involvedObject"), ref)]
     owned = [
         citing.cite_object(obj, f"metadata.ownerReferences[{index}].name")
         for kind in (kinds.REPLICA_SET, kinds.POD, kinds.JOB)
-        for obj in evidence.of(kind)
+        for obj in evidence.list_objects(kind)
         for index, owner in enumerate(fields.items(obj, "metadata", "ownerReferences"))
         if _refers_to({**owner, "namespace": fields.namespace(obj)}, ref)
     ]
@@ -93,7 +93,7 @@ def _refers_to(object_ref: Mapping[str, Any], ref: TargetRef) -> bool:
 def _describe_absence(case: Case, ref: TargetRef) -> str:
     """Describe the missing target. Only a target with a UID is known to have existed."""
     # Every cluster has namespaces, so an empty list means that the request failed.
-    namespaces = {fields.name(n) for n in case.evidence.of(kinds.NAMESPACE)}
+    namespaces = {fields.name(n) for n in case.evidence.list_objects(kinds.NAMESPACE)}
     if (
         ref.namespace
         and namespaces

@@ -26,7 +26,11 @@ def detect_idle_replicas(case: Case) -> Iterator[Finding]:
     """Yield a finding for each overloaded Deployment in which at least half of the pods log almost nothing."""
     for workload in _find_overloaded(case):
         logs = sorted(_longest_logs(case, workload), key=lambda log: len(log.lines))
-        if not logs or len(logs[-1].lines) < _MIN_BUSY_LOG_LINES or not any(case.listen(logs[-1]).holding(("grpc",))):
+        if (
+            not logs
+            or len(logs[-1].lines) < _MIN_BUSY_LOG_LINES
+            or not any(case.listen(logs[-1]).iter_containing(("grpc",)))
+        ):
             continue
         idle = [log for log in logs if len(log.lines) * _MIN_IMBALANCE_FACTOR <= len(logs[-1].lines)]
         if 2 * len(idle) >= len(logs):
@@ -53,7 +57,7 @@ def detect_idle_replicas(case: Case) -> Iterator[Finding]:
 
 def _find_overloaded(case: Case) -> Iterator[Workload]:
     overloaded = {w.ref: w for alert, w in find_workload_alerts(case) if w is not None and "cpu" in alert.name.lower()}
-    for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
+    for hpa in case.evidence.list_objects(kinds.HORIZONTAL_POD_AUTOSCALER):
         scaled, max_replicas = case.topology.scale_target(hpa), fields.integer(hpa, "spec", "maxReplicas")
         workload = case.workload_of(scaled) if scaled is not None else None
         if (

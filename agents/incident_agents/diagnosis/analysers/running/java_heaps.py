@@ -22,7 +22,7 @@ _KEYWORDS = ("heap max capacity", "max. heap size")
 def find_max_heap(case: Case, pod: Object, container: str) -> tuple[int, Citation] | None:
     """Return the JVM's maximum heap size in bytes and a citation of the log line, or None."""
     for log in case.logs(pod, container):
-        for remark in case.listen(log).holding(_KEYWORDS):
+        for remark in case.listen(log).iter_containing(_KEYWORDS):
             if (match := _MAX_HEAP_PATTERN.search(remark.line)) is not None:
                 size = float(match["size"] or match["shown"]) * _UNITS[match["unit"] or match["of"]]
                 return int(size), citing.cite_log(log, remark.line)

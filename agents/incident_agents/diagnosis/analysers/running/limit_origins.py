@@ -29,10 +29,13 @@ _LIMIT_RANGER_ANNOTATION = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class Origin:
-    """The source of a limit. ``words`` follows the limit in the summary; ``autoscaler`` overrides the pod template."""
+    """The source of a limit.
 
-    words: str
-    cited: tuple[Citation, ...]
+    ``description`` follows the limit in the summary; ``autoscaler`` overrides the pod template.
+    """
+
+    description: str
+    citations: tuple[Citation, ...]
     remedy: str = ""
     avoid: str = ""
     autoscaler: Object | None = None
@@ -69,7 +72,7 @@ def attribute_to_autoscaler(finding: Finding, set_by: Origin | None) -> Finding:
     if set_by is None or set_by.autoscaler is None:
         return finding
     ref = reference(set_by.autoscaler)
-    return replace(finding, object=build_target_ref(set_by.autoscaler), about=finding.about | {ref})
+    return replace(finding, object=build_target_ref(set_by.autoscaler), affected=finding.affected | {ref})
 
 
 def _find_vpa_origin(
@@ -88,7 +91,7 @@ def _find_vpa_origin(
     vpa = case.find(kinds.VERTICAL_POD_AUTOSCALER, namespace, name)
     instead = f" instead of {_format_quantity(template_limit, resource)}" if template_limit is not None else ""
     template_note = (
-        f" ({_format_quantity(template_limit, resource)} in the template of {workload.short})"
+        f" ({_format_quantity(template_limit, resource)} in the template of {workload.short_ref})"
         if template_limit is not None
         else ""
     )
@@ -103,7 +106,7 @@ def _find_vpa_origin(
             f"Set minAllowed.{resource} to cover peak usage{template_note}, or set updateMode Off, then delete the "
             f"pods: kubectl edit vpa {name} -n {namespace}"
         ),
-        avoid=f"changing only {workload.short}: its autoscaler overrides the pods' resources",
+        avoid=f"changing only {workload.short_ref}: its autoscaler overrides the pods' resources",
         autoscaler=vpa,
         before=template_limit,
     )
@@ -119,7 +122,7 @@ def _find_limit_range_origin(
     if not any(m["container"] == container.name and resource in m["what"] for m in matches):
         return None
     source = None
-    for limit_range in case.evidence.of(kinds.LIMIT_RANGE):
+    for limit_range in case.evidence.list_objects(kinds.LIMIT_RANGE):
         for n, item in enumerate(fields.items(limit_range, "spec", "limits")):
             if (
                 fields.namespace(limit_range) == workload.namespace

@@ -30,8 +30,8 @@ def detect_isolated_members(case: Case) -> Iterator[Finding]:
 def _find_standalone_message(case: Case, log: Log) -> tuple[Log, str] | None:
     """Return the last "no peers" line unless a peer joined later. The first pod always starts alone."""
     parsed_log = case.listen(log)
-    last = max(parsed_log.heard(_ALONE), key=lambda remark: remark.last, default=None)
-    joined = last is not None and any(remark.last > last.last for remark in parsed_log.heard(_TOGETHER))
+    last = max(parsed_log.find_matching_groups(_ALONE), key=lambda remark: remark.last, default=None)
+    joined = last is not None and any(remark.last > last.last for remark in parsed_log.find_matching_groups(_TOGETHER))
     return (log, last.line) if last is not None and not joined else None
 
 

@@ -24,7 +24,7 @@ _CRASH_LOOP_RESTARTS = 3
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for the first container of each workload that logs progress."""
     seen = set()
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         if pods.was_oom_killed(pod) or any(
             probe_kills(case, pod, candidate.name) for candidate in pods.containers(pod)
         ):
@@ -47,7 +47,9 @@ def analyse(case: Case) -> Iterator[Finding]:
                 [pod],
                 container.name,
                 confidence=88,
-                summary=f"container {container.name} is still starting and is making progress: {extract_message(line, 200)}",
+                summary=(
+                    f"container {container.name} is still starting and is making progress: {extract_message(line, 200)}"
+                ),
                 evidence=[
                     citing.cite_log(log, line),
                     citing.cite_object(pod, f"{container.path}.state.running.startedAt"),

@@ -93,11 +93,11 @@ def analyse(case: Case) -> Iterator[Finding]:
             finding = _add_explanation(case, usage, _build_finding(usage, verdict, peak))
             likely_cache = (
                 verdict.description == _NEAR_LIMIT_SUMMARY
-                and not case.unwell(usage.pod)
+                and not case.is_unhealthy(usage.pod)
                 and not _has_memory_alert(case)
             )
             finding = replace(
-                finding, depends_on=finding.depends_on.union(*(source.about for source in cardinality_findings))
+                finding, depends_on=finding.depends_on.union(*(source.affected for source in cardinality_findings))
             )
             yield replace(finding, confidence=min(finding.confidence, 44)) if likely_cache else finding
 
@@ -140,7 +140,7 @@ def _severity_key(usage: _MemoryUsage) -> tuple[bool, int, int]:
 
 def _collect_usage(case: Case) -> Iterator[_MemoryUsage]:
     for workload in case.workloads:
-        for pod in workload.living:
+        for pod in workload.active_pods:
             for container in pods.containers(pod):
                 killed, uptime = _find_oom_kill(case, pod, container)
                 points, cite = working_set(case, workload, pod, container.name)
@@ -182,12 +182,12 @@ def _has_oom_alert(case: Case, pod: Object, container: pods.Container) -> bool:
 
 def _is_leaking(trend: Growth, limit: int | None) -> bool:
     """Return True if usage grew steadily by at least 10% of the limit, or of the peak if there is no limit."""
-    return trend.steadiness >= _STEADY_TREND and trend.growth >= 0.1 * (limit or trend.peak)
+    return trend.monotonicity >= _STEADY_TREND and trend.growth >= 0.1 * (limit or trend.peak)
 
 
 def _will_reach_limit(trend: Growth, limit: int) -> bool:
     """Return True if usage is near the limit and will reach it soon. A short series shows only the end of a leak."""
-    steady = trend.steadiness >= _MONOTONIC_TREND and trend.growth >= 0.01 * limit
+    steady = trend.monotonicity >= _MONOTONIC_TREND and trend.growth >= 0.01 * limit
     return steady and trend.last >= 0.9 * limit and trend.last + trend.per_hour * _FORECAST_HOURS >= limit
 
 
@@ -224,7 +224,7 @@ def _classify_near_limit(usage: _MemoryUsage) -> list[_Verdict]:
     if usage.limit is None or not usage.trends:
         return []
     trend = usage.trends[-1]
-    if trend.last >= 0.7 * usage.limit and _WEAK_TREND <= trend.steadiness < _STEADY_TREND:
+    if trend.last >= 0.7 * usage.limit and _WEAK_TREND <= trend.monotonicity < _STEADY_TREND:
         trend = _growth_since_change(usage.points) or trend
     if (_is_leaking(trend, usage.limit) or _will_reach_limit(trend, usage.limit)) and trend.last >= 0.7 * usage.limit:
         confidence = 62 + (10 if trend.last >= 0.85 * usage.limit else 0)
@@ -266,7 +266,7 @@ def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding
         growth_rate = f", {_format_mib(verdict.trend.per_hour)}/h" if verdict.trend is not None else ""
         evidence.append(usage.cite(f"peak {_format_mib(usage.peak)}{growth_rate} ({name}) {inline(usage.points)}"))
     limit_annotation = get_annotation(name, "limits.memory") if not usage.workload.template_of(name) else ""
-    injected = usage.workload.lacks(name) or bool(limit_annotation)
+    injected = usage.workload.is_injected(name) or bool(limit_annotation)
     facts = {
         "memoryLimit": format_memory(usage.limit) if usage.limit is not None else "",
         "suggestedMemoryLimit": "" if injected else suggested_limit(usage.limit, peak),
@@ -279,7 +279,7 @@ def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding
     tail = f"; the newest revision changed its {describe_parts(parts)}" if parts else ""
     if injected:
         tail = f"; it is not in the template of {usage.workload.ref}: its limit is set where it is injected"
-        tail = tail if usage.workload.lacks(name) else ""
+        tail = tail if usage.workload.is_injected(name) else ""
         hint = f": annotation {limit_annotation} in the pod template" if limit_annotation else ""
         facts["remedy"] = f"Raise the memory limit of {name} where it is injected{hint}."
         facts["avoid"] = f"a higher limit in {usage.workload.ref}: its template does not have that container"
@@ -312,10 +312,10 @@ def _add_explanation(case: Case, usage: _MemoryUsage, finding: Finding) -> Findi
     summary = finding.summary
     if set_by is not None:
         limit = _describe_limit(usage.limit)
-        summary = summary.replace(limit, f"{limit}, {set_by.words}", 1)
+        summary = summary.replace(limit, f"{limit}, {set_by.description}", 1)
     if consumer is not None:
-        summary = f"{summary}; {consumer.words}"
-    cited = (*(consumer.cited if consumer is not None else ()), *(set_by.cited if set_by is not None else ()))
+        summary = f"{summary}; {consumer.description}"
+    cited = (*(consumer.citations if consumer is not None else ()), *(set_by.citations if set_by is not None else ()))
     finding = replace(
         finding,
         confidence=max(finding.confidence, _EXPLAINED_CONFIDENCE) if too_low else finding.confidence,

@@ -25,13 +25,13 @@ from incident_commander.ports import Object
 class MemoryConsumer:
     """A cause of high memory usage in a container.
 
-    ``words`` is a summary clause. ``needs`` is a sufficient limit in bytes, if known. ``hidden`` is True if a higher
-    limit would only mask the problem.
+    ``description`` is a summary clause. ``needs`` is a sufficient limit in bytes, if known. ``hidden`` is True if a
+    higher limit would only mask the problem.
     """
 
-    words: str
+    description: str
     remedy: str
-    cited: tuple[Citation, ...]
+    citations: tuple[Citation, ...]
     avoid: str = ""
     needs: int = 0
     hidden: bool = False
@@ -41,7 +41,7 @@ def find_memory_consumer(
     case: Case, workload: Workload, pod: Object, container: pods.Container, limit: int
 ) -> MemoryConsumer | None:
     """Return the first matching explanation of the container's memory usage, or None."""
-    if workload.lacks(container.name):
+    if workload.is_injected(container.name):
         return None
     return (
         _check_workers_per_core(case, workload, pod, container)
@@ -103,16 +103,16 @@ def _check_workers_per_core(
 def _count_workers(case: Case, pod: Object, container: str) -> tuple[int, tuple[Citation, ...]] | None:
     """Return the number of workers that the container logs at startup, with citations."""
     for log in case.logs(pod, container):
-        for remark in case.listen(log).heard(_STARTED):
+        for remark in case.listen(log).find_matching_groups(_STARTED):
             match = _STARTED.search(remark.line)
             if match is not None and match.groupdict().get("count"):
                 return int(match["count"]), (citing.cite_log(log, remark.line),)
             count = 1
-            for previous, index in zip(remark.places, remark.places[1:], strict=False):
+            for previous, index in zip(remark.indexes, remark.indexes[1:], strict=False):
                 if index - previous > _MAX_LINE_GAP:
                     break
                 count += 1
-            return count, (citing.cite_log(log, log.lines[remark.places[count - 1]]),)
+            return count, (citing.cite_log(log, log.lines[remark.indexes[count - 1]]),)
     return None
 
 

@@ -25,17 +25,19 @@ def detect_missing_members(case: Case) -> Iterator[Finding]:
         if not replicas or not deletions or fields.integer(stateful_set.object, "spec", "ordinals", "start"):
             continue
         member = re.compile(rf"(?<![\w.-]){re.escape(stateful_set.name)}-(\d{{1,4}})\.")
-        errors = ((caller, cited) for caller, pod in case.sick for cited in quote(case, pod, at_least=COMPLAINT))
+        errors = (
+            (caller, cited) for caller, pod in case.unhealthy_pods for cited in quote(case, pod, at_least=COMPLAINT)
+        )
         for caller, cited in errors:
             needed = 1 + max(map(int, member.findall(cited.value)), default=0)
             if needed > replicas and caller.namespace == stateful_set.namespace:
-                scale = f"kubectl scale {stateful_set.short} -n {stateful_set.namespace} --replicas={needed}"
+                scale = f"kubectl scale {stateful_set.short_ref} -n {stateful_set.namespace} --replicas={needed}"
                 yield build_object_finding(
                     Cause.DEPENDENCY_DOWN,
                     stateful_set.object,
                     confidence=_CONFIDENCE,
                     summary=(
-                        f"{stateful_set.ref} was scaled down to {replicas}, but {caller.short} expects {needed} "
+                        f"{stateful_set.ref} was scaled down to {replicas}, but {caller.short_ref} expects {needed} "
                         f"members: {extract_message(cited.value, 200)}"
                     ),
                     evidence=[
@@ -45,9 +47,9 @@ def detect_missing_members(case: Case) -> Iterator[Finding]:
                     ],
                     facts={
                         "dependency": stateful_set.name,
-                        "dependent": caller.short,
+                        "dependent": caller.short_ref,
                         "remedy": f"If this was not intended, scale it back up: {scale}",
                     },
-                    about=[caller, *case.sick_of(caller)],
+                    affected=[caller, *case.list_unhealthy_pods(caller)],
                 )
                 break

@@ -29,7 +29,7 @@ def find_mixed_builds(case: Case) -> Iterator[Finding]:
     """Yield a finding for each Deployment container that runs several builds, even without visible impact."""
     for workload in case.workloads:
         template_hashes = {
-            fields.strings(pod, "metadata", "labels").get("pod-template-hash") for pod in workload.living
+            fields.strings(pod, "metadata", "labels").get("pod-template-hash") for pod in workload.active_pods
         }
         if workload.kind == "Deployment" and len(template_hashes) == 1:
             yield from _check_workload(case, workload)
@@ -37,7 +37,9 @@ def find_mixed_builds(case: Case) -> Iterator[Finding]:
 
 def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
     """Yield a finding if the workload's pods run different image digests for one container."""
-    running = [(pod, container) for pod in workload.living for container in pods.containers(pod) if not container.init]
+    running = [
+        (pod, container) for pod in workload.active_pods for container in pods.containers(pod) if not container.init
+    ]
     for name, instances in group_by(running, lambda pair: pair[1].name).items():
         builds = group_by(instances, lambda pair: _image_digest(pair[1].status))
         builds.pop("", None)
@@ -45,7 +47,7 @@ def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
             continue
         minority = min(builds.values(), key=len)
         image = fields.text(minority[0][1].spec, "image")
-        unhealthy = {build for build, pairs in builds.items() if any(case.unwell(pod) for pod, _ in pairs)}
+        unhealthy = {build for build, pairs in builds.items() if any(case.is_unhealthy(pod) for pod, _ in pairs)}
         one_build_fails = len(unhealthy) == 1 and any(
             pod in workload.ready for b, pairs in builds.items() if b not in unhealthy for pod, _ in pairs
         )
@@ -75,7 +77,8 @@ def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
             evidence=[citing.cite_object(pairs[0][0], _image_id_path(pairs[0][0], name)) for pairs in builds.values()],
             facts={
                 "remedy": (
-                    f"Pin the working build in {workload.short} by its digest or an immutable tag, so that all pods "
+                    f"Pin the working build in {workload.short_ref} by its digest or an immutable tag, so that all "
+                    "pods "
                     "run the same image."
                 )
             },
@@ -83,7 +86,7 @@ def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
 
 
 def _is_health_uniform_per_build(case: Case, builds: Mapping[str, Sequence[tuple[Object, pods.Container]]]) -> bool:
-    return all(len({case.unwell(pod) for pod, _ in pairs}) == 1 for pairs in builds.values())
+    return all(len({case.is_unhealthy(pod) for pod, _ in pairs}) == 1 for pairs in builds.values())
 
 
 def _image_digest(status: Object) -> str:

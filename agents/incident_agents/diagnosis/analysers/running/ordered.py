@@ -39,7 +39,7 @@ def check_ordered_rollout(case: Case, workload: Workload) -> Iterator[Finding]:
 
 def _check_quorum_deadlock(case: Case, workload: Workload) -> Iterator[Finding]:
     """Yield a finding if a pod needs a quorum to become ready, but its peers are only created once it is ready."""
-    spec, living = workload.object, workload.living
+    spec, living = workload.object, workload.active_pods
     replicas = fields.integer(spec, "spec", "replicas") or 1
     if not living or 2 * len(living) > replicas or any(pods.is_ready(pod) for pod in living):
         return
@@ -48,7 +48,7 @@ def _check_quorum_deadlock(case: Case, workload: Workload) -> Iterator[Finding]:
     if created_at is None or case.now - created_at < _JOIN_TIMEOUT:
         return
     for parsed_log in map(case.listen, case.logs(pod)):
-        for remark in parsed_log.holding(_QUORUM_KEYWORDS):
+        for remark in parsed_log.iter_containing(_QUORUM_KEYWORDS):
             if _WAITING_FOR_PEERS.search(remark.line) and parsed_log.recency(remark.last) >= RECENCY_RECENT:
                 yield _build_deadlock_finding(workload, pod, replicas, citing.cite_log(parsed_log.log, remark.line))
                 return
@@ -67,7 +67,7 @@ def _build_deadlock_finding(workload: Workload, pod: Object, replicas: int, log_
         confidence=84,
         summary=(
             f"pod {fields.name(pod)} waits for the other members of its cluster, but OrderedReady pod management "
-            f"creates them only after it is ready: {len(workload.living)} of {replicas} exist"
+            f"creates them only after it is ready: {len(workload.active_pods)} of {replicas} exist"
         ),
         evidence=[
             log_line,

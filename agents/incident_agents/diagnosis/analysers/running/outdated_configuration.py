@@ -65,7 +65,7 @@ def _build_finding(
     return build_workload_finding(
         Cause.CONFIGURATION_CHANGED,
         workload,
-        workload.living,
+        workload.active_pods,
         confidence=_STALE_HOST_CONFIDENCE if stale_host is not None else _IMPACT_CONFIDENCE,
         summary=(
             f"ConfigMap {name} was changed after the pods of {workload.ref} had read it: they run with the old "
@@ -75,8 +75,8 @@ def _build_finding(
             *([citing.cite_log(stale_host[1], stale_host[2])] if stale_host is not None else []),
             *([citing.cite_object(source, edit.path)] if edit is not None else []),
             *(
-                citing.cite_object(workload.living[0], f"{container.path}.state.running.startedAt")
-                for container in list(pods.containers(workload.living[0]))[:1]
+                citing.cite_object(workload.active_pods[0], f"{container.path}.state.running.startedAt")
+                for container in list(pods.containers(workload.active_pods[0]))[:1]
             ),
         ),
         facts={
@@ -86,7 +86,7 @@ def _build_finding(
             f"{workload.kind.lower()}/{workload.name} -n {workload.namespace}",
             "avoid": "reverting the change: it has not taken effect yet",
         },
-        about=affected,
+        affected=affected,
     )
 
 
@@ -128,7 +128,7 @@ def _find_stale_host(case: Case, workload: Workload, source: Object) -> tuple[st
 
 def _is_missing_service(case: Case, workload: Workload, address: Address) -> bool:
     """Return True if the address names a Service that does not exist and does not appear in the pod spec."""
-    if "." in address.host or not address.port or address.host in str(fields.mapping(workload.living[0], "spec")):
+    if "." in address.host or not address.port or address.host in str(fields.mapping(workload.active_pods[0], "spec")):
         return False
     return is_known_absent(case.evidence, kinds.SERVICE, workload.namespace, address.host)
 

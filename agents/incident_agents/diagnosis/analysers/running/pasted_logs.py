@@ -37,7 +37,7 @@ def check_pasted_logs(case: Case) -> Iterator[Finding]:
     If a controller's log names the object being reconciled, the finding is about that object.
     """
     for workload in case.workloads if case.evidence.pasted else ():
-        for pod in workload.living:
+        for pod in workload.active_pods:
             for container in pods.containers(pod):
                 if fields.mapping(container.status, "state"):
                     continue
@@ -53,30 +53,32 @@ def _has_recovered(case: Case, workload: Workload, error: KnownError) -> bool:
     """Return True if the error is routine and the log continues for a long time without repeating it."""
     logs = case.listen_to(workload) if error.everyday else ()
     quiet_periods = [
-        parsed_log.goes_on(remark.last) for parsed_log in logs for remark in parsed_log.heard(error.phrases)
+        parsed_log.get_time_after(remark.last)
+        for parsed_log in logs
+        for remark in parsed_log.find_matching_groups(error.phrases)
     ]
     return min(quiet_periods, default=timedelta(0)) > _MIN_RECOVERY_TIME
 
 
 def _is_below_warning(reason: ExitReason) -> bool:
-    return Level.UNKNOWN < get_level(reason.cited.value) < Level.WARN
+    return Level.UNKNOWN < get_level(reason.citation.value) < Level.WARN
 
 
 def _build_finding(workload: Workload, pod: Object, container: str, reason: ExitReason, error: KnownError) -> Finding:
     """Build the finding for a known error in a pasted log."""
     is_database_error = error.everyday and error.cause in CAUSES.values()  # covered by the database analysers
     cause = Cause.APPLICATION_ERROR if error.cause in (None, Cause.BAD_COMMAND) or is_database_error else error.cause
-    facts = {**reason.advice, "resource": error.resource, "key": reason.named}
+    facts = {**reason.advice, "resource": error.resource, "key": reason.captured_name}
     finding = build_workload_finding(
         cause,
         workload,
         [pod],
         container,
         confidence=_CONCLUSIVE_CONFIDENCE if reason.settled else _INCONCLUSIVE_CONFIDENCE,
-        summary=f"container {container} logs: {reason.said}{reason.meaning}",
-        evidence=[reason.cited],
+        summary=f"container {container} logs: {reason.excerpt}{reason.meaning}",
+        evidence=[reason.citation],
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
-        about=[workload, pod],
+        affected=[workload, pod],
     )
-    reconciled = build_logged_resource(reason.known.said.string) if reason.known is not None else None
+    reconciled = build_logged_resource(reason.known_error.match.string) if reason.known_error is not None else None
     return replace(finding, object=build_target_ref(reconciled)) if reconciled is not None else finding

@@ -53,7 +53,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each container that is denied file or API access."""
     reported: set[tuple[str, str, Cause]] = set()
     for workload in case.workloads:
-        for pod in workload.living:
+        for pod in workload.active_pods:
             for container in pods.containers(pod):
                 for check in (_check_volume_access, _check_rbac):
                     finding = check(case, workload, pod, container)
@@ -111,7 +111,9 @@ def _check_volume_access(case: Case, workload: Workload, pod: Object, container:
     last = find_last_match(case, pod, container.name, _DENIED, unless=_NON_FILE_DENIAL) if not healthy else None
     if last is not None and _exited_for_other_reason(case, pod, container.name, _DENIED):
         return None
-    denials = said_again(case, workload, _DENIED, often=_MIN_DENIALS) if healthy else [last] if last is not None else []
+    denials = (
+        said_again(case, workload, _DENIED, min_matches=_MIN_DENIALS) if healthy else [last] if last is not None else []
+    )
     lines = [(entry, _find_mount(mounts, entry[1])) for entry in denials]
     if not lines:
         return None
@@ -175,7 +177,7 @@ def _exited_for_other_reason(case: Case, pod: Object, container: str, pattern: P
     reason = exit_reason(case, pod, container, _MAX_QUOTE_LENGTH)
     if reason is None or not reason.settled:
         return False
-    return pattern.match(reason.cited.value) is None or _NON_FILE_DENIAL.search(reason.cited.value) is not None
+    return pattern.match(reason.citation.value) is None or _NON_FILE_DENIAL.search(reason.citation.value) is not None
 
 
 def _check_read_only_root(
@@ -242,10 +244,10 @@ def _check_rbac(case: Case, workload: Workload, pod: Object, container: pods.Con
         container.name,
         confidence=84 if unhealthy else 58 if said_again(case, workload, _FORBIDDEN) else _ISOLATED_DENIAL_CONFIDENCE,
         summary=f"ServiceAccount {match['account']} lacks permission to {match['verb']} {match['resource']}"
-        f"{missing.words if missing is not None else ''}",
+        f"{missing.description if missing is not None else ''}",
         evidence=[
             citing.cite_log(*denial),
-            *(missing.cited if missing is not None else ()),
+            *(missing.citations if missing is not None else ()),
             citing.cite_object(pod, "spec.serviceAccountName"),
         ],
         facts={

@@ -31,7 +31,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each container whose port is already in use."""
     reported: set[tuple[str, str]] = set()
     for workload in case.workloads:
-        for pod in workload.living:
+        for pod in workload.active_pods:
             for container in pods.containers(pod):
                 finding = (
                     None

@@ -33,7 +33,7 @@ _CONFIDENCE_BY_WINDOW_SECONDS = ((6, 88), (15, 76), (30, 64))
 class FailingProbe:
     """A currently failing probe. ``kills`` holds the events for the container kills that it caused.
 
-    If no kubelet event is available, ``event`` is None and ``why`` is empty.
+    If no kubelet event is available, ``event`` is None and ``message`` is empty.
     """
 
     workload: Workload
@@ -41,7 +41,7 @@ class FailingProbe:
     container: pods.Container
     probe: str
     spec: dict[str, Any]
-    why: str
+    message: str
     event: Object | None
     kills: list[Object]
 
@@ -246,7 +246,7 @@ def targets_tls_port(case: Case, failing: FailingProbe) -> bool:
     if any(fields.text(o, "scheme") == "HTTPS" and o.get("port") == probe_handler.get("port") for o in others):
         return True
     logs = case.logs(failing.pod, failing.container.name)
-    return any(case.listen(log).heard(_PLAIN_HTTP) for log in logs)
+    return any(case.listen(log).find_matching_groups(_PLAIN_HTTP) for log in logs)
 
 
 _PLAIN_HTTP = get_phrases("PlainHttp")

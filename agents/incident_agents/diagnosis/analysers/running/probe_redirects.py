@@ -24,9 +24,9 @@ def describe_redirect(case: Case, failing: FailingProbe) -> str:
     http_get = fields.mapping(failing.spec, "httpGet")
     if not http_get:
         return ""
-    if _REDIRECT_LOOP.search(failing.why):
+    if _REDIRECT_LOOP.search(failing.message):
         return f"{REDIRECTED} in a loop"
-    if (url := _REQUEST_URL.search(failing.why)) is not None:
+    if (url := _REQUEST_URL.search(failing.message)) is not None:
         if url["scheme"] == "https" and fields.text(http_get, "scheme").upper() != "HTTPS":
             return f"uses plain HTTP and {TO_HTTPS}, where the request fails"
         # The kubelet's own URL always includes the port, so a URL without one came from a redirect.
@@ -36,7 +36,7 @@ def describe_redirect(case: Case, failing: FailingProbe) -> str:
         )
         if not url["port"] and probed_port not in (None, default_port):
             return f"checks port {probed_port} and {REDIRECTED} to port {default_port}, where the request fails"
-    if (status := _CLIENT_ERROR.search(failing.why)) is not None and _has_logged_redirect(
+    if (status := _CLIENT_ERROR.search(failing.message)) is not None and _has_logged_redirect(
         case, failing, fields.text(http_get, "path")
     ):
         return f"{REDIRECTED} to a page that returns {status['code']}"

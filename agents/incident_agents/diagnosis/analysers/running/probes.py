@@ -112,7 +112,7 @@ class _Verdict:
     """The slow startup that the probe interrupted."""
     still_starting: bool = False
     """Whether the container is expected to become ready when a startup task finishes."""
-    cited: tuple[Citation, ...] = ()
+    citations: tuple[Citation, ...] = ()
     avoid: str = ""
     check: FailedCheck | None = None
     quote: str = ""
@@ -122,7 +122,9 @@ class _Verdict:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failing probe of each workload's containers."""
     failures = (
-        f for w, pod in case.sick for f in list(_find_failures_in_events(case, w, pod)) or _infer_failures(case, w, pod)
+        f
+        for w, pod in case.unhealthy_pods
+        for f in list(_find_failures_in_events(case, w, pod)) or _infer_failures(case, w, pod)
     )
     for group in group_by(failures, lambda f: (f.workload.ref, f.container.name, f.probe)).values():
         verdict = _adjust_for_slow_start(
@@ -152,8 +154,10 @@ def _link_unreachable_dependency(
     )
     if service is None and finding.cause is Cause.APP_NOT_ANSWERING and is_external_host(case, host):
         summary = f"external host {host} is unreachable from {workload.ref}, whose health check {check.name} fails"
-        facts = {"dependency": host, "dependent": workload.short, "reason": "NotReached"}
-        yield Finding(Cause.DEPENDENCY_DOWN, None, finding.confidence, summary, finding.evidence, facts, finding.about)
+        facts = {"dependency": host, "dependent": workload.short_ref, "reason": "NotReached"}
+        yield Finding(
+            Cause.DEPENDENCY_DOWN, None, finding.confidence, summary, finding.evidence, facts, finding.affected
+        )
 
 
 def _find_failures_in_events(case: Case, workload: Workload, pod: Object) -> Iterator[FailingProbe]:
@@ -239,7 +243,7 @@ def _build_finding(case: Case, group: list[FailingProbe], verdict: _Verdict) -> 
     evidence += [citing.cite_object(pod, path), citing.cite_object(pod, f"{container.path}.ready")]
     if failing.event is None and container.restarts:
         evidence.append(citing.cite_object(pod, f"{container.path}.lastState.terminated.exitCode"))
-    evidence += verdict.start.cited if verdict.start is not None else verdict.cited
+    evidence += verdict.start.citations if verdict.start is not None else verdict.citations
     evidence += quote(case, pod, container.name, at_least=COMPLAINT)
     cause = _select_cause(verdict)
     is_down = cause is Cause.APP_NOT_ANSWERING and not workload.ready
@@ -321,7 +325,7 @@ def _adjust_for_slow_start(case: Case, failing: FailingProbe, verdict: _Verdict)
     if start is None:
         return verdict
     confidence = max(start.confidence, verdict.confidence) - (_NO_EVENT_PENALTY if failing.event is None else 0)
-    return _Verdict(confidence, start.words, "Timing", start.remedy, start)
+    return _Verdict(confidence, start.description, "Timing", start.remedy, start)
 
 
 def _adjust_for_earlier_success(failing: FailingProbe, verdict: _Verdict) -> _Verdict:
@@ -329,14 +333,14 @@ def _adjust_for_earlier_success(failing: FailingProbe, verdict: _Verdict) -> _Ve
     passed = was_ready(failing) or (verdict.problem == "Path" and was_available(failing.workload))
     if failing.probe != "readiness" or not verdict.problem or not passed:
         return verdict
-    status = _STATUS.search(failing.why)
+    status = _STATUS.search(failing.message)
     symptom = f"gets HTTP {status['code']}" if status is not None else "fails"
     return _Verdict(min(verdict.confidence, 72), f"{symptom}, although the container passed it before")
 
 
 def _classify_failure(case: Case, failing: FailingProbe) -> _Verdict:
     """Classify a probe failure by the kubelet's message, such as a wrong path, port or protocol."""
-    message = failing.why
+    message = failing.message
     if failing.event is None:
         verdict = _classify_connection_failure(case, failing)
         penalty = _NO_EVENT_PENALTY if verdict.problem else 2 * _NO_EVENT_PENALTY
@@ -391,8 +395,8 @@ def _classify_http_status(case: Case, failing: FailingProbe, code: int) -> _Verd
         return _Verdict(72, f"{prefix} {report}", quote=report)
     address = format_address(check.missed.host, check.missed.port) if check.missed is not None else ""
     report = f"{report} because its check {check.name} fails{f' to reach {address}' if address else ''}"
-    verdict = _Verdict(72, f"{prefix} {report}", cited=(check.cited,), check=check, quote=report)
-    if failing.probe != "liveness" or not check.of_others:
+    verdict = _Verdict(72, f"{prefix} {report}", citations=(check.citation,), check=check, quote=report)
+    if failing.probe != "liveness" or not check.dependency_failed:
         return verdict
     remedy = _LIVENESS_DEPENDENCY_ADVICE.format(address[:60] or f"the dependency of check {check.name}")
     return replace(verdict, problem="Path", remedy=remedy, avoid="a restart: the check fails in new pods too")
@@ -420,14 +424,14 @@ def _host_header(failing: FailingProbe) -> str:
 
 def _classify_exec_failure(failing: FailingProbe) -> _Verdict:
     """Classify an exec probe's failure as a missing command, an error or a timeout."""
-    if _NO_COMMAND.search(failing.why):
+    if _NO_COMMAND.search(failing.message):
         return _Verdict(84, "runs a command that does not exist", "Path")
-    if not _TIMEOUT.search(failing.why):
-        signature = match_known_error(prefilter_known_errors(failing.why.lower()), failing.why)
+    if not _TIMEOUT.search(failing.message):
+        signature = match_known_error(prefilter_known_errors(failing.message.lower()), failing.message)
         if signature is not None:
             return _Verdict(
                 72,
-                f"runs a command that fails: {extract_message(signature.said[0])}{signature.meaning}",
+                f"runs a command that fails: {extract_message(signature.match[0])}{signature.meaning}",
                 "",
                 signature.advice["remedy"],
             )
@@ -472,7 +476,7 @@ def _classify_connection_failure(case: Case, failing: FailingProbe) -> _Verdict:
     may_kill = bool(failing.kills) or (failing.event is None and failing.probe != "readiness")
     if may_kill and (confidence := premature_kill_confidence(failing)):
         return _Verdict(confidence, "kills the container before it starts listening", "Timing")
-    if (network_error := _UNREACHABLE.search(failing.why)) is not None:
+    if (network_error := _UNREACHABLE.search(failing.message)) is not None:
         return _Verdict(68, f"cannot reach port {port or '?'} ({network_error[0]})")
     return _Verdict(68, f"finds nothing listening on port {port or '?'}")
 

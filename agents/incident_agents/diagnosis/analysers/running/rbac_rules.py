@@ -32,19 +32,19 @@ k8s.io/client-go/tools/leaderelection/resourcelock.
 
 @dataclass(frozen=True, slots=True)
 class MissingPermission:
-    """The reason that a permission is missing. ``words`` follows the denied action in the summary."""
+    """The reason that a permission is missing. ``description`` follows the denied action in the summary."""
 
-    words: str
+    description: str
     remedy: str
-    cited: tuple[Citation, ...]
+    citations: tuple[Citation, ...]
 
 
 def find_missing_permission(
-    case: Case, line: str, place: str, account: str, verb: str, resource: str
+    case: Case, line: str, namespace: str, account: str, verb: str, resource: str
 ) -> MissingPermission | None:
     """Explain why the ServiceAccount lacks a permission, or return None if the collected bindings do not show why.
 
-    ``place`` is the ServiceAccount's namespace.
+    ``namespace`` is the ServiceAccount's namespace.
     """
     bindings = list(_list_bindings(case))
     if not bindings:
@@ -59,13 +59,13 @@ def find_missing_permission(
     rule = f'apiGroups ["{group}"], resources [{resource}], verbs [{verbs}]'
     applicable = [binding for binding in bindings if _applies_in(binding, request_namespace)]
     granting = [b for b in applicable if _allows(_find_role(case, b), group, resource, verb)]
-    if any(_has_subject(binding, place, account) for binding in granting):
+    if any(_has_subject(binding, namespace, account) for binding in granting):
         return None  # the permission has since been granted
     for binding in granting:
         for subject in fields.items(binding, "subjects"):
             if (subject.get("kind"), subject.get("name")) == ("ServiceAccount", account):
-                return _describe_wrong_namespace(binding, fields.text(subject, "namespace"), place)
-    account_bindings = [binding for binding in applicable if _has_subject(binding, place, account)]
+                return _describe_wrong_namespace(binding, fields.text(subject, "namespace"), namespace)
+    account_bindings = [binding for binding in applicable if _has_subject(binding, namespace, account)]
     roles = [(role, binding) for binding in account_bindings if (role := _find_role(case, binding)) is not None]
     if not roles and account_bindings:
         return _describe_missing_role(case, account_bindings[0])
@@ -144,8 +144,8 @@ def _allows(role: Object | None, group: str, resource: str, verb: str) -> bool:
 
 
 def _list_bindings(case: Case) -> Iterator[Object]:
-    yield from case.evidence.of(kinds.ROLE_BINDING)
-    yield from case.evidence.of(kinds.CLUSTER_ROLE_BINDING)
+    yield from case.evidence.list_objects(kinds.ROLE_BINDING)
+    yield from case.evidence.list_objects(kinds.CLUSTER_ROLE_BINDING)
 
 
 def _has_subject(binding: Object, namespace: str, account: str) -> bool:

@@ -67,7 +67,7 @@ class _Regression:
     """A regression. ``warrants_rollback`` is True if it is severe and clearly began with the rollout."""
 
     description: str
-    cited: Sequence[Citation]
+    citations: Sequence[Citation]
     confidence: int
     warrants_rollback: bool = True
 
@@ -79,10 +79,12 @@ def analyse(case: Case) -> Iterator[Finding]:
     latencies = (m for m in list_metric_changes(case) if m.measure is Measure.LATENCY and not m.alerted)
     delays = group_by(latencies, lambda m: m.subject)
     failing_refs = {ref for ref, metrics in ratios.items() if _current_max(case, metrics) >= _MIN_ERROR_RATIO_INCREASE}
-    slow_refs = {ref for ref, metrics in delays.items() if any(m.rose >= _ROLLBACK_SLOWDOWN_FACTOR for m in metrics)}
+    slow_refs = {
+        ref for ref, metrics in delays.items() if any(m.rise_factor >= _ROLLBACK_SLOWDOWN_FACTOR for m in metrics)
+    }
     for workload in case.workloads:
-        living = list(workload.living)
-        if not living or any(not pods.is_ready(p) or case.unwell(p) for p in living):
+        living = list(workload.active_pods)
+        if not living or any(not pods.is_ready(p) or case.is_unhealthy(p) for p in living):
             continue
         if not workload.revisions or not workload.only_newest(living):
             continue
@@ -118,7 +120,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 if slow_callees or _is_remedial_rollback(case, workload)
                 else max(finding.confidence, CONFIDENCE_THRESHOLD)
             )
-            yield replace(finding, confidence=confidence, about=finding.about | databases)
+            yield replace(finding, confidence=confidence, affected=finding.affected | databases)
 
 
 def _check_latency(workload: Workload, latencies: Sequence[Movement]) -> _Regression | None:
@@ -128,12 +130,12 @@ def _check_latency(workload: Workload, latencies: Sequence[Movement]) -> _Regres
         return None
     for m in latencies:
         change = m.change
-        if change is None or m.passes or m.rose < _MIN_SLOWDOWN_FACTOR or m.by < _MIN_INCREASE_MS:
+        if change is None or m.passes or m.rise_factor < _MIN_SLOWDOWN_FACTOR or m.increase < _MIN_INCREASE_MS:
             continue
         rollout_at = since.timestamp()
         if change.earliest - _ONSET_TOLERANCE_SECONDS <= rollout_at <= change.latest + _ONSET_TOLERANCE_SECONDS:
             description = f"a request takes {m.after:.0f} ms, up from {m.before or 0:.0f} ms"
-            severe = m.rose >= _ROLLBACK_SLOWDOWN_FACTOR and m.by >= _ROLLBACK_INCREASE_MS
+            severe = m.rise_factor >= _ROLLBACK_SLOWDOWN_FACTOR and m.increase >= _ROLLBACK_INCREASE_MS
             return _Regression(
                 description,
                 [m.citation],
@@ -147,7 +149,11 @@ def _is_resource_constrained(case: Case, workload: Workload) -> bool:
     """Return True if resources changed, or throttling rose without more CPU usage, so the code is not the cause."""
     if "resources" in {part for c in _container_names(workload) for part in workload.changed(c)}:
         return True
-    rose = {m.measure: m.rose for m in list_metric_changes(case) if m.subject == workload.ref and m.change is not None}
+    rose = {
+        m.measure: m.rise_factor
+        for m in list_metric_changes(case)
+        if m.subject == workload.ref and m.change is not None
+    }
     return (
         rose.get(Measure.THROTTLING, 1.0) >= _MIN_SLOWDOWN_FACTOR and rose.get(Measure.CPU, 1.0) < _MIN_SLOWDOWN_FACTOR
     )
@@ -210,8 +216,8 @@ def _check_logs(case: Case, workload: Workload, since: datetime) -> _Regression 
     if detect_datastore(workload) and find_recent_matches(case, workload, NOT_THERE):
         return None
     description, excerpt = (
-        f"{failures.share:.0%} of its log lines are failures",
-        f": {extract_message(failures.said[0].value, 200)}",
+        f"{failures.ratio:.0%} of its log lines are failures",
+        f": {extract_message(failures.citations[0].value, 200)}",
     )
     graph = build_call_graph(case)
     stores = {
@@ -227,11 +233,13 @@ def _check_logs(case: Case, workload: Workload, since: datetime) -> _Regression 
             and (other_failures := measure_failures(case, other)) is not None
             and other_failures.began_after(since, _MAX_ONSET_DELAY)
         ):
-            cited = (failures.said[0], other_failures.said[0])
+            cited = (failures.citations[0], other_failures.citations[0])
             return _Regression(
-                f"{description}, and {other.short} began failing at the same time{excerpt}", cited, _MEASURED_CONFIDENCE
+                f"{description}, and {other.short_ref} began failing at the same time{excerpt}",
+                cited,
+                _MEASURED_CONFIDENCE,
             )
-    return _Regression(f"{description}{excerpt}", failures.said, _LOG_CONFIDENCE, warrants_rollback=False)
+    return _Regression(f"{description}{excerpt}", failures.citations, _LOG_CONFIDENCE, warrants_rollback=False)
 
 
 def _check_caller_timeouts(case: Case, workload: Workload, since: datetime) -> _Regression | None:
@@ -259,7 +267,9 @@ def _is_remedial_rollback(case: Case, workload: Workload) -> bool:
     fix.
     """
     newest = workload.revisions[0]
-    return newest.again and (newest.since is None or find_alert_after_change(case, workload, newest.since) is None)
+    return newest.reactivated and (
+        newest.since is None or find_alert_after_change(case, workload, newest.since) is None
+    )
 
 
 def _build_finding(case: Case, workload: Workload, regression: _Regression, failing_callees: frozenset[str]) -> Finding:
@@ -288,10 +298,10 @@ def _build_finding(case: Case, workload: Workload, regression: _Regression, fail
         summary=f"since the newest revision of {workload.ref}, which changed {changes or 'nothing in its containers'}, "
         f"{regression.description}{tail}",
         evidence=[
-            *regression.cited,
+            *regression.citations,
             citing.cite_object(newest.source, "metadata.creationTimestamp"),
             *(citing.cite_object(source, path) for source, path in workload.differences(container)[:4]),
-            *quote(case, pod, most=2, at_least=COMPLAINT),
+            *quote(case, pod, limit=2, at_least=COMPLAINT),
         ],
         facts={"changed": ",".join(changed.get(container, ()))},
     )

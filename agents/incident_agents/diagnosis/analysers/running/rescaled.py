@@ -29,7 +29,7 @@ def find_manual_scalings(case: Case) -> Iterator[Finding]:
     """Yield a finding for each manually scaled workload if otherwise unexplained failures followed."""
     for workload in case.workloads if case.evidence.versions else ():
         change = find_recent_scaling(case.evidence, workload.object)
-        if change is None or workload.maker is not None or case.topology.autoscalers(workload.object):
+        if change is None or workload.owning_resource is not None or case.topology.autoscalers(workload.object):
             continue
         candidates = (
             _find_dependents(case, workload, change)
@@ -49,13 +49,15 @@ def _find_dependents(case: Case, workload: Workload, change: Rescaling) -> list[
     """Return the workload and its callers, except callers whose errors are only about other Services."""
     callers = [w for w in case.workloads if w.ref in transitive_callers(build_call_graph(case), workload.ref)]
     with_errors = [w for w in callers if any(case.is_behind(workload, s) for s in _services_in_errors(case, w))]
-    without_errors = [w for w in callers if not case.complaints[w.ref]]
+    without_errors = [w for w in callers if not case.connection_errors[w.ref]]
     presumed = presumed_callers(case, workload.namespace, change.at) or find_callers_by_log(case, workload, change.at)
     return [workload, *with_errors, *without_errors, *presumed]
 
 
 def _services_in_errors(case: Case, caller: Workload) -> Iterator[Object]:
-    return filter(None, (case.service_at(error.address, caller.namespace) for error in case.complaints[caller.ref]))
+    return filter(
+        None, (case.service_at(error.address, caller.namespace) for error in case.connection_errors[caller.ref])
+    )
 
 
 def _find_competing_clients(case: Case, workload: Workload) -> list[Workload]:
@@ -73,7 +75,8 @@ def _has_no_other_cause(case: Case, affected: Workload, scaled: Workload) -> boo
     ]
     upstream = transitive_callers(build_call_graph(case), scaled.ref)
     healthy = all(
-        dependency.ref in upstream or (dependency.ready and not case.sick_of(dependency)) for dependency in dependencies
+        dependency.ref in upstream or (dependency.ready and not case.list_unhealthy_pods(dependency))
+        for dependency in dependencies
     )
     return healthy and all(map(is_unchanged, (affected, *dependencies)))
 
@@ -85,18 +88,18 @@ def _build_finding(case: Case, workload: Workload, change: Rescaling, affected: 
     relation = f", which also calls {case.by_ref[shared[0]].name}," if shared else ""
     facts = {
         "replicasBefore": str(change.before),
-        "missedBy": first.short,
+        "missedBy": first.short_ref,
         "plannedWork": describe_maintenance(case, workload),
     }
-    log_lines = [cited for pod in first.living for cited in quote(case, pod, most=1, at_least=COMPLAINT)][:1]
+    log_lines = [cited for pod in first.active_pods for cited in quote(case, pod, limit=1, at_least=COMPLAINT)][:1]
     return build_object_finding(
         Cause.REPLICAS_CHANGED,
         workload.object,
         confidence=_SCALE_DOWN_CONFIDENCE if scaled_down else _SCALE_UP_CONFIDENCE,
         summary=f"{workload.ref} was scaled from {change.before} to {change.after} at {change.at:%H:%M:%S} UTC, and "
-        f"{'it' if first is workload else first.short}{relation} has been failing since"
+        f"{'it' if first is workload else first.short_ref}{relation} has been failing since"
         + "".join(f": {extract_message(cited.value, 200)}" for cited in log_lines),
         evidence=[citing.cite_object(workload.object, "spec.replicas"), *log_lines],
         facts=workload.facts() | {name: value for name, value in facts.items() if value},
-        about=[*affected, *(pod for other in affected for pod in case.sick_of(other)), *shared],
+        affected=[*affected, *(pod for other in affected for pod in case.list_unhealthy_pods(other)), *shared],
     )

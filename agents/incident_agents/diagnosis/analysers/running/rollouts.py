@@ -84,7 +84,9 @@ def _check_update_strategy(workload: Workload) -> Iterator[Finding]:
     reason = (
         "its updateStrategy is OnDelete" if on_delete else f"partition {partition} of its updateStrategy excludes them"
     )
-    old_pod = next((p for p in workload.living if is_in_newest_revision(p, obj, workload.revisions) is False), None)
+    old_pod = next(
+        (p for p in workload.active_pods if is_in_newest_revision(p, obj, workload.revisions) is False), None
+    )
     command = (
         f"kubectl delete pod {fields.name(old_pod)} -n {workload.namespace}"
         if old_pod is not None
@@ -134,7 +136,7 @@ def _find_gated_pod(workload: Workload) -> list[tuple[Object, int]]:
     """Return the first pod blocked only by a readiness gate, with the index of its Ready condition, or an empty
     list.
     """
-    for pod in workload.living:
+    for pod in workload.active_pods:
         for index, condition in enumerate(fields.items(pod, "status", "conditions")):
             if condition.get("type") == "Ready" and condition.get("reason") == "ReadinessGatesNotReady":
                 return [(pod, index)]
@@ -200,7 +202,7 @@ def _check_readiness_gates(case: Case, workload: Workload) -> list[Finding]:
         )
         gate_object = _involved_object_ref(warning) if warning is not None else None
         findings.append(
-            replace(finding, object=gate_object, about=finding.about | {str(gate_object)})
+            replace(finding, object=gate_object, affected=finding.affected | {str(gate_object)})
             if gate_object is not None
             else finding
         )
@@ -261,7 +263,7 @@ def _find_gate_warning(case: Case, gate: str) -> Object | None:
     convention.
     """
     name = gate.rpartition("/")[2]
-    events = (e for e in case.evidence.of(kinds.EVENT) if fields.text(e, "involvedObject", "name") == name)
+    events = (e for e in case.evidence.list_objects(kinds.EVENT) if fields.text(e, "involvedObject", "name") == name)
     return max((e for e in events if e.get("type") == "Warning" and case.is_fresh(e)), key=event_time, default=None)
 
 
@@ -281,7 +283,7 @@ def _check_progress_deadline(case: Case, workload: Workload) -> Iterator[Finding
     for n, condition in enumerate(conditions):
         if condition.get("type") != "Progressing" or condition.get("reason") != "ProgressDeadlineExceeded":
             continue
-        unhealthy = case.sick_of(workload)
+        unhealthy = case.list_unhealthy_pods(workload)
         failure = next((m for m, c in enumerate(conditions) if c.get("type") == "ReplicaFailure"), None)
         indexes = [index for index in (n, failure) if index is not None]
         evidence = [citing.cite_object(workload.object, f"status.conditions[{index}].message") for index in indexes]

@@ -84,7 +84,7 @@ def _build_finding(case: Case, workload: Workload) -> Finding:
     stopped_at = fields.parse_moment(event_time(events[0])) if services and events and not affected else None
     presumed = presumed_callers(case, workload.namespace, stopped_at)
     affected += presumed
-    facts = {"missedBy": affected[0].short if affected else "", "plannedWork": describe_maintenance(case, workload)}
+    facts = {"missedBy": affected[0].short_ref if affected else "", "plannedWork": describe_maintenance(case, workload)}
     queue_client = _find_affected_queue_client(case, workload, events)
     minimum = _LIKELY_NEEDED_CONFIDENCE if recently_serving or queue_client else _UNUSED_CONFIDENCE
     confidence = 92 if quotes else 84 if needed else _PRESUMED_CALLER_CONFIDENCE if presumed else minimum
@@ -118,7 +118,7 @@ def _build_finding(case: Case, workload: Workload) -> Finding:
             *(backlog.citation for backlog in list(queues.values())[:1]),
         ),
         facts=workload.facts() | {name: value for name, value in facts.items() if value},
-        about=frozenset({workload.ref, *(reference(s) for s in services), *(w.ref for w in affected)}),
+        affected=frozenset({workload.ref, *(reference(s) for s in services), *(w.ref for w in affected)}),
     )
 
 
@@ -145,7 +145,7 @@ def _is_long_idle(case: Case, workload: Workload, callers: list[Workload]) -> bo
     impact.
     """
     has_events = any(
-        case.is_fresh(e) for e in case.evidence.of(kinds.EVENT) if fields.namespace(e) == workload.namespace
+        case.is_fresh(e) for e in case.evidence.list_objects(kinds.EVENT) if fields.namespace(e) == workload.namespace
     )
-    callers_have_logs = all(any(log.lines for pod in w.living for log in case.logs(pod)) for w in callers)
+    callers_have_logs = all(any(log.lines for pod in w.active_pods for log in case.logs(pod)) for w in callers)
     return has_events and callers_have_logs and not case.events(workload.object)

@@ -39,14 +39,14 @@ _SHUTDOWN_MESSAGE = re.compile(r"SIGTERM|signal 15|shutting down|terminated", re
 class SlowStart:
     """An interrupted startup.
 
-    ``words`` follows the probe's name in the summary. ``migrates`` marks a migration, during which neither version can
-    use the data.
+    ``description`` follows the probe's name in the summary. ``migrates`` marks a migration, during which neither
+    version can use the data.
     """
 
     confidence: int
-    words: str
+    description: str
     remedy: str
-    cited: tuple[Citation, ...] = ()
+    citations: tuple[Citation, ...] = ()
     avoid: str = ""
     migrates: bool = False
 
@@ -97,14 +97,14 @@ def _describe_throttled_start(failing: FailingProbe, limit_origin: Origin) -> Sl
     """Describe a probe kill of a container whose lowered CPU limit slows its startup."""
     limit = fields.quantity(failing.container.spec, "resources", "limits", "cpu")
     current, previous = (format_cpu(amount) for amount in (limit, limit_origin.before) if amount is not None)
-    arguments = f"{failing.workload.short} -n {failing.workload.namespace} -c {failing.container.name}"
+    arguments = f"{failing.workload.short_ref} -n {failing.workload.namespace} -c {failing.container.name}"
     advice = limit_origin.remedy or f"Restore its CPU limit: kubectl set resources {arguments} --limits=cpu={previous}"
     return SlowStart(
         _KNOWN_REASON_CONFIDENCE,
         f"kills the container before it has started: startup is slower with its CPU limit of {current}, "
-        f"{limit_origin.words}",
+        f"{limit_origin.description}",
         f"{advice}. Or allow a slow start with a startupProbe." if not limit_origin.remedy else advice,
-        limit_origin.cited,
+        limit_origin.citations,
         avoid="a restart: startup will be just as slow",
     )
 

@@ -43,7 +43,7 @@ _INODE_ADVICE = Remedy(
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each bound claim that is full or nearly full."""
-    for claim in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM):
+    for claim in case.evidence.list_objects(kinds.PERSISTENT_VOLUME_CLAIM):
         if fields.text(claim, "status", "phase") == "Bound" and (finding := _check_claim(case, claim)) is not None:
             yield finding
 
@@ -86,17 +86,17 @@ def _check_claim(case: Case, claim: Object) -> Finding | None:
         _usage_from_alerts(case, claim)
     )
     fill = max(readings, key=lambda reading: reading.ratio, default=None)
-    out_of_inodes = fill is not None and fill.what == INODES
+    out_of_inodes = fill is not None and fill.resource == INODES
     if fill is None:
         # Without usage data, an error can be attributed only if the pods have a single claim.
         if not errors or any(len(list_claims(p)) != 1 for p in users):
             return None
         confidence, problem = 60, "seems full: its pods report that no space is left"
     elif fill.ratio >= _FULL_RATIO:
-        confidence, problem = (94 if errors else 86), f"is full{fill.words}"
+        confidence, problem = (94 if errors else 86), f"is full{fill.description}"
     elif fill.ratio >= _NEARLY_FULL_RATIO:
-        confidence, problem = (72 if errors else 60), f"is nearly full{fill.words}"
-    elif [reading.what for reading in readings] == [BYTES] and any(
+        confidence, problem = (72 if errors else 60), f"is nearly full{fill.description}"
+    elif [reading.resource for reading in readings] == [BYTES] and any(
         f"{path}/" in line for path in paths for _, line in errors
     ):
         out_of_inodes, confidence = True, 66
@@ -105,14 +105,14 @@ def _check_claim(case: Case, claim: Object) -> Finding | None:
         )
     else:
         return None
-    evidence = [reading.cited for reading in sorted(readings, key=lambda reading: -reading.ratio)[:2]]
+    evidence = [reading.citation for reading in sorted(readings, key=lambda reading: -reading.ratio)[:2]]
     evidence += [citing.cite_log(log, line) for log, line in errors[:3]]
     evidence.append(citing.cite_object(claim, "status.capacity.storage"))
     facts = {"claim": fields.name(claim)}
     if out_of_inodes:
         facts["remedy"] = _INODE_ADVICE
     elif (consumer := next(filter(None, (find_disk_consumer(line) for _, line in errors)), None)) is not None:
-        problem, facts["remedy"] = f"{problem}; it cannot write {consumer.words}", consumer.remedy
+        problem, facts["remedy"] = f"{problem}; it cannot write {consumer.description}", consumer.remedy
     if mounts := list(dict.fromkeys(mount for pod in users for mount in _describe_mounts(pod, fields.name(claim)))):
         facts["usedBy"] = "; ".join(mounts)[:256]
     if fill is not None and fill.measured and fill.ratio >= _NEARLY_FULL_RATIO:
@@ -125,7 +125,7 @@ def _check_claim(case: Case, claim: Object) -> Finding | None:
         summary=f"the volume of claim {fields.name(claim)} {problem}",
         evidence=[*evidence, *cited],
         facts=facts | size,
-        about=[*users, *map(case.workload_of, users)],
+        affected=[*users, *map(case.workload_of, users)],
     )
 
 
@@ -182,7 +182,7 @@ def _mount_paths(pod: Object, claim: Object) -> tuple[str, ...]:
 @cached_per_case
 def _ambiguous_mount_paths(case: Case) -> set[str]:
     """Return the mount paths used for several claims. ``df`` output for them cannot be attributed to one claim."""
-    claims = case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM)
+    claims = case.evidence.list_objects(kinds.PERSISTENT_VOLUME_CLAIM)
     paths = Counter(
         p for claim in claims for p in {p for pod in case.topology.pods_of(claim) for p in _mount_paths(pod, claim)}
     )
@@ -209,6 +209,8 @@ def _find_errors_about_pod(case: Case, pod: Object) -> Iterator[tuple[Log, str]]
 def _find_disk_full_errors(case: Case, pod: Object) -> Iterator[tuple[Log, str]]:
     for log in case.logs(pod):
         parsed_log = case.listen(log)
-        errors = [remark for remark in parsed_log.heard(_NO_SPACE) if _WATCHES.match(remark.line) is None]
+        errors = [
+            remark for remark in parsed_log.find_matching_groups(_NO_SPACE) if _WATCHES.match(remark.line) is None
+        ]
         if errors and (log.previous or parsed_log.recency(errors[-1].last) >= RECENCY_RECENT):
             yield log, errors[-1].line

@@ -40,7 +40,7 @@ _FAILURE_REASONS = ("ProvisioningFailed", "FailedBinding", "VolumeMismatch", "Cl
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each claim that is Lost or unexpectedly Pending."""
-    for claim in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM):
+    for claim in case.evidence.list_objects(kinds.PERSISTENT_VOLUME_CLAIM):
         phase = fields.text(claim, "status", "phase")
         if phase in ("Pending", "Lost") and (finding := _check_unbound_claim(case, claim, phase)) is not None:
             yield finding
@@ -124,8 +124,8 @@ def _explain_node_name(case: Case, claim: Object) -> _Explanation | None:
                 "",
                 (citing.cite_object(workload.object, "spec.template.spec.nodeName"),),
                 Remedy(
-                    f"Remove nodeName from {workload.short}, and use nodeSelector: kubernetes.io/hostname: {node}.",
-                    target=workload.short,
+                    f"Remove nodeName from {workload.short_ref}, and use nodeSelector: kubernetes.io/hostname: {node}.",
+                    target=workload.short_ref,
                 ),
             )
     return None
@@ -190,7 +190,7 @@ def _check_unbound_claim(case: Case, claim: Object, phase: str) -> Finding | Non
     }
     facts["remedy"] = explanation.remedy
     if workloads:
-        facts["dependent"] = workloads[0].short
+        facts["dependent"] = workloads[0].short_ref
     finding = build_object_finding(
         Cause.VOLUME_CLAIM_PENDING,
         claim,
@@ -198,7 +198,7 @@ def _check_unbound_claim(case: Case, claim: Object, phase: str) -> Finding | Non
         summary=f"claim {fields.name(claim)} is {phase}: {explanation.detail}",
         evidence=evidence,
         facts={k: v for k, v in facts.items() if v},
-        about=[*consumers, *workloads],
+        affected=[*consumers, *workloads],
     )
     return replace(finding, depends_on=_find_unhealthy_provisioners(case, class_name))
 
@@ -213,14 +213,16 @@ def _infer_waiting_pods(case: Case, claim: Object) -> list[Object]:
     """
     namespace = fields.namespace(claim)
     claims = (
-        other for other in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM) if fields.namespace(other) == namespace
+        other
+        for other in case.evidence.list_objects(kinds.PERSISTENT_VOLUME_CLAIM)
+        if fields.namespace(other) == namespace
     )
     is_only_pending = sum(fields.text(other, "status", "phase") == "Pending" for other in claims) == 1
     return [
         pod
         for workload in (case.workloads if case.evidence.pasted else ())
         if workload.namespace == namespace and (is_only_pending or f"-{workload.name}-" in f"-{fields.name(claim)}-")
-        for pod in workload.living
+        for pod in workload.active_pods
         if not list_claims(pod) and fields.condition(pod, "PodScheduled").get("status") == "False"
         if any(_UNBOUND.search(fields.text(event, "message")) for event in case.events(pod, "FailedScheduling")[:1])
     ]
@@ -228,15 +230,15 @@ def _infer_waiting_pods(case: Case, claim: Object) -> list[Object]:
 
 def _find_unhealthy_provisioners(case: Case, class_name: str) -> frozenset[str]:
     """Return references to the unhealthy workloads that provision volumes for the StorageClass."""
-    classes = (c for c in case.evidence.of(kinds.STORAGE_CLASS) if fields.name(c) == class_name)
+    classes = (c for c in case.evidence.list_objects(kinds.STORAGE_CLASS) if fields.name(c) == class_name)
     provisioners = find_controllers(case, fields.text(next(classes, None), "provisioner"))
-    return frozenset(workload.ref for workload in provisioners if case.sick_of(workload))
+    return frozenset(workload.ref for workload in provisioners if case.list_unhealthy_pods(workload))
 
 
 def _explain_static_binding(case: Case, claim: Object) -> _Explanation | None:
     """Explain why no existing volume matches the claim. Return None if one does or provisioning is dynamic."""
     class_name = fields.text(claim, "spec", "storageClassName")
-    classes = case.evidence.of(kinds.STORAGE_CLASS)
+    classes = case.evidence.list_objects(kinds.STORAGE_CLASS)
     storage_class = next((c for c in classes if fields.name(c) == class_name), None)
     if (
         class_name
@@ -244,7 +246,7 @@ def _explain_static_binding(case: Case, claim: Object) -> _Explanation | None:
         and fields.text(storage_class, "provisioner") != "kubernetes.io/no-provisioner"
     ):
         return None
-    volumes = case.evidence.of(kinds.PERSISTENT_VOLUME)
+    volumes = case.evidence.list_objects(kinds.PERSISTENT_VOLUME)
     volume_name = fields.text(claim, "spec", "volumeName")
     candidates = [v for v in volumes if not volume_name or fields.name(v) == volume_name]
     missing = (
@@ -343,7 +345,7 @@ def _explain_missing_default(case: Case, claim: Object) -> _Explanation | None:
 
     https://kubernetes.io/docs/concepts/storage/persistent-volumes/#retroactive-default-storageclass-assignment
     """
-    classes = case.evidence.of(kinds.STORAGE_CLASS)
+    classes = case.evidence.list_objects(kinds.STORAGE_CLASS)
     if not (classes and is_fully_listed(case.evidence, kinds.STORAGE_CLASS)) or "storageClassName" in fields.mapping(
         claim, "spec"
     ):

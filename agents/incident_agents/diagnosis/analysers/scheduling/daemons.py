@@ -35,7 +35,7 @@ def _check_excluded_nodes(case: Case, workload: Workload) -> Iterator[Finding]:
     """Yield a finding if a taint keeps a DaemonSet off otherwise eligible nodes."""
     template = fields.mapping(workload.object, "spec", "template")
     covered = {fields.text(p, "spec", "nodeName") for p in workload.pods}
-    eligible = placement.find_eligible_nodes(template, case.evidence.of(kinds.NODE))
+    eligible = placement.find_eligible_nodes(template, case.evidence.list_objects(kinds.NODE))
     excluded = [
         (n, taint) for n in eligible if fields.name(n) not in covered and (taint := _find_blocking_taint(template, n))
     ]

@@ -38,7 +38,8 @@ def run_filters(case: Case, pod: Object) -> Filtered:
     if (claim := _check_claims(case, pod)) is not None:
         return Filtered((claim,), ())
     rejections = {
-        fields.name(node): next(_iter_rejections(case, pod, node), "") for node in case.evidence.of(kinds.NODE)
+        fields.name(node): next(_iter_rejections(case, pod, node), "")
+        for node in case.evidence.list_objects(kinds.NODE)
     }
     reasons = (
         parse_reason(message, count) for message, count in Counter(filter(None, rejections.values())).most_common()
@@ -65,7 +66,11 @@ def _check_claims(case: Case, pod: Object) -> Reason | None:
 @cached_per_case
 def _group_pods_by_node(case: Case) -> Mapping[str, Sequence[Object]]:
     """Return scheduled, non-terminal pods, keyed by node name."""
-    placed = (p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.is_finished(p))
+    placed = (
+        p
+        for p in case.evidence.list_objects(kinds.POD)
+        if fields.text(p, "spec", "nodeName") and not pods.is_finished(p)
+    )
     return group_by(placed, lambda pod: fields.text(pod, "spec", "nodeName"))
 
 
@@ -209,7 +214,7 @@ def _check_topology_spread(case: Case, pod: Object, node: Object) -> Iterator[st
             yield "node(s) didn't match pod topology spread constraints (missing required label)"
             continue
         counts: Counter[str] = Counter()
-        for other in placement.find_eligible_nodes(pod, case.evidence.of(kinds.NODE)):
+        for other in placement.find_eligible_nodes(pod, case.evidence.list_objects(kinds.NODE)):
             if (domain := _get_domain(other, key)) is not None:
                 counts[domain] += sum(_is_selected(rule, pod, p) for p in _get_node_pods(case, other))
         domain_count = counts.get(_get_domain(node, key) or "", 0) + matches_selector(
@@ -254,7 +259,7 @@ def _check_pod_affinity(case: Case, pod: Object, node: Object) -> Iterator[str]:
 @cached_per_case
 def _iter_anti_affinity_rules(case: Case) -> Iterator[tuple[Object, Object, dict[str, Any]]]:
     """Yield the pod, node and rule for each required anti-affinity rule of a scheduled pod."""
-    for node in case.evidence.of(kinds.NODE):
+    for node in case.evidence.list_objects(kinds.NODE):
         for pod in _get_node_pods(case, node):
             for rule in fields.items(pod, "spec", "affinity", "podAntiAffinity", _REQUIRED):
                 yield pod, node, rule
@@ -264,5 +269,7 @@ def _get_domain_pods(case: Case, rule: dict[str, Any], node: Object) -> list[Obj
     """Return the pods in the same topology domain as the node."""
     key = fields.text(rule, "topologyKey")
     domain = _get_domain(node, key)
-    domain_nodes = [n for n in case.evidence.of(kinds.NODE) if domain is not None and _get_domain(n, key) == domain]
+    domain_nodes = [
+        n for n in case.evidence.list_objects(kinds.NODE) if domain is not None and _get_domain(n, key) == domain
+    ]
     return [p for n in domain_nodes for p in _get_node_pods(case, n)]

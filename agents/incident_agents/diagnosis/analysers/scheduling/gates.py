@@ -23,7 +23,7 @@ _KUEUE_PREFIX = "kueue.x-k8s.io/"
 def find_gated_pods(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload with pods blocked by a scheduling gate."""
     for workload in case.workloads:
-        blocked = [pod for pod in case.sick_of(workload) if fields.items(pod, "spec", "schedulingGates")]
+        blocked = [pod for pod in case.list_unhealthy_pods(workload) if fields.items(pod, "spec", "schedulingGates")]
         if not blocked:
             continue
         gates = [fields.text(gate, "name") for gate in fields.items(blocked[0], "spec", "schedulingGates")]

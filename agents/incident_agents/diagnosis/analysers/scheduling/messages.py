@@ -43,15 +43,15 @@ def parse(message: str) -> list[Reason]:
     return reasons
 
 
-def parse_reason(why: str, nodes: int) -> Reason | None:
+def parse_reason(clause: str, nodes: int) -> Reason | None:
     """Parse one clause of a scheduler message. Return None if it is not recognised."""
-    taint = TAINT.search(why)
+    taint = TAINT.search(clause)
     taint_text = taint["taint"] if taint is not None else ""
-    cause = _classify_clause(why, taint_text)
+    cause = _classify_clause(clause, taint_text)
     if cause is None:
         return None
     key = re.split(r"[:=]", taint_text, maxsplit=1)[0].strip()
-    return Reason(cause, nodes, why, taint_text.startswith(_CONTROL_PLANE_TAINTS), key)
+    return Reason(cause, nodes, clause, taint_text.startswith(_CONTROL_PLANE_TAINTS), key)
 
 
 def _classify_clause(clause: str, taint: str) -> Cause | None:

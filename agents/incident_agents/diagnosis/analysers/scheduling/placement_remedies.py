@@ -33,13 +33,13 @@ def advise_on_constraint(case: Case, pod: Object, constraint: str) -> str:
     workload = case.workload_of(pod)
     if workload is not None and workload.recent_rollout and workload.before(Cause.UNSCHEDULABLE_AFFINITY) is not None:
         return ""
-    target = workload.short if workload is not None else f"Pod/{fields.name(pod)}"
+    target = workload.short_ref if workload is not None else f"Pod/{fields.name(pod)}"
     if constraint == "nodeSelector":
         return _advise_on_node_selector(
-            case.evidence.of(kinds.NODE), fields.strings(pod, "spec", "nodeSelector"), target
+            case.evidence.list_objects(kinds.NODE), fields.strings(pod, "spec", "nodeSelector"), target
         )
     if constraint in ("podAntiAffinity", "hostPort") and workload is not None and workload.surges:
-        return workload.one_by_one
+        return workload.recreate_advice
     if constraint == "hostPort" and (conflict := _find_port_conflict(case, pod, workload)) is not None:
         return (
             f"{conflict[0]} already uses host port {conflict[1]}. Change or remove the hostPort of one of the two "
@@ -60,7 +60,7 @@ def find_missing_topology_key(case: Case, pod: Object) -> str:
 
     https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/#implicit-conventions
     """
-    labels = [placement.get_labels(node) for node in case.evidence.of(kinds.NODE)]
+    labels = [placement.get_labels(node) for node in case.evidence.list_objects(kinds.NODE)]
     rules = fields.items(pod, "spec", "topologySpreadConstraints")
     keys = (fields.text(rule, "topologyKey") for rule in rules if rule.get("whenUnsatisfiable") != "ScheduleAnyway")
     return next((key for key in keys if any(labels) and not any(key in node_labels for node_labels in labels)), "")
@@ -89,7 +89,7 @@ def _find_port_conflict(case: Case, pod: Object, workload: Workload | None) -> t
     """Return the reference and port of another workload that uses one of the pod's host ports, or None."""
     ports = _get_host_ports(pod)
     for other in (w for w in case.workloads if w is not workload) if ports else ():
-        for port in (_get_host_ports(other.living[0]) & ports) if other.living else ():
+        for port in (_get_host_ports(other.active_pods[0]) & ports) if other.active_pods else ():
             return other.ref, port
     return None
 

@@ -22,11 +22,11 @@ _PREEMPTED_BY = re.compile(r"Preempted by (?:a )?pod (?P<uid>[0-9a-f-]{36})")
 
 @dataclass(frozen=True, slots=True)
 class Preemption:
-    """A preemption. ``words`` is a summary clause; ``by_default`` is the globalDefault PriorityClass at fault."""
+    """A preemption. ``description`` is a summary clause; ``by_default`` is the globalDefault PriorityClass at fault."""
 
-    words: str
+    description: str
     remedy: str
-    cited: tuple[Citation, ...]
+    citations: tuple[Citation, ...]
     by_default: Object | None = None
 
 
@@ -37,7 +37,9 @@ def find_preemption(case: Case, workload: Workload) -> Preemption | None:
         return None
     cited, message = report
     uid = match["uid"] if (match := _PREEMPTED_BY.search(message)) is not None else None
-    preemptor = next((p for p in case.evidence.of(kinds.POD) if fields.text(p, "metadata", "uid") == uid), None)
+    preemptor = next(
+        (p for p in case.evidence.list_objects(kinds.POD) if fields.text(p, "metadata", "uid") == uid), None
+    )
     class_ = (
         case.find(kinds.PRIORITY_CLASS, "", fields.text(preemptor, "spec", "priorityClassName")) if preemptor else None
     )
@@ -55,7 +57,7 @@ def find_preemption(case: Case, workload: Workload) -> Preemption | None:
         return Preemption(
             detail,
             Remedy(
-                f"Give {preemptor_ref} a lower PriorityClass, or {workload.short} an equal one; or add nodes.",
+                f"Give {preemptor_ref} a lower PriorityClass, or {workload.short_ref} an equal one; or add nodes.",
                 target=preemptor_ref,
             ),
             cited,
@@ -64,7 +66,7 @@ def find_preemption(case: Case, workload: Workload) -> Preemption | None:
     return Preemption(
         f"{detail}; that class is the global default{age_note}",
         f"PriorityClass {name} lets every new pod preempt running pods. Recreate it without globalDefault, use it "
-        f"only for critical workloads, and give {workload.short} its own class.",
+        f"only for critical workloads, and give {workload.short_ref} its own class.",
         (*cited, citing.cite_object(class_, "globalDefault")),
         class_,
     )

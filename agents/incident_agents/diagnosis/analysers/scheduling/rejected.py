@@ -68,17 +68,18 @@ def _check_scheduler_bypass(workload: Workload, rejected: list[Object]) -> Findi
     location = f"node {pinned_node}" if pinned_node else "their node"
     summary = f"{location} has insufficient {resource} and rejects pods of {workload.ref} ({reason})"
     remedy = Remedy(
-        f"If the template of {workload.short} sets spec.nodeName, replace it with a nodeSelector. Otherwise find "
+        f"If the template of {workload.short_ref} sets spec.nodeName, replace it with a nodeSelector. Otherwise find "
         f"what uses {resource} on the node outside the scheduler's control (static pods, a second scheduler).",
-        target=workload.short,
+        target=workload.short_ref,
     )
     evidence = [citing.cite_object(pod, "status.reason") for pod in rejected[-2:]]
     if pinned_node:
         summary += ": nodeName assigns them there, bypassing the scheduler"
         remedy = Remedy(
-            f"Replace nodeName in the template of {workload.short} with a nodeSelector so that the scheduler places "
+            f"Replace nodeName in the template of {workload.short_ref} with a nodeSelector so that the scheduler "
+            "places "
             f"its pods. If they must run on node {pinned_node}, free {resource} there or request less.",
-            target=workload.short,
+            target=workload.short_ref,
         )
         evidence.insert(0, citing.cite_object(workload.object, "spec.template.spec.nodeName"))
     return build_workload_finding(
@@ -124,5 +125,5 @@ def _build_finding(node: Object, workloads: list[Workload], rejected: list[Objec
         summary=f"node {name} rejects pods scheduled on it ({workload_refs[:200]}): {reason}: {message[:300]}",
         evidence=[citing.cite_object(pod, "status.message") for pod in rejected[-3:]],
         facts={"node": name, "reason": reason, **facts},
-        about=workloads,
+        affected=workloads,
     )

@@ -77,7 +77,7 @@ class ScaleUp:
     """The outcome of a scale-up for a pod. ``reason`` is empty while a node is being added."""
 
     reason: str
-    words: str
+    description: str
     remedy: str
     evidence: Citation
 
@@ -96,7 +96,7 @@ def find_scale_up(case: Case, pod: Object) -> ScaleUp | None:
         # Prefer the cloud provider's error to the backoff that follows it.
         if match is not None and (outcome is None or outcome.reason == "GroupInBackoff"):
             failure, groups = match
-            detail = f"the autoscaler cannot add a node: {failure.words.format_map(groups)}"
+            detail = f"the autoscaler cannot add a node: {failure.description.format_map(groups)}"
             lacks_storage = failure.reason == "NodeUnsuited" and "Insufficient ephemeral-storage" in groups.get(
                 "why", ""
             )

@@ -83,7 +83,7 @@ _SIMULATED_PENALTY, _INCONCLUSIVE_PENALTY = 4, 26
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for workloads with unschedulable pods, and for nodes that are cordoned or reject pods."""
     for group in group_by(
-        (pair for pair in case.sick if _is_unschedulable(pair[1])), lambda pair: pair[0].ref
+        (pair for pair in case.unhealthy_pods if _is_unschedulable(pair[1])), lambda pair: pair[0].ref
     ).values():
         yield from _build_findings(case, group[0][0], [pod for _, pod in group])
     yield from find_kubelet_rejections(case)
@@ -129,24 +129,24 @@ def _build_findings(case: Case, workload: Workload, waiting: list[Object]) -> It
         autoscaling = find_scale_up(case, pod) if rank == 0 else None
         preemption = find_preemption(case, workload) if reason.cause is Cause.UNSCHEDULABLE_RESOURCES else None
         if preemption is not None:
-            note, citations = f"{note}; {preemption.words}", [*citations, *preemption.cited]
+            note, citations = f"{note}; {preemption.description}", [*citations, *preemption.citations]
             facts = {"remedy": preemption.remedy} | facts
         if autoscaling is not None:
-            note, citations = f"{note}; {autoscaling.words}", [*citations, autoscaling.evidence]
+            note, citations = f"{note}; {autoscaling.description}", [*citations, autoscaling.evidence]
             facts = (
                 {"remedy": autoscaling.remedy} | {k: v for k, v in facts.items() if v} | {"reason": autoscaling.reason}
             )
         if rank == 0 and workload.surges and not changed & set(reason.cause.record.brought_by.split()):
             note = f"{note}; the rollout needs a surge pod in addition to the {workload.health.desired} running"
             if reason.cause is Cause.UNSCHEDULABLE_RESOURCES:
-                no_nodes = not case.evidence.of(kinds.NODE)  # without nodes, advice about devices is a guess
+                no_nodes = not case.evidence.list_objects(kinds.NODE)  # without nodes, advice about devices is a guess
                 facts = (
                     facts
                     if facts.get("remedy") and not no_nodes
-                    else facts | {"remedy": f"{workload.one_by_one} Or add a node."}
+                    else facts | {"remedy": f"{workload.recreate_advice} Or add a node."}
                 )
             elif "ReadWriteOncePod" in reason.detail:
-                facts["remedy"] = workload.one_by_one
+                facts["remedy"] = workload.recreate_advice
         scope = f"on {reason.nodes} node{'s' if reason.nodes > 1 else ''}" if reason.nodes else "on all nodes"
         finding = build_workload_finding(
             reason.cause,
@@ -172,7 +172,7 @@ def _simulate_filters(case: Case, pod: Object) -> tuple[list[Reason], int]:
         return [Reason(Cause.UNSCHEDULABLE_RESOURCES, 0, "Insufficient room")], _SIMULATED_PENALTY
     if not result.passed:
         return list(result.reasons), _SIMULATED_PENALTY
-    nodes = [n for n in case.evidence.of(kinds.NODE) if fields.name(n) in result.passed]
+    nodes = [n for n in case.evidence.list_objects(kinds.NODE) if fields.name(n) in result.passed]
     scarcest = filters.find_scarcest_resource(case, pod, nodes)
     shortage = [Reason(Cause.UNSCHEDULABLE_RESOURCES, len(nodes), f"Insufficient {scarcest}")] if scarcest else []
     return [*shortage, *result.reasons], _INCONCLUSIVE_PENALTY
@@ -184,7 +184,7 @@ def _add_taint_keys(case: Case, pod: Object, reasons: list[Reason]) -> list[Reas
     for reason in reasons:
         unnamed = reason.cause is Cause.UNSCHEDULABLE_TAINT and not reason.taint
         schedulable = [
-            n for n in case.evidence.of(kinds.NODE) if unnamed and not fields.flag(n, "spec", "unschedulable")
+            n for n in case.evidence.list_objects(kinds.NODE) if unnamed and not fields.flag(n, "spec", "unschedulable")
         ]
         counts = Counter(taints[0] for n in schedulable if (taints := placement.find_untolerated_taints(pod, n)))
         with_keys = [
@@ -201,7 +201,7 @@ def _mark_background(case: Case, pod: Object, reasons: list[Reason]) -> list[Rea
     meant for. If its selector, affinity and volumes accept some nodes, only the reasons for those nodes matter.
     Cordoned or tainted control plane nodes are irrelevant to ordinary pods.
     """
-    nodes = case.evidence.of(kinds.NODE)
+    nodes = case.evidence.list_objects(kinds.NODE)
     eligible = _find_eligible_nodes(case, pod)
     owner = find_controller(pod)
     is_daemon = owner is not None and owner.kind == kinds.DAEMON_SET.kind  # each DaemonSet pod targets one node
@@ -228,7 +228,7 @@ def _find_eligible_nodes(case: Case, pod: Object) -> list[Object]:
     """Return the nodes that satisfy the pod's selector, node affinity and volume topology."""
     return [
         n
-        for n in placement.find_eligible_nodes(pod, case.evidence.of(kinds.NODE))
+        for n in placement.find_eligible_nodes(pod, case.evidence.list_objects(kinds.NODE))
         if filters.can_attach_volumes(case, pod, n)
     ]
 
@@ -272,7 +272,7 @@ def _lacks_scheduler_text(message: str) -> bool:
 
 def _advise_on_volume(case: Case, pod: Object, reason: Reason) -> str:
     """Return generic advice for a volume-related scheduling failure, or ""."""
-    for volume in case.evidence.of(kinds.PERSISTENT_VOLUME) if _UNBOUND in reason.detail else ():
+    for volume in case.evidence.list_objects(kinds.PERSISTENT_VOLUME) if _UNBOUND in reason.detail else ():
         is_local = fields.text(volume, "spec", "claimRef", "namespace") == fields.namespace(pod)
         if is_local and fields.text(volume, "status", "phase") == "Released":
             return f"Volume {fields.name(volume)} is Released. If it holds this pod's data, remove its old claimRef."
@@ -286,8 +286,14 @@ _MIN_GROUP_PODS = 10
 
 def _describe_reservations(case: Case, pod: Object, resource: str) -> str:
     """Return a summary suffix if many similar pods, such as previews or CI runs, reserve much of the resource."""
-    total = sum(fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.of(kinds.NODE))
-    placed = [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.is_finished(p)]
+    total = sum(
+        fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.list_objects(kinds.NODE)
+    )
+    placed = [
+        p
+        for p in case.evidence.list_objects(kinds.POD)
+        if fields.text(p, "spec", "nodeName") and not pods.is_finished(p)
+    ]
     for prefix, group in sorted(group_by(placed, _get_name_prefix).items(), key=lambda item: -len(item[1]))[:1]:
         reserved = sum(filters.compute_request(p, resource) for p in group)
         if (
@@ -312,7 +318,9 @@ def _explain_shortage(case: Case, pod: Object, resource: str) -> tuple[str, dict
     note = f" (requested: {requested})" if requested else ""
     note += _describe_reservations(case, pod, resource)
     facts = {"resource": resource, "requested": requested}
-    allocatable = [fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.of(kinds.NODE)]
+    allocatable = [
+        fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.list_objects(kinds.NODE)
+    ]
     if "/" in resource and allocatable and not any(allocatable):
         note = f"{note}, and no node offers any"
         facts["remedy"] = (
@@ -347,7 +355,7 @@ def _explain_reason(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[
         remedy = _advise_on_temporary_taint(case, reason.taint) or advise_on_renamed_taint(pod, reason.taint)
         return "", {"taint": match["taint"] if match is not None else "", "remedy": remedy}, []
     if reason.cause is Cause.UNSCHEDULABLE_AFFINITY:
-        constraint, cited = _identify_constraint(pod, reason.detail, case.evidence.of(kinds.NODE))
+        constraint, cited = _identify_constraint(pod, reason.detail, case.evidence.list_objects(kinds.NODE))
         key = find_missing_topology_key(case, pod) if constraint == "topologySpreadConstraints" else ""
         note = f"; it must spread by the label {key}, which no node has" if key else ""
         return note, {"constraint": constraint, "remedy": advise_on_constraint(case, pod, constraint)}, cited
@@ -448,7 +456,7 @@ def _get_claim_phase(case: Case, pod: Object, claim: str) -> str:
 
 def _is_startup_taint_overdue(case: Case, pod: Object, reason: Reason) -> bool:
     """Return True if a controller is overdue in removing a startup taint that blocks the pod."""
-    waiting = [n for n in case.evidence.of(kinds.NODE) if find_startup_taint(n) == reason.taint] or [pod]
+    waiting = [n for n in case.evidence.list_objects(kinds.NODE) if find_startup_taint(n) == reason.taint] or [pod]
     creation_times = [at for obj in waiting if (at := fields.created(obj)) is not None]
     return (
         is_startup_taint(reason.taint)
@@ -469,7 +477,7 @@ def _list_dependencies(case: Case, pod: Object, reason: Reason) -> list[str]:
 
 def _iter_capacity_controllers(case: Case) -> Iterator[Workload]:
     """Yield the controllers that provide capacity: those that remove startup taints, and node autoscalers."""
-    for node in case.evidence.of(kinds.NODE):
+    for node in case.evidence.list_objects(kinds.NODE):
         yield from find_taint_removers(case, node)
     yield from find_controllers(case, AUTOSCALER)
 
@@ -481,7 +489,9 @@ def _list_reason_dependencies(case: Case, pod: Object, reason: Reason) -> list[s
         return [w.ref for w in find_controllers(case, reason.detail.split()[-1])]  # the device plugin
     if reason.cause is Cause.UNSCHEDULABLE_TAINT and f"{{{_NODE_TAINT_PREFIX}" in reason.detail:
         return [
-            f"Node/{fields.name(n)}" for n in case.evidence.of(kinds.NODE) if _is_tainted_or_unready(n, reason.taint)
+            f"Node/{fields.name(n)}"
+            for n in case.evidence.list_objects(kinds.NODE)
+            if _is_tainted_or_unready(n, reason.taint)
         ]
     return []
 
@@ -499,7 +509,7 @@ def _fits_cordoned_node(case: Case, pod: Object) -> bool:
 
 def _find_cordoned_nodes(case: Case, pod: Object) -> list[Object]:
     """Return ready, cordoned nodes that the pod could use. Include control plane nodes only as a last resort."""
-    nodes = case.evidence.of(kinds.NODE)
+    nodes = case.evidence.list_objects(kinds.NODE)
     cordoned = [n for n in _find_eligible_nodes(case, pod) if fields.flag(n, "spec", "unschedulable")]
     cordoned = [n for n in cordoned if not _is_dedicated_control_plane(n, nodes)] or cordoned
     return [n for n in cordoned if fields.condition(n, "Ready").get("status") == "True"]
@@ -519,9 +529,9 @@ def _report_cordoned_node(
         confidence=confidence if len(objects) == 1 else confidence - 5,
         summary=f"pod {fields.name(waiting[0])} is unschedulable: {names} could run it, but {verb} cordoned",
         evidence=[*evidence, *(citing.cite_object(n, "spec.unschedulable") for n in ready[:3])],
-        about=[str(o) for o in objects[:1]],
+        affected=[str(o) for o in objects[:1]],
         depends_on=[str(o) for o in objects],
     )
     if objects:
-        finding = replace(finding, object=objects[0], facts={"node": objects[0].name, "dependent": workload.short})
+        finding = replace(finding, object=objects[0], facts={"node": objects[0].name, "dependent": workload.short_ref})
     yield finding

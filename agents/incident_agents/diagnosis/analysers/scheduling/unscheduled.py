@@ -33,7 +33,7 @@ _DEFAULT_SCHEDULER = "default-scheduler"
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each scheduler that ignores its pods, and for each workload with gated pods."""
     yield from find_gated_pods(case)
-    waiting = ((workload, pod) for workload, pod in case.sick if _is_ignored(case, pod))
+    waiting = ((workload, pod) for workload, pod in case.unhealthy_pods if _is_ignored(case, pod))
     by_scheduler = group_by(waiting, lambda pair: fields.text(pair[1], "spec", "schedulerName") or _DEFAULT_SCHEDULER)
     for scheduler, ignored in by_scheduler.items():
         yield _build_finding(case, scheduler, ignored)
@@ -74,13 +74,13 @@ def _build_finding(case: Case, scheduler: str, ignored: list[tuple[Workload, Obj
         summary=summary,
         evidence=tuple(evidence),
         facts=facts | {"reason": f"no scheduling attempt for pod {fields.name(pending[0])}"},
-        about=frozenset({*(reference(p) for p in pending), *(w.ref for w, _ in ignored)}),
+        affected=frozenset({*(reference(p) for p in pending), *(w.ref for w, _ in ignored)}),
     )
 
 
 def _find_later_binding(case: Case, since: datetime) -> Object | None:
     """Return a Scheduled event from well after ``since``, which shows that the scheduler works, or None."""
-    for event in case.evidence.of(kinds.EVENT):
+    for event in case.evidence.list_objects(kinds.EVENT):
         at = fields.moment(event, "lastTimestamp") or fields.moment(event, "eventTime")
         if fields.text(event, "reason") == "Scheduled" and at is not None and at > since + timedelta(seconds=15):
             return event
@@ -95,11 +95,11 @@ def _find_scheduler_node(case: Case, scheduler: str) -> tuple[TargetRef | None, 
     holder = fields.text(lease, "spec", "holderIdentity").rpartition("_")[0] if lease is not None else ""
     running = {
         fields.text(p, "spec", "nodeName")
-        for p in case.evidence.of(kinds.POD)
+        for p in case.evidence.list_objects(kinds.POD)
         if fields.text(p, "metadata", "labels", "component") == "kube-scheduler"
         or fields.name(p).startswith("kube-scheduler-")
     }
-    nodes = case.evidence.of(kinds.NODE)
+    nodes = case.evidence.list_objects(kinds.NODE)
     for candidates in (
         [n for n in nodes if fields.name(n) == holder],
         [n for n in nodes if fields.name(n) in running],

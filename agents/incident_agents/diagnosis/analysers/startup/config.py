@@ -46,7 +46,7 @@ class _Missing:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload and missing ConfigMap, Secret or key."""
     groups: dict[tuple[str, _Missing], tuple[Workload, list[Object], str, list[Citation]]] = {}
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         for missing, container, citation in list(_find_in_kubelet_messages(case, pod)) or _infer_from_spec(case, pod):
             entry = groups.setdefault((workload.ref, missing), (workload, [], container, []))
             if pod not in entry[1]:
@@ -140,7 +140,7 @@ def _parse_kind(word: str) -> Kind:
 
 def _confidence(case: Case, workload: Workload, missing: _Missing) -> tuple[int, str]:
     """Return the confidence and a summary note after checking the collected ConfigMaps and Secret names."""
-    if not case.evidence.of(missing.kind):
+    if not case.evidence.list_objects(missing.kind):
         return 90, ""
     obj = case.find(missing.kind, workload.namespace, missing.name)
     if obj is None:

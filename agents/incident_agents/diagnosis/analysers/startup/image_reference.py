@@ -92,7 +92,7 @@ def uses_node_credentials(case: Case, pod: Object, image: str) -> bool:
 
 
 def guess_registry_problem(image: str) -> str:
-    """Return the likely ``guess_registry_problem`` fact for an unreachable registry: DNS, unless the registry is well known."""
+    """Return the likely ``problem`` fact for an unreachable registry: DNS, unless the registry is well known."""
     return "Network" if _WELL_KNOWN_REGISTRY.search(parse_image(image).host) else "DNS"
 
 
@@ -115,7 +115,7 @@ def list_missing_pull_secrets(case: Case, pod: Object, events: Iterable[Object])
     """Return the pod's missing pull Secrets, according to kubelet events or the collected Secrets."""
     matches = (_MISSING_SECRETS_MESSAGE.search(fields.text(event, "message")) for event in events)
     reported = [name.strip() for match in matches if match is not None for name in match["names"].split(",")]
-    secrets_collected = bool(case.evidence.of(kinds.SECRET))
+    secrets_collected = bool(case.evidence.list_objects(kinds.SECRET))
     return list(dict.fromkeys(reported)) or [
         name for name in pull_secrets(pod) if secrets_collected and _is_secret_missing(case, pod, name)
     ]
@@ -149,12 +149,12 @@ def _running_pods_by_registry(case: Case) -> dict[str, list[Object]]:
 
 def _running_images(case: Case) -> Iterator[tuple[Object, list[str]]]:
     """Yield each pod with the images of its running containers."""
-    for pod in (pod for workload in case.workloads for pod in workload.living):
+    for pod in (pod for workload in case.workloads for pod in workload.active_pods):
         yield pod, [fields.text(c.spec, "image") for c in pods.containers(pod) if c.running]
 
 
 @cached_per_case
 def _pulled_images(case: Case) -> list[str]:
     """Return the images of running and terminated containers."""
-    containers = (c for w in case.workloads for p in w.living for c in pods.containers(p))
+    containers = (c for w in case.workloads for p in w.active_pods for c in pods.containers(p))
     return sorted({fields.text(c.spec, "image") for c in containers if c.running or c.termination() is not None})

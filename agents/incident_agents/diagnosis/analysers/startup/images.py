@@ -60,7 +60,7 @@ _IMAGE_IN_MESSAGE = re.compile(r'\bimage (?:tag )?"(?P<image>[^"\s]{1,512})"')
 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield findings for each container that is waiting for its image."""
-    waiting = ((w, pod, c) for w, pod in case.sick for c in pods.containers(pod) if c.waiting in _REASONS)
+    waiting = ((w, pod, c) for w, pod in case.unhealthy_pods for c in pods.containers(pod) if c.waiting in _REASONS)
     for group in group_by(waiting, lambda entry: (entry[0].ref, entry[2].name)).values():
         workload, _, container = group[0]
         yield from _build_findings(case, workload, [pod for _, pod, _ in group], container)
@@ -108,7 +108,11 @@ def _build_findings(
     failures = failures or [
         (
             PullFailure(
-                "", description, cause=cause, sure=confidence, problem=image_reference.guess_registry_problem(image)
+                "",
+                description,
+                cause=cause,
+                confidence=confidence,
+                problem=image_reference.guess_registry_problem(image),
             ),
             f"{_INFERRED_SUMMARIES[cause]}: {description}",
         )
@@ -134,7 +138,7 @@ def _build_findings(
             workload,
             unhealthy,
             container.name,
-            confidence=failure.sure + (5 if changed and workload.recent_rollout else 0),
+            confidence=failure.confidence + (5 if changed and workload.recent_rollout else 0),
             summary=f"{f'image {image}' if image else 'the image'} of container {container.name} {description}{tail}",
             evidence=evidence,
             facts={
@@ -196,9 +200,9 @@ def _classify_failure(reason: str, message: str, *, no_credentials: bool) -> lis
         return [OF_KUBELET[reason]]
     failure = match_pull_failure(message)
     if no_credentials and (failure is None or failure in (AMBIGUOUS, REFUSED)):
-        return [replace(REFUSED, sure=70 if failure is None else 90)]
+        return [replace(REFUSED, confidence=70 if failure is None else 90)]
     if failure is AMBIGUOUS:
-        return [AMBIGUOUS, replace(REFUSED, sure=58)]
+        return [AMBIGUOUS, replace(REFUSED, confidence=58)]
     return [failure] if failure is not None else []  # only "Back-off pulling image" remains
 
 
@@ -215,7 +219,7 @@ def _describe_failure(failure: PullFailure, placeholders: dict[str, str], messag
         if failure.reason == "DNSFailure" and placeholders["near"]
         else ""
     )
-    return f"{failure.words}{mirror_note}{similar_host_note}"
+    return f"{failure.description}{mirror_note}{similar_host_note}"
 
 
 def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str, absent: list[str]) -> dict[str, str]:
@@ -224,8 +228,8 @@ def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str,
     node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
     secrets = " or ".join(image_reference.pull_secrets(pod))
     login: str = Remedy(
-        f"Add a Secret for {reference.host} to the imagePullSecrets of {workload.short}.",
-        target=workload.short,
+        f"Add a Secret for {reference.host} to the imagePullSecrets of {workload.short_ref}.",
+        target=workload.short_ref,
     )
     if reference.host.endswith((".amazonaws.com", ".azurecr.io", ".pkg.dev", "gcr.io")):
         login += " Or allow the pull in the nodes' IAM role and the repository's policy."

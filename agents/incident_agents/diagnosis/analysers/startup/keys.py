@@ -46,7 +46,7 @@ class _Source:
 class _MissingKey:
     """A missing file or variable, the sources that should provide it, and the evidence."""
 
-    what: str
+    name: str
     sources: Sequence[_Source]
     evidence: Sequence[Citation]
     mounted_at: str = ""
@@ -56,7 +56,7 @@ class _MissingKey:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each failed container that lacks a ConfigMap or Secret key."""
     reported: set[tuple[str, str]] = set()
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         for container in pods.containers(pod):
             if (workload.ref, container.name) in reported or container.ready or not _has_failed(container):
                 continue
@@ -150,7 +150,7 @@ def _resolve_sources(case: Case, pod: Object, entry: dict[str, Any], suffix: str
 def _build_finding(workload: Workload, pod: Object, container: pods.Container, missing: _MissingKey) -> Finding:
     """Build the finding for a container that exits because a ConfigMap or Secret lacks a key."""
     source = next((s for s in missing.sources if s.names is not None), missing.sources[0])
-    key = missing.what.partition(" ")[2]
+    key = missing.name.partition(" ")[2]
     similar = get_close_matches(key, source.names or (), 1)
     all_collected = all(s.names is not None for s in missing.sources)
     detail = (
@@ -174,7 +174,7 @@ def _build_finding(workload: Workload, pod: Object, container: pods.Container, m
         container.name,
         confidence=88 if all_collected else 74,
         summary=(
-            f"container {container.name} exits because {missing.what} is missing: {source.kind} {source.name} {detail}"
+            f"container {container.name} exits because {missing.name} is missing: {source.kind} {source.name} {detail}"
         ),
         evidence=[*missing.evidence, citing.cite_object(pod, f"{container.path}.restartCount")],
         facts={_KINDS[source.kind][0]: source.name, "key": key, "remedy": remedy},

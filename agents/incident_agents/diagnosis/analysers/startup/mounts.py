@@ -179,7 +179,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload with a mount failure, and for a node that alone lacks a mount helper."""
     reported: set[str] = set()
     yield from _check_nodes(case)
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         if (
             workload.ref not in reported
             and waits_for_start(pod)
@@ -191,7 +191,9 @@ def analyse(case: Case) -> Iterator[Finding]:
 
 def _check_nodes(case: Case) -> Iterator[Finding]:
     """Yield a finding if a single node cannot mount a volume that another node can."""
-    waiting = [(pod, e) for _, pod in case.sick if waits_for_start(pod) for e in case.events(pod, "FailedMount")]
+    waiting = [
+        (pod, e) for _, pod in case.unhealthy_pods if waits_for_start(pod) for e in case.events(pod, "FailedMount")
+    ]
     classified = [(pod, e, match_failure_mode(fields.text(e, "message"), _FAILURES)) for pod, e in waiting]
     node_failures = [
         (pod, event, f[0]) for pod, event, f in classified if f is not None and f[0].reason in _NODE_SPECIFIC_REASONS
@@ -202,7 +204,7 @@ def _check_nodes(case: Case) -> Iterator[Finding]:
         if not name or peer is None or len({fields.text(p, "spec", "nodeName") for p, *_ in node_failures}) > 1:
             continue
         node = case.find(kinds.NODE, "", name) or {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}}
-        problem = failure.words.format(node=f"node {name}")
+        problem = failure.description.format(node=f"node {name}")
         yield build_object_finding(
             Cause.NODE_FAULTY,
             node,
@@ -217,7 +219,7 @@ def _check_nodes(case: Case) -> Iterator[Finding]:
                 "reason": failure.reason,
                 "remedy": f"{failure.remedy.replace(_ALL_NODES, name)} Until then: kubectl cordon {name}",
             },
-            about=[affected for p, *_ in failures for affected in (p, case.workload_of(p))],
+            affected=[affected for p, *_ in failures for affected in (p, case.workload_of(p))],
         )
 
 
@@ -228,7 +230,9 @@ def _find_ready_peer(case: Case, pod: Object, node: str) -> Object | None:
     """Return a ready pod on another node that shares a claim or workload with this pod."""
     claims, workload = {*list_claims(pod)}, case.workload_of(pod)
     running = (
-        p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == fields.namespace(pod) and pods.is_ready(p)
+        p
+        for p in case.evidence.list_objects(kinds.POD)
+        if fields.namespace(p) == fields.namespace(pod) and pods.is_ready(p)
     )
     others = (p for p in running if fields.text(p, "spec", "nodeName") not in ("", node))
     return next(
@@ -278,7 +282,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
     reason, problem, remedy = fields.text(events[0], "reason"), message, ""
     if failure is not None:
         reason, remedy = failure.reason, failure.remedy.format_map(placeholders)
-        problem = f"{failure.words.format_map(placeholders)} ({clean_line(_PREFIXES.split(raw_message)[-1])})"
+        problem = f"{failure.description.format_map(placeholders)} ({clean_line(_PREFIXES.split(raw_message)[-1])})"
     if cloud_advice:
         remedy = f"The volume's driver is failing. {cloud_advice['remedy']}"
     remedy = advice.get("remedy", remedy)
@@ -317,7 +321,7 @@ def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
             *(
                 driver.ref
                 for driver in find_controllers(case, captures.get("driver", ""))
-                if driver is not workload and case.sick_of(driver)
+                if driver is not workload and case.list_unhealthy_pods(driver)
             ),
         ],
     )
@@ -334,7 +338,7 @@ def _find_storage_error(case: Case, name: str) -> tuple[Failure, Citation] | Non
     lines = [
         (remark.line, citing.cite_log(log, remark.line))
         for log in case.evidence.logs
-        for remark in reversed(list(case.listen(log).holding([name.lower()])))
+        for remark in reversed(list(case.listen(log).iter_containing([name.lower()])))
     ]
     lines += [
         (line, citing.cite_note(note, line)) for note in case.evidence.notes for line in note.lines if name in line
@@ -377,7 +381,7 @@ def _find_claim(case: Case, pod: Object, volume: str) -> str:
 def _find_pod_holding_claim(case: Case, pod: Object, claim: str) -> Object | None:
     """Return an active pod on another node that uses the claim."""
     namespace, node = fields.namespace(pod), fields.text(pod, "spec", "nodeName")
-    for other in case.evidence.of(kinds.POD) if claim else ():
+    for other in case.evidence.list_objects(kinds.POD) if claim else ():
         elsewhere = fields.text(other, "spec", "nodeName") not in ("", node) and not pods.is_finished(other)
         if elsewhere and fields.namespace(other) == namespace and claim in list_claims(other):
             return other
@@ -386,7 +390,7 @@ def _find_pod_holding_claim(case: Case, pod: Object, claim: str) -> Object | Non
 
 def _find_stale_attachment(case: Case, pod: Object, pv_name: str) -> Object | None:
     """Return a VolumeAttachment that attaches the volume to a node other than the pod's."""
-    for attachment in case.evidence.of(kinds.VOLUME_ATTACHMENT):
+    for attachment in case.evidence.list_objects(kinds.VOLUME_ATTACHMENT):
         node = fields.text(attachment, "spec", "nodeName")
         elsewhere = node != fields.text(pod, "spec", "nodeName")
         if elsewhere and fields.text(attachment, "spec", "source", "persistentVolumeName") == pv_name:
@@ -398,14 +402,14 @@ def _describe_multi_attach(case: Case, workload: Workload, holder: Object) -> tu
     """Return the summary clause and advice for a ReadWriteOnce volume that another pod still uses."""
     name, node = fields.name(holder), fields.text(holder, "spec", "nodeName")
     problem = f"only one node can attach it, and pod {name} still uses it on node {node}"
-    if case.evidence.of(kinds.NODE) and case.find(kinds.NODE, "", node) is None:
+    if case.evidence.list_objects(kinds.NODE) and case.find(kinds.NODE, "", node) is None:
         advice = f"Force-delete the pod: kubectl delete pod {name} -n {workload.namespace} --force"
         return f"{problem}, which does not exist any more", advice
     if case.workload_of(holder) is workload and workload.kind == "Deployment":
         return (
             f"{problem} and terminates only when the new pod is ready (rolling update)",
             (
-                f"Set strategy Recreate for {workload.short}: its volume is ReadWriteOnce. For now, delete the old "
+                f"Set strategy Recreate for {workload.short_ref}: its volume is ReadWriteOnce. For now, delete the old "
                 "pod: "
                 f"kubectl delete pod {name} -n {workload.namespace}"
             ),

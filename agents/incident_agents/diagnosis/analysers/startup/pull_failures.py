@@ -17,11 +17,11 @@ from incident_commander.api.causes import Cause
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PullFailure(Failure):
-    """A kind of pull failure. ``problem`` is the fact for an unreachable registry; ``sure`` is the confidence."""
+    """A kind of pull failure. ``problem`` is the fact for an unreachable registry; ``confidence`` is the confidence."""
 
     cause: Cause
     problem: str = ""
-    sure: int = 88
+    confidence: int = 88
 
 
 _NOT_FOUND, _UNAUTHORIZED, _UNREACHABLE = (
@@ -73,7 +73,7 @@ FAILURES = (
         "Wait for the kubelet to retry. If the error persists, raise its registryPullQPS.",
         cause=_UNREACHABLE,
         problem="RateLimit",
-        sure=70,
+        confidence=70,
     ),
     PullFailure(
         "LoginsRefused",
@@ -123,7 +123,7 @@ FAILURES = (
         "Push the image again. If other images also fail, check the proxy or mirror in front of {host}.",
         cause=_UNREACHABLE,
         problem="Network",
-        sure=80,
+        confidence=80,
     ),
     PullFailure(
         "ImagePartsMissing",
@@ -148,14 +148,14 @@ FAILURES = (
         "cannot be pulled: the registry credentials have expired",
         "Renew {token}. ECR tokens last 12 hours; nodes with an IAM role do not need one.",
         cause=_UNAUTHORIZED,
-        sure=92,
+        confidence=92,
     ),
     PullFailure(
         "PullRightMissing",
         "cannot be pulled: the node's cloud identity lacks permission to read the repository",
         "Grant the nodes' identity permission to read the repository at {host}.",
         cause=_UNAUTHORIZED,
-        sure=90,
+        confidence=90,
     ),
     PullFailure(
         "LoginMissing",
@@ -208,7 +208,7 @@ AMBIGUOUS = PullFailure(
     "ImageMissingOrPrivate",
     "does not exist in its registry, or requires credentials",
     cause=_NOT_FOUND,
-    sure=72,
+    confidence=72,
 )
 REFUSED = PullFailure("PullRefused", "cannot be pulled: the registry denied access", "{login}", cause=_UNAUTHORIZED)
 MISSING = (
@@ -218,21 +218,21 @@ MISSING = (
         "Build it for {platform} too (docker buildx build --platform linux/amd64,linux/arm64), or keep its pods on "
         "nodes of its platform (nodeSelector kubernetes.io/arch).",
         cause=_NOT_FOUND,
-        sure=90,
+        confidence=90,
     ),
     PullFailure(
         "ImageMissing",
         "does not exist in its registry",
         "Correct the image name or tag, or push it to {host} under that tag.",
         cause=_NOT_FOUND,
-        sure=90,
+        confidence=90,
     ),
 )
 
 
-def match_pull_failure(said: str) -> PullFailure | None:
+def match_pull_failure(message: str) -> PullFailure | None:
     """Return the failure that a pull error message matches, or None."""
-    match = match_failure_mode(said, (*FAILURES, AMBIGUOUS, *NETWORK, REFUSED, *MISSING))
+    match = match_failure_mode(message, (*FAILURES, AMBIGUOUS, *NETWORK, REFUSED, *MISSING))
     return match[0] if match is not None else None
 
 
@@ -240,7 +240,7 @@ _MIRROR = re.compile(r"https?://(?P<mirror>[^/\s\"]{1,253})/v2/[^\s\"]{0,500}\?n
 """containerd adds the upstream registry to mirror URLs as the ``ns`` parameter."""
 
 
-def find_mirror(said: str) -> str:
+def find_mirror(message: str) -> str:
     """Return the registry mirror in a pull error message, or an empty string."""
-    match = _MIRROR.search(said)
+    match = _MIRROR.search(message)
     return match["mirror"] if match is not None else ""

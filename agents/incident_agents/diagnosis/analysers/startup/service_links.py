@@ -61,7 +61,7 @@ class _Collision:
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each container that fails because of a service link variable."""
     for workload in case.workloads:
-        unhealthy = case.sick_of(workload)
+        unhealthy = case.list_unhealthy_pods(workload)
         for container in pods.containers(unhealthy[0]) if unhealthy else ():
             if container.ready or fields.flag(unhealthy[0], "spec", "enableServiceLinks") is False:
                 continue
@@ -100,7 +100,7 @@ def _find_new_service(case: Case, workload: Workload, container: pods.Container)
     )
     starts = [fields.moment(instance.status, "state", "running", "startedAt") for instance in running]
     healthy_with_link = any(at is not None and created_at < at < case.now - _MIN_HEALTHY_UPTIME for at in starts)
-    overridden = has_variable(case, case.sick_of(workload)[0], container, _link_variable(service))
+    overridden = has_variable(case, case.list_unhealthy_pods(workload)[0], container, _link_variable(service))
     return (
         None
         if overridden or healthy_with_link or (fields.moment(terminated, "startedAt") or created_at) < created_at
@@ -221,7 +221,7 @@ def _build_finding(
     command = (
         f"kubectl patch {workload.kind.lower()} {workload.name} -n {workload.namespace} -p '{patch}'"
         if fields.mapping(workload.object, "spec", "template")
-        else f"enableServiceLinks: false in {workload.short}"
+        else f"enableServiceLinks: false in {workload.short_ref}"
     )
     variable_note = f" ({collision.variable})" if collision.variable else ""
     new_service = _find_new_service(case, workload, container)

@@ -43,7 +43,7 @@ _WAITING_REASONS = (_CONFIG_ERROR, "CreateContainerError", "RunContainerError", 
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each container that the kubelet or runtime cannot create."""
     reported: set[tuple[str, str]] = set()
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         for container in pods.containers(pod):
             key = (workload.ref, container.name)
             if container.waiting in _WAITING_REASONS and key not in reported:
@@ -102,13 +102,13 @@ def _classify_message(
         facts = {
             "policy": "runAsNonRoot",
             "violation": clean_line(text),
-            "remedy": _NON_ROOT_ADVICE.format(workload.short),
+            "remedy": _NON_ROOT_ADVICE.format(workload.short_ref),
         }
         if "runAsUser breaks" in text:
             problem = "runAsNonRoot is set, but its runAsUser is 0"
         if (match := _NON_NUMERIC_USER.search(text)) is not None:
             problem = f"runAsNonRoot cannot be verified because its image's user ({match['user']}) is not numeric"
-            facts["remedy"] = _NUMERIC_USER_ADVICE.format(match["user"], workload.short)
+            facts["remedy"] = _NUMERIC_USER_ADVICE.format(match["user"], workload.short_ref)
     else:
         return None
     return build_workload_finding(

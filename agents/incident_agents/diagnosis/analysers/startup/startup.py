@@ -35,7 +35,7 @@ _CREATION_TIMEOUT = timedelta(seconds=60)
 def analyse(case: Case) -> Iterator[Finding]:
     """Yield a finding for each workload whose pod sandbox cannot be created."""
     reported: set[str] = set()
-    for workload, pod in case.sick:
+    for workload, pod in case.unhealthy_pods:
         if workload.ref not in reported and (finding := _check_sandbox(case, workload, pod)) is not None:
             reported.add(workload.ref)
             yield finding
@@ -73,7 +73,7 @@ def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | Non
         failure = Failure(
             node_error.name, f"{node_label} {node_error.words}", node_signatures.format_node_remedy(node_error, node)
         )
-    problem = failure.words if failure is not None else message
+    problem = failure.description if failure is not None else message
     return build_workload_finding(
         Cause.POD_SANDBOX_FAILED,
         workload,

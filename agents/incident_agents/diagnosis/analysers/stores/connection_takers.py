@@ -35,7 +35,7 @@ def attribute_connection_usage(case: Case, finding: Finding, store: Workload | N
             increase = find_raised_setting(caller, name, _POOL_SETTING)
             if increase is None:
                 continue
-            pods = len(caller.living)
+            pods = len(caller.active_pods)
             return replace(
                 finding,
                 object=caller.target,
@@ -51,13 +51,13 @@ def attribute_connection_usage(case: Case, finding: Finding, store: Workload | N
                 facts={
                     **finding.facts,
                     "remedy": Remedy(
-                        f"Set {increase.name} of {caller.short} back to {increase.before}, or low enough that its "
+                        f"Set {increase.name} of {caller.short_ref} back to {increase.before}, or low enough that its "
                         f"{pods} pods and all other clients stay within the connection limit of {store.name}.",
-                        target=caller.short,
+                        target=caller.short_ref,
                     ),
                     "avoid": _AVOID,
                 },
-                about=finding.about | {caller.ref},
+                affected=finding.affected | {caller.ref},
             )
     scaled_up = next(filter(None, (_attribute_to_scale_up(case, finding, caller, store) for caller in clients)), None)
     return scaled_up or attribute_to_session_holder(case, finding, store)
@@ -76,11 +76,11 @@ def _attribute_to_scale_up(case: Case, finding: Finding, caller: Workload, datab
         facts={
             **finding.facts,
             "remedy": Remedy(
-                f"Scale {caller.short} back to {before} replicas (or cap its autoscaler), or shrink its pool "
+                f"Scale {caller.short_ref} back to {before} replicas (or cap its autoscaler), or shrink its pool "
                 f"so that {now} pods and all other clients stay within the connection limit of {database.name}.",
-                target=caller.short,
+                target=caller.short_ref,
             ),
             "avoid": _AVOID,
         },
-        about=finding.about | {caller.ref},
+        affected=finding.affected | {caller.ref},
     )

@@ -164,7 +164,7 @@ def _find_dead_consumers(case: Case) -> Iterator[Finding]:
                 "dependency": server.name if server is not None else "",
                 "remedy": f"Restart {workload.name}, and make it handle messages like the one that killed its thread.",
             },
-            about=[workload, *([server] if server is not None else [])],
+            affected=[workload, *([server] if server is not None else [])],
         )
 
 
@@ -237,7 +237,7 @@ def _attribute_rejected_logins(case: Case, groups: list[_ErrorGroup]) -> list[_E
 
 @cached_per_case
 def _index_by_pod_ip(case: Case) -> dict[str, Workload]:
-    return {ip: w for w in case.workloads for p in w.living if (ip := fields.text(p, "status", "podIP"))}
+    return {ip: w for w in case.workloads for p in w.active_pods if (ip := fields.text(p, "status", "podIP"))}
 
 
 def _mentions_ip(ip: str, line: str) -> bool:
@@ -302,7 +302,7 @@ def _collect_errors(case: Case, workload: Workload) -> dict[tuple[Cause, str], _
                     message.line, message.citation(), message.at(), match.groupdict().get("user") or "", message.times
                 )
                 errors.persists = errors.persists or error.until is not None
-    lines = sum(len(log.lines) for pod in workload.living for log in case.logs(pod))
+    lines = sum(len(log.lines) for pod in workload.active_pods for log in case.logs(pod))
     for errors in groups.values():
         errors.lines = lines
     return groups
@@ -320,7 +320,7 @@ class _Message:
 
 def _list_messages(case: Case, workload: Workload) -> Iterator[_Message]:
     """Yield the workload's log lines and the probe failures of its unready pods."""
-    for pod in workload.living:
+    for pod in workload.active_pods:
         for log in case.logs(pod):
             indexed_log = case.listen(log)
             for line_group in indexed_log.remarks:
@@ -339,7 +339,7 @@ def _build_finding(
 ) -> Finding:
     """Build the finding for a group of database errors, attributed to the client or the server."""
     workload, from_server = errors.workload, _is_from_server(errors)
-    unhealthy = case.sick_of(workload)
+    unhealthy = case.list_unhealthy_pods(workload)
     confidence = _rate_confidence(
         errors, bool(unhealthy), has_server=server is not None or service is not None, is_client_pool=is_client_pool
     )
@@ -347,7 +347,7 @@ def _build_finding(
         citing.cite_object(p, "status.phase") for p in unhealthy[:1]
     ]
     name = server.name if server is not None else fields.name(service) or _describe_unknown_server(errors.kind)
-    dependent = "" if from_server else workload.short
+    dependent = "" if from_server else workload.short_ref
     callers = "its clients" if from_server else workload.ref
     is_login_error = errors.cause is Cause.DATABASE_CREDENTIALS_INVALID
     target = workload if is_login_error or server is None or is_client_pool else server
@@ -377,10 +377,10 @@ def _build_finding(
         else None
     )
     if stale is not None and server is not None:
-        target, detail = (workload if stale.kept else server), f"; {stale.words}"
+        target, detail = (workload if stale.persisted else server), f"; {stale.description}"
     if errors.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED and server is not None and not is_client_pool:
         newest = _find_newest_caller(case, server)
-        detail = f"; newest client: {newest.ref} (pods: {len(newest.living)})" if newest is not None else ""
+        detail = f"; newest client: {newest.ref} (pods: {len(newest.active_pods)})" if newest is not None else ""
         evidence += [citing.cite_object(newest.object, "metadata.creationTimestamp")] if newest is not None else []
     if target is not workload:
         confidence += 2
@@ -389,7 +389,7 @@ def _build_finding(
             confidence, _BLOCKING_CONFIDENCE if server is not None and _has_slowed_clients(case, server) else 0
         )
     server_objects = (
-        [service, *(p for p in server.living if not pods.is_ready(p))] if server is target and server else []
+        [service, *(p for p in server.active_pods if not pods.is_ready(p))] if server is target and server else []
     )
     finding = build_workload_finding(
         errors.cause,
@@ -407,7 +407,7 @@ def _build_finding(
         | _look_up_advice(errors)
         | ({"remedy": stale.remedy} if stale is not None else {})
         | ({"remedy": changed.remedy, "avoid": "changing the password again"} if changed is not None else {}),
-        about=[workload, *unhealthy, *server_objects],
+        affected=[workload, *unhealthy, *server_objects],
         # A pool runs out when connections are held too long, which any fault of the server can cause.
         depends_on=[server] if errors.kind == POOL else [],
     )
@@ -416,7 +416,7 @@ def _build_finding(
 
 def _attribute_to_rollout(finding: Finding, workload: Workload) -> Finding:
     """Link an exhausted pool to a recent rollout, since a restart would only delay the next failure."""
-    if not workload.recent_release or not workload.only_newest(list(workload.living)):
+    if not workload.recent_release or not workload.only_newest(list(workload.active_pods)):
         return finding
     updated = replace(finding, summary=f"{finding.summary}; this began right after its latest rollout")
     return add_rollback_advice(
@@ -450,7 +450,7 @@ def _find_newest_caller(case: Case, server: Workload) -> Workload | None:
         if server.ref not in build_call_graph(case).get(caller.ref, ()):
             continue
         created_at = fields.created(caller.object)
-        pod_times = sorted(at for pod in caller.living if (at := fields.created(pod)) is not None)
+        pod_times = sorted(at for pod in caller.active_pods if (at := fields.created(pod)) is not None)
         recent = [at for at in pod_times if at > case.now - _MAX_NEW_CLIENT_AGE] if not caller.recent_rollout else []
         since = recent[0] if 0 < len(recent) < len(pod_times) else created_at
         if since is None:
@@ -466,7 +466,7 @@ def _find_newest_caller(case: Case, server: Workload) -> Workload | None:
 
 def _has_slowed_clients(case: Case, server: Workload) -> bool:
     """Return True if a client of the server has higher latency, a growing backlog or timeout failures."""
-    slowed = case.once(
+    slowed = case.memoize(
         "slow ones", lambda: find_slow_workloads(list_metric_changes(case)).keys() | get_backlogs(case).keys()
     )
     clients = (case.by_ref[ref] for ref in transitive_callers(build_call_graph(case), server.ref))
@@ -474,7 +474,7 @@ def _has_slowed_clients(case: Case, server: Workload) -> bool:
         _TIMEOUT.search(citation.value)
         for w in clients
         if (failure := measure_failures(case, w))
-        for citation in failure.said
+        for citation in failure.citations
     )
     return timed_out or any(server.ref in called and ref in slowed for ref, called in build_call_graph(case).items())
 

@@ -22,7 +22,7 @@ from incident_commander.evidence import citing
 QUESTION = Question(
     topic="replication lag and backlogs",
     causes={Cause.MESSAGE_QUEUE_BACKLOG, Cause.REPLICATION_LAG, Cause.CACHE_MEMORY_EXHAUSTED},
-    needs=Needs(measures=(Measure.BACKLOG, Measure.REPLICATION_LAG), each=True),
+    needs=Needs(measures=(Measure.BACKLOG, Measure.REPLICATION_LAG), all_measures=True),
 )
 
 _CAUSES = {
@@ -75,8 +75,8 @@ def get_backlogs(case: Case) -> dict[str, Movement]:
 def _has_sustained_growth(movement: Movement) -> bool:
     if (
         movement.alerted
-        or movement.rose < _MIN_GROWTH_FACTOR
-        or movement.by < _MIN_INCREASE[movement.measure]
+        or movement.rise_factor < _MIN_GROWTH_FACTOR
+        or movement.increase < _MIN_INCREASE[movement.measure]
         or not movement.points
     ):
         return False
@@ -125,7 +125,9 @@ def _index_workloads_by_queue(case: Case) -> dict[str, set[str]]:
         for series in group:
             for key in _QUEUE_LABELS:
                 if series.labels.get(key):
-                    by_queue.setdefault(series.labels[key], set()).add(get_subject_resolver(case).of(series.labels))
+                    by_queue.setdefault(series.labels[key], set()).add(
+                        get_subject_resolver(case).resolve(series.labels)
+                    )
     return by_queue
 
 
@@ -170,7 +172,11 @@ def _build_finding(case: Case, movement: Movement, subject: Workload) -> Finding
         ),
         evidence=[movement.citation, *(citing.cite_log(log, line) for log, line in errors[:2])],
         facts={"dependency": subject.name},
-        about=(subject, *callers, *(w for w in case.workloads if w.ref in dependencies and stores.detect_datastore(w))),
+        affected=(
+            subject,
+            *callers,
+            *(w for w in case.workloads if w.ref in dependencies and stores.detect_datastore(w)),
+        ),
         # A backlog is explained by a failing consumer or by one of its dependencies.
         depends_on=_list_consumer_dependencies(case, subject)
         if is_consumer

@@ -44,7 +44,7 @@ def attribute_to_job(case: Case, finding: Finding, store: Workload | None) -> Fi
     if len(jobs) != 1:
         return finding
     owner, job, since = jobs[0]
-    remedy = f"Run {owner.short} in {owner.namespace} off-peak, in smaller batches, or against a replica."
+    remedy = f"Run {owner.short_ref} in {owner.namespace} off-peak, in smaller batches, or against a replica."
     if finished_at(job) is None:
         pause = f"kubectl patch job {fields.name(job)} -n {owner.namespace} -p '{_SUSPEND_PATCH}'"
         remedy = f"Suspend the Job if it can be rerun off-peak or against a replica: {pause}"
@@ -58,14 +58,14 @@ def attribute_to_job(case: Case, finding: Finding, store: Workload | None) -> Fi
             "remedy": remedy,
             "avoid": f"restarting {store.name} or its clients",
         },
-        about=finding.about | {owner.ref},
+        affected=finding.affected | {owner.ref},
     )
 
 
 def _list_overlapping_jobs(
     case: Case, server: Workload, onset: datetime
 ) -> Iterator[tuple[Workload, Object, datetime]]:
-    for job in case.evidence.of(kinds.JOB):
+    for job in case.evidence.list_objects(kinds.JOB):
         since, owner = fields.moment(job, "status", "startTime"), case.workload_of(job)
         if since is None or owner is None or not onset - _MAX_LEAD_TIME <= since <= onset:
             continue
@@ -78,5 +78,7 @@ def _runs_frequently(case: Case, owner: Workload, since: datetime) -> bool:
     """Return True if the Job runs several times an hour, according to its schedule or history."""
     if re.match(r"\S*[*,]", fields.text(owner.object, "spec", "schedule")):
         return True
-    start_times = (fields.moment(job, "status", "startTime") for job in case.topology.under(owner.object, kinds.JOB))
+    start_times = (
+        fields.moment(job, "status", "startTime") for job in case.topology.list_owned(owner.object, kinds.JOB)
+    )
     return any(at is not None and timedelta(0) < abs(since - at) < _MIN_RUN_INTERVAL for at in start_times)

@@ -53,7 +53,7 @@ class _SlowQueries:
     single_statement: bool = False
     timeouts: dict[str, list[tuple[Log, str]]] = field(default_factory=dict)
     pooled: set[str] = field(default_factory=set)
-    late: set[str] = field(default_factory=set)
+    slow_clients: set[str] = field(default_factory=set)
     """Clients that are slow themselves, or whose own callers time out."""
 
 
@@ -62,25 +62,25 @@ def analyse(case: Case) -> Iterator[Finding]:
     databases = {w.ref: _SlowQueries(w) for w in case.workloads if stores.detect_datastore(w) in _DATABASE_KINDS}
     for slow in databases.values():
         logged = slow_statements(case, slow.store)
-        slow.slowest, slow.logged, slow.single_statement = logged.slowest, list(logged.said), logged.one
+        slow.slowest, slow.logged, slow.single_statement = logged.slowest, list(logged.lines), logged.is_single_query
     with_slow_log = {ref for ref, slow in databases.items() if slow.logged}
     slow_clients = _find_slow_workloads(case) if with_slow_log else frozenset()
     for caller in case.workloads if databases else ():
         if caller.ref in databases:
             continue
-        timeouts = find_recent_matches(case, caller, _STATEMENT_TIMEOUT, often=_MIN_ERRORS)
+        timeouts = find_recent_matches(case, caller, _STATEMENT_TIMEOUT, min_matches=_MIN_ERRORS)
         client_statements = slow_statements(case, caller)
-        pool_exhausted = bool(find_recent_matches(case, caller, _POOL_ERRORS, often=_MIN_ERRORS))
-        if timeouts or client_statements.said or pool_exhausted or caller.ref in slow_clients:
+        pool_exhausted = bool(find_recent_matches(case, caller, _POOL_ERRORS, min_matches=_MIN_ERRORS))
+        if timeouts or client_statements.lines or pool_exhausted or caller.ref in slow_clients:
             for service, server in _identify_database(case, caller, with_slow_log):
                 slow = databases[server.ref]
                 slow.service = service
                 slow.slowest = max(slow.slowest, client_statements.slowest)
                 slow.timeouts |= (
-                    {caller.ref: [*timeouts, *client_statements.said]} if timeouts or client_statements.said else {}
+                    {caller.ref: [*timeouts, *client_statements.lines]} if timeouts or client_statements.lines else {}
                 )
                 slow.pooled |= {caller.ref} if pool_exhausted else set()
-                slow.late |= {caller.ref} & slow_clients
+                slow.slow_clients |= {caller.ref} & slow_clients
     for slow in databases.values():
         if slow.logged or slow.timeouts:
             yield attribute_to_job(case, _build_finding(slow), slow.store)
@@ -113,15 +113,15 @@ _REMEDY = (
 
 def _build_finding(slow: _SlowQueries) -> Finding:
     """Build the finding for slow database queries, scored by their impact on clients."""
-    server, callers = slow.store, sorted({*slow.timeouts, *slow.pooled, *slow.late})
+    server, callers = slow.store, sorted({*slow.timeouts, *slow.pooled, *slow.slow_clients})
     errors = [*slow.logged[:2], *(pair for lines in slow.timeouts.values() for pair in lines[:2])]
     longest = f", up to {slow.slowest / 1000:.1f} s" if slow.slowest else ""
     client_note = f", delaying {', '.join(callers)}" if callers else ""
     confidence = _LOG_ONLY_CONFIDENCE
     if slow.timeouts or slow.pooled:
         confidence = _TIMEOUT_CONFIDENCE + (8 if slow.logged else 0) + (6 if slow.timeouts and slow.pooled else 0)
-    elif slow.late:
-        confidence = _SLOW_CLIENT_CONFIDENCE + (6 if len(slow.late) > 1 else 0)
+    elif slow.slow_clients:
+        confidence = _SLOW_CLIENT_CONFIDENCE + (6 if len(slow.slow_clients) > 1 else 0)
     if slow.logged and slow.single_statement and callers:
         confidence = max(confidence, _SINGLE_STATEMENT_CONFIDENCE)
     statement_refs = {make_statement_ref(server)} if slow.single_statement else set()
@@ -139,7 +139,7 @@ def _build_finding(slow: _SlowQueries) -> Finding:
         summary=f"queries are slow on {server.ref}{longest}{client_note}: {get_message(errors[0][1])}",
         evidence=tuple(citing.cite_log(log, line) for log, line in errors[:5]),
         facts={key: value for key, value in facts.items() if value},
-        about=frozenset(
+        affected=frozenset(
             {server.ref, *callers, *([reference(slow.service)] if slow.service is not None else []), *statement_refs}
         ),
     )

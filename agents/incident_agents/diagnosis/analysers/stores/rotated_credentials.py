@@ -35,7 +35,7 @@ def find_rotation(case: Case, workload: Workload, refused: Sequence[str]) -> Rot
     new value.
     """
     rotations: list[tuple[datetime, Rotated]] = []
-    for pod in (pod for pod in workload.living if any(reference(pod) in ref for ref in refused)):
+    for pod in (pod for pod in workload.active_pods if any(reference(pod) in ref for ref in refused)):
         for container in pods.containers(pod):
             started = fields.moment(container.status, "state", "running", "startedAt")
             for use in iter_env_references(container.spec):
@@ -57,36 +57,43 @@ def infer_rotation(case: Case, workload: Workload, store: Workload) -> Rotated |
     client_starts, server_starts = _list_start_times(workload), _list_start_times(store)
     if not client_starts or not server_starts:
         return None
-    client_sources, server_sources = (read_by(fields.mapping(reader.living[0], "spec")) for reader in (workload, store))
+    client_sources, server_sources = (
+        read_by(fields.mapping(reader.active_pods[0], "spec")) for reader in (workload, store)
+    )
     for (kind, name), at_start in client_sources.items():
         uncollected = kind == kinds.SECRET and case.find(kind, workload.namespace, name) is None
         reloaded = (kind, name) in server_sources and (
             max(client_starts) < min(server_starts) or not server_sources[kind, name]
         )
         if uncollected and at_start and reloaded and store.namespace == workload.namespace:
-            evidence = tuple(citing.cite_object(reader.living[0], "status.startTime") for reader in (workload, store))
+            evidence = tuple(
+                citing.cite_object(reader.active_pods[0], "status.startTime") for reader in (workload, store)
+            )
             return Rotated(f"Secret {name}", evidence, _advise_restart(workload, f"Secret {name}"))
     return None
 
 
 def _list_start_times(workload: Workload) -> list[datetime]:
-    running = (container.status for pod in workload.living for container in pods.containers(pod))
+    running = (container.status for pod in workload.active_pods for container in pods.containers(pod))
     return [at for status in running if (at := fields.moment(status, "state", "running", "startedAt")) is not None]
 
 
 def _advise_restart(workload: Workload, source: str) -> str:
     """Return the remedy that restarts the workload to reload the source."""
-    restart = f"kubectl rollout restart {workload.short} -n {workload.namespace}"
-    return Remedy(f"Restart {workload.short} to reload {source}: {restart}", target=workload.short)
+    restart = f"kubectl rollout restart {workload.short_ref} -n {workload.namespace}"
+    return Remedy(f"Restart {workload.short_ref} to reload {source}: {restart}", target=workload.short_ref)
 
 
 @dataclass(frozen=True, slots=True)
 class StaleServerCredentials:
-    """Changed credentials that a database or pooler has not loaded. ``kept`` means its volume has the old password."""
+    """Changed credentials that a database or pooler has not loaded.
 
-    words: str
+    ``persisted`` means its volume has the old password.
+    """
+
+    description: str
     remedy: str
-    kept: bool
+    persisted: bool
 
 
 _OLD_VOLUME_SUMMARY = "the volume of {} was already initialised and still has its original password"
@@ -100,22 +107,25 @@ def find_stale_server_credentials(case: Case, store: Workload) -> StaleServerCre
     """Detect a server that still uses old credentials. Database images create users only on an empty volume."""
     source = find_stale_config(store)
     if not source:
-        skipped = any(any(indexed_log.holding(("skipping initialization",))) for indexed_log in case.listen_to(store))
+        skipped = any(
+            any(indexed_log.iter_containing(("skipping initialization",))) for indexed_log in case.listen_to(store)
+        )
         return (
             StaleServerCredentials(
-                _OLD_VOLUME_SUMMARY.format(store.short),
-                Remedy(_ALTER_USER_REMEDY.format(store.short), target=store.short),
-                kept=True,
+                _OLD_VOLUME_SUMMARY.format(store.short_ref),
+                Remedy(_ALTER_USER_REMEDY.format(store.short_ref), target=store.short_ref),
+                persisted=True,
             )
             if skipped
             else None
         )
-    summary = f"{source} was changed after {store.short} had read it"
-    if any(list_claims(pod) for pod in store.living):
+    summary = f"{source} was changed after {store.short_ref} had read it"
+    if any(list_claims(pod) for pod in store.active_pods):
         remedy = Remedy(
-            f"Set the new password in {store.short} as well (ALTER USER): it reads {source} only when it initialises "
+            f"Set the new password in {store.short_ref} as well (ALTER USER): it reads {source} only when it "
+            "initialises "
             "an empty volume.",
-            target=store.short,
+            target=store.short_ref,
         )
-        return StaleServerCredentials(summary, remedy, kept=True)
-    return StaleServerCredentials(summary, _advise_restart(store, source), kept=False)
+        return StaleServerCredentials(summary, remedy, persisted=True)
+    return StaleServerCredentials(summary, _advise_restart(store, source), persisted=False)

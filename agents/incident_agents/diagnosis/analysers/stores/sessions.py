@@ -23,11 +23,13 @@ def find_session_leaks(case: Case) -> Iterator[Finding]:
     """Yield findings from exporter metrics alone, which works without logs and before clients are refused."""
     for server in case.workloads if case.evidence.series else ():
         top = _find_top_holder(case, server)
-        if top is None or not top[1].fills(_NEARLY_FULL_RATIO):
+        if top is None or not top[1].exhausts_limit(_NEARLY_FULL_RATIO):
             continue
         leaker, holder = top
-        unhealthy = (w for w in case.workloads if server.ref in build_call_graph(case)[w.ref] and case.sick_of(w))
-        refused = list(unhealthy) if holder.fills(_FULL_RATIO) else []
+        unhealthy = (
+            w for w in case.workloads if server.ref in build_call_graph(case)[w.ref] and case.list_unhealthy_pods(w)
+        )
+        refused = list(unhealthy) if holder.exhausts_limit(_FULL_RATIO) else []
         finding = build_workload_finding(
             Cause.DATABASE_CONNECTIONS_EXHAUSTED,
             leaker,
@@ -36,7 +38,7 @@ def find_session_leaks(case: Case) -> Iterator[Finding]:
             summary=f"{server.name} allows {holder.limit}",
             evidence=[],
             facts={"dependency": server.name},
-            about=[leaker, server, *refused, *(pod for w in refused for pod in case.sick_of(w))],
+            affected=[leaker, server, *refused, *(pod for w in refused for pod in case.list_unhealthy_pods(w))],
         )
         yield _add_holder(finding, leaker, holder)
 
@@ -57,14 +59,17 @@ def _add_holder(finding: Finding, caller: Workload, holder: Holder) -> Finding:
             "remedy": f"Restart the client: {restart}. Then set idle_in_transaction_session_timeout.",
         }
     else:
-        detail, advice = "", {"remedy": f"Reduce the connections of {caller.short} with a smaller pool or PgBouncer."}
+        detail, advice = (
+            "",
+            {"remedy": f"Reduce the connections of {caller.short_ref} with a smaller pool or PgBouncer."},
+        )
     return replace(
         finding,
         object=caller.target,
         summary=f"{caller.ref} holds {holder.count} of {holder.total} sessions{detail}: {finding.summary}",
-        evidence=(holder.cited, *finding.evidence),
+        evidence=(holder.citation, *finding.evidence),
         facts={**finding.facts, **advice, "avoid": "restarting the database or the refused clients"},
-        about=finding.about | {caller.ref},
+        affected=finding.affected | {caller.ref},
     )
 
 

@@ -32,10 +32,12 @@ _CONVERTERS = (iter_request_readings, iter_container_readings, iter_node_reading
 """Bound here because importing ``exporters.requests`` by its old path rebinds that name to the module."""
 
 
-def get_readings(recorded: Mapping[str, Sequence[Series]], of: SubjectResolver) -> tuple[list[Reading], frozenset[str]]:
+def get_readings(
+    recorded: Mapping[str, Sequence[Series]], resolver: SubjectResolver
+) -> tuple[list[Reading], frozenset[str]]:
     """Return the readings derived from recorded series, and the names of the metrics consumed."""
     entries = [
-        Recorded(name, get_metric_name(name, series), series, of(series.labels))
+        Recorded(name, get_metric_name(name, series), series, resolver(series.labels))
         for name, group in recorded.items()
         for series in group
     ]

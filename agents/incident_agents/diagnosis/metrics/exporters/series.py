@@ -46,9 +46,9 @@ class Recorded:
         return self.series.labels
 
 
-def build_reading(own: Sequence[Recorded], measure: Measure, points: Points, unit: str) -> Reading:
+def build_reading(series: Sequence[Recorded], measure: Measure, points: Points, unit: str) -> Reading:
     """Build a Reading from one subject's series, using the first as its source."""
-    return Reading(measure, own[0].subject, points, unit, own[0].name, own[0].series)
+    return Reading(measure, series[0].subject, points, unit, series[0].name, series[0].series)
 
 
 def get_metric_name(name: str, series: Series) -> str:
@@ -156,7 +156,7 @@ def sum_rates(series: Iterable[Recorded]) -> list[tuple[float, float]]:
     return sorted(totals.items())
 
 
-def divide_series(part: Points, whole: Points) -> list[tuple[float, float]]:
+def divide_series(part: Points, denominator: Points) -> list[tuple[float, float]]:
     """Divide two series point by point, skipping times without a positive denominator."""
-    denominators = dict(whole)
+    denominators = dict(denominator)
     return [(at, value / denominators[at]) for at, value in part if denominators.get(at, 0.0) > 0]

@@ -99,9 +99,9 @@ class KnownError:
     def _pattern_indices(self) -> dict[str, int]:
         return {pattern: n for n, pattern in enumerate(self.phrases.patterns)}
 
-    def place(self, said: re.Match[str]) -> int:
+    def get_pattern_index(self, match: re.Match[str]) -> int:
         """Return the index of the matched pattern within this entry."""
-        return self._pattern_indices[said.re.pattern]
+        return self._pattern_indices[match.re.pattern]
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,12 +109,12 @@ class KnownErrorMatch:
     """A known error and its regular expression match in a line."""
 
     error: KnownError
-    said: re.Match[str]
+    match: re.Match[str]
 
     @property
-    def named(self) -> str:
+    def captured_name(self) -> str:
         """The captured setting, option, library or data version, or an empty string."""
-        groups = self.said.groupdict()
+        groups = self.match.groupdict()
         if groups.get("data"):
             return f"version {groups['data']}"
         name = groups.get("it") or groups.get("name") or ""
@@ -123,12 +123,12 @@ class KnownErrorMatch:
     @property
     def meaning(self) -> str:
         """The entry's ``means`` text in parentheses, to append to the quoted line. Empty if it has none."""
-        return f" ({self.error.means.replace('{it}', _shorten_name(self.named))})" if self.error.means else ""
+        return f" ({self.error.means.replace('{it}', _shorten_name(self.captured_name))})" if self.error.means else ""
 
     @property
     def advice(self) -> dict[str, str]:
         """The ``remedy`` and ``avoid`` facts, with placeholders filled in."""
-        facts = {"remedy": self.error.remedy.replace("{it}", _shorten_name(self.named or self.error.named))}
+        facts = {"remedy": self.error.remedy.replace("{it}", _shorten_name(self.captured_name or self.error.named))}
         return facts | {"avoid": self.error.avoid} if self.error.avoid else facts
 
 
@@ -170,11 +170,11 @@ def _build_prefilter() -> tuple[tuple[str, ...], Sequence[KnownError]]:
     return tuple(text for text, _ in pairs), [error for _, error in pairs]
 
 
-def prefilter_known_errors(said: str | Sieve) -> list[KnownError]:
+def prefilter_known_errors(text: str | Sieve) -> list[KnownError]:
     """Return the distinctive errors that may match a lower-case text, using a fast substring prefilter."""
     texts, errors = _build_prefilter()
-    sieve = Sieve(said) if isinstance(said, str) else said
-    return list(dict.fromkeys(errors[index] for index in sieve.holds(texts)))
+    sieve = Sieve(text) if isinstance(text, str) else text
+    return list(dict.fromkeys(errors[index] for index in sieve.find_present(texts)))
 
 
 @lru_cache(maxsize=2000)
@@ -188,9 +188,9 @@ def match_product_error(words: str) -> KnownErrorMatch | None:
     )
 
 
-def advise_on_message(words: str) -> dict[str, str]:
+def advise_on_message(message: str) -> dict[str, str]:
     """Return the advice facts for an event or condition message, or an empty dict if it is not a known error."""
-    match = match_product_error(words)
+    match = match_product_error(message)
     return match.advice if match is not None else {}
 
 
@@ -206,6 +206,6 @@ _READ_ONLY = next(error for error in ALL if error.name == "FileSystemReadOnly")
 
 def _match_read_only(match: KnownErrorMatch) -> KnownErrorMatch | None:
     """Return the read-only file system error if it also matches, since changing file ownership would not help."""
-    if not match.error.of_owner or "read-only" in match.said[0].lower():
+    if not match.error.of_owner or "read-only" in match.match[0].lower():
         return None
-    return match_known_error([_READ_ONLY], match.said.string)
+    return match_known_error([_READ_ONLY], match.match.string)

@@ -75,7 +75,7 @@ def _load(source: Source, namespace: str | None) -> Bundle:
         raise BundleError(f"{source.name}: not a bundle; it contains bundles, such as {roots[0] or roots[1]}")
     if roots and all(path.startswith(roots[0]) for path in source.files):
         files = {path.removeprefix(roots[0]): content for path, content in source.files.items()}
-        return Bundle(ExtentFolder(files, source.gaps.listed(_MAX_GAPS)))
+        return Bundle(ExtentFolder(files, source.gaps.format_messages(_MAX_GAPS)))
     return _Loader(source).load(namespace)
 
 
@@ -105,7 +105,7 @@ class _Loader:
             elif content.size:
                 self._gaps.add("neither Kubernetes objects nor the log of one known container", path)
         if not (inventory.objects or self._logs or files):
-            details = "".join(f"; {gap[-300:]}" for gap in self._gaps.listed(2))
+            details = "".join(f"; {gap[-300:]}" for gap in self._gaps.format_messages(2))
             raise BundleError(f"{self._source.name}: not a bundle or dump: found no objects or pod logs{details}")
         logs = {
             ref: log for ref, log in self._logs.items() if namespace is None or ref.namespace in (namespace, SYSTEM)
@@ -121,7 +121,7 @@ class _Loader:
             "coverage": {kind.resource: sorted(names) for kind, names in coverage.items()},
         }
         objects = {kind: list(by_name.values()) for kind, by_name in inventory.objects.items()}
-        return Bundle.from_parsed(ExtentFolder(files, self._gaps.listed(_MAX_GAPS)), manifest, objects)
+        return Bundle.from_parsed(ExtentFolder(files, self._gaps.format_messages(_MAX_GAPS)), manifest, objects)
 
     def _read(self, path: str, content: Extent) -> bool:
         """Read a file of objects, marked logs or collector errors. Return False for any other file."""

@@ -112,7 +112,7 @@ class Command:
     """Whether a name, selector or pipe filtered the output."""
     labels: tuple[str, ...] = ()
     """Labels shown as columns with ``-L``."""
-    home: str = ""
+    default_namespace: str = ""
     """The tool's default namespace, such as flux-system."""
     selector: str = ""
     output: str = ""
@@ -121,7 +121,7 @@ class Command:
     """The pod or workload of ``exec`` and ``top pod``, which print no objects."""
 
     @property
-    def described(self) -> str:
+    def described_name(self) -> str:
         """The name of the one object that was to be described."""
         return self.name if self.verb == "describe" else ""
 
@@ -144,7 +144,9 @@ def parse_command(line: str) -> Command | None:
     if tool is not None and tool.start() < _MAX_PROMPT_LENGTH:
         tokens = _resolve_flux_kind(_split_arguments(normalise_punctuation(tool["rest"]).partition("|")[0]))
         home = "flux-system" if tool["asked"].startswith("flux") else ""
-        return replace(_parse_arguments([*_KUBECTL_EQUIVALENTS[tool["asked"]].split(), *tokens]), home=home)
+        return replace(
+            _parse_arguments([*_KUBECTL_EQUIVALENTS[tool["asked"]].split(), *tokens]), default_namespace=home
+        )
     return Command() if _OTHER_PROMPT.match(line) else None
 
 

@@ -119,16 +119,16 @@ def drop_unknown_port_names(
                     action["port"] = numbers[0] if len(numbers) == 1 else None
 
 
-def drop_unverifiable_selectors(services: Sequence[Object], all_pods: Sequence[Object], *, whole: bool) -> None:
+def drop_unverifiable_selectors(services: Sequence[Object], all_pods: Sequence[Object], *, complete: bool) -> None:
     """Remove Service selectors that cannot be evaluated because pods or their labels are missing.
 
-    ``whole`` means that the pod list is complete.
+    ``complete`` means that the pod list is complete.
     """
     namespaces = {fields.namespace(pod) for pod in all_pods}
     unknown = {fields.namespace(pod) for pod in all_pods if "labels" not in fields.mapping(pod, "metadata")}
     for service in services:
         namespace = fields.namespace(service)
-        if namespace in unknown or not whole or namespace not in namespaces:
+        if namespace in unknown or not complete or namespace not in namespaces:
             fields.mapping(service, "spec").pop("selector", None)
 
 

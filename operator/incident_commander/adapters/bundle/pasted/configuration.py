@@ -92,4 +92,4 @@ def parse_conditions(rows: Sequence[Mapping[str, str]]) -> list[Object]:
 
 def parse_service_account(root: Node) -> Object:
     """Parse a ServiceAccount's image pull secrets."""
-    return {"imagePullSecrets": [{"name": name} for name in root.listed("Image pull secrets")]}
+    return {"imagePullSecrets": [{"name": name} for name in root.get_lines("Image pull secrets")]}

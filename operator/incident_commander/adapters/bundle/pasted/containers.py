@@ -41,22 +41,22 @@ def parse_container(node: Node) -> Object:
             for n, p, name in ports
         ]
     for key, title in (("command", "Command"), ("args", "Args")):
-        if values := [child.line.strip() for child in node.under(title)]:
+        if values := [child.line.strip() for child in node.get_children(title)]:
             spec[key] = values
     resources = {
-        key: {child.key: child.value for child in node.under(title)}
+        key: {child.key: child.value for child in node.get_children(title)}
         for key, title in (("limits", "Limits"), ("requests", "Requests"))
         if title in node
     }
     if resources:
         spec["resources"] = resources
     spec |= {key: parse_probe(node[title]) for title, key in _PROBES.items() if title in node}
-    if env := [_parse_env_var(child) for child in node.under("Environment") if child.key]:
+    if env := [_parse_env_var(child) for child in node.get_children("Environment") if child.key]:
         spec["env"] = env
-    sources = (_FROM.fullmatch(child.line.strip()) for child in node.under("Environment Variables from"))
+    sources = (_FROM.fullmatch(child.line.strip()) for child in node.get_children("Environment Variables from"))
     if env_from := [_parse_env_source(match) for match in sources if match is not None]:
         spec["envFrom"] = env_from
-    mounts = (_MOUNT.fullmatch(child.line.strip()) for child in node.under("Mounts"))
+    mounts = (_MOUNT.fullmatch(child.line.strip()) for child in node.get_children("Mounts"))
     if mounted := [_parse_mount(match) for match in mounts if match is not None]:
         spec["volumeMounts"] = mounted
     return spec
@@ -132,7 +132,7 @@ def _parse_env_var(node: Node) -> Object:
         return {"name": node.key, "valueFrom": {source: reference}}
     if (path := _FIELD.fullmatch(node.value)) is not None:
         return {"name": node.key, "valueFrom": {"fieldRef": {"apiVersion": path["version"], "fieldPath": path["path"]}}}
-    return {"name": node.key, "value": "\n".join([node.value, *(below.line.strip() for below in node.below)])}
+    return {"name": node.key, "value": "\n".join([node.value, *(below.line.strip() for below in node.children)])}
 
 
 def _parse_env_source(match: re.Match[str]) -> Object:

@@ -53,31 +53,39 @@ _ROW = re.compile(r"(?P<type>\S+)\s+(?P<status>True|False|Unknown)(?:\s+(?P<reas
 
 
 def parse_described_objects(
-    lines: Sequence[str], asked: Kind | None, name: str, place: str, at: datetime
+    lines: Sequence[str], requested_kind: Kind | None, name: str, namespace: str, at: datetime
 ) -> tuple[list[Object], str]:
     """Return the described object with its related objects and events, and the kind's name if it is unsupported.
 
-    ``asked`` and ``name`` come from the command and identify partial output. ``place`` is the default namespace, which
-    older DaemonSet descriptions omit.
+    ``requested_kind`` and ``name`` come from the command and identify partial output. ``namespace`` is the default
+    namespace, which older DaemonSet descriptions omit.
     """
     root = build_tree(lines)
-    if "Name" not in root and asked is not None and name and any(node.key != "Events" for node in root.below):
+    if (
+        "Name" not in root
+        and requested_kind is not None
+        and name
+        and any(node.key != "Events" for node in root.children)
+    ):
         root = build_tree([f"Name: {name}", *lines])
-    elif "Name" not in root and asked is not None and name:
-        involved = {**_type_meta(asked), "metadata": {"name": name, "namespace": place if asked.namespaced else ""}}
+    elif "Name" not in root and requested_kind is not None and name:
+        involved = {
+            **_type_meta(requested_kind),
+            "metadata": {"name": name, "namespace": namespace if requested_kind.namespaced else ""},
+        }
         return [parse_described_event(row, involved, at) for row in root.rows("Events")], ""
     obj = (
         applications.parse_details(root, lines)
-        or releases.parse_status(root, place, at)
+        or releases.parse_status(root, namespace, at)
         or _parse_data_object(root, lines)
-        or _parse_custom_resource(root, asked)
-        or _parse_built_in(root, asked)
+        or _parse_custom_resource(root, requested_kind)
+        or _parse_built_in(root, requested_kind)
     )
     if obj is None:
-        return [], asked.kind if asked is not None else root["Kind"] or "unrecognised format"
-    kind = kinds.find_kind(obj["apiVersion"], obj["kind"]) or asked
+        return [], requested_kind.kind if requested_kind is not None else root["Kind"] or "unrecognised format"
+    kind = kinds.find_kind(obj["apiVersion"], obj["kind"]) or requested_kind
     if kind.namespaced if kind is not None else "Namespace" not in root:
-        obj["metadata"].setdefault("namespace", place)
+        obj["metadata"].setdefault("namespace", namespace)
     return [
         obj,
         *_lease(root),
@@ -135,7 +143,7 @@ def _extract_backends(root: Node, obj: Object) -> list[Object]:
         ]
     if obj["kind"] != kinds.SERVICE.kind or "Endpoints" not in root or "API Version" in root:
         return []
-    parts = [node.value.partition(" ")[0].split(",") for node in root.below if node.key == "Endpoints"]
+    parts = [node.value.partition(" ")[0].split(",") for node in root.children if node.key == "Endpoints"]
     subsets = []
     for part in parts:
         pairs = [address.rpartition(":") for address in part if ":" in address]
@@ -191,7 +199,7 @@ def _parse_metadata(root: Node) -> Object:
     metadata: Object = {"name": root["Name"], "labels": _pairs(root, "Labels")}
     if namespace_name := root["Namespace"]:
         metadata["namespace"] = namespace_name
-    notes = [node for node in root.under("Annotations") if node.key]
+    notes = [node for node in root.get_children("Annotations") if node.key]
     first = root.at("Annotations")
     if first is not None and first.value and (match := re.match(r"([\w./-]+): ?(.*)", first.value)):
         metadata["annotations"] = {match[1]: match[2]} | {node.key: node.value for node in notes}
@@ -211,22 +219,22 @@ def _owner(reference: str) -> Object:
 
 def _pairs(node: Node, key: str) -> dict[str, str]:
     """Parse ``key=value`` pairs separated by newlines or commas."""
-    pairs = [part for line in node.listed(key) for part in line.split(",")]
+    pairs = [part for line in node.get_lines(key) for part in line.split(",")]
     return {name: value for name, equals, value in (pair.partition("=") for pair in pairs) if equals}
 
 
 def _pod_spec(node: Node) -> Object:
     """Build a pod spec from the ``kubectl describe`` output of a pod or pod template."""
-    spec: Object = {"containers": [parse_container(child) for child in node.under("Containers")]}
+    spec: Object = {"containers": [parse_container(child) for child in node.get_children("Containers")]}
     if "Init Containers" in node:
-        spec["initContainers"] = [parse_container(child) for child in node.under("Init Containers")]
+        spec["initContainers"] = [parse_container(child) for child in node.get_children("Init Containers")]
     if account := node["Service Account"]:
         spec["serviceAccountName"] = account
-    if volumes := [parse_volume(child) for child in node.under("Volumes") if child.key]:
+    if volumes := [parse_volume(child) for child in node.get_children("Volumes") if child.key]:
         spec["volumes"] = volumes
     if selector := _pairs(node, "Node-Selectors"):
         spec["nodeSelector"] = selector
-    if tolerations := [_parse_toleration(text) for text in node.listed("Tolerations")]:
+    if tolerations := [_parse_toleration(text) for text in node.get_lines("Tolerations")]:
         spec["tolerations"] = tolerations
     return spec
 
@@ -242,19 +250,19 @@ def _parse_toleration(text: str) -> Object:
 
 def _conditions(node: Node) -> list[Object]:
     """Parse the Conditions table of ``kubectl describe`` output."""
-    rows = (_ROW.match(child.line.strip()) for child in node.under("Conditions"))
+    rows = (_ROW.match(child.line.strip()) for child in node.get_children("Conditions"))
     return [{key: value for key, value in row.groupdict().items() if value} for row in rows if row is not None]
 
 
 def _parse_pod(root: Node) -> Object:
     spec = _pod_spec(root)
     host = root["Node"].partition("/")[0]
-    gates = [child.line.split()[0] for child in root.under("Readiness Gates")[1:]]
+    gates = [child.line.split()[0] for child in root.get_children("Readiness Gates")[1:]]
     pod_status: Object = {"phase": root["Status"].partition(" ")[0], "conditions": _conditions(root)}
     if root["Status"].startswith("Terminating"):
         pod_status["phase"] = "Running"
     for key, title in (("containerStatuses", "Containers"), ("initContainerStatuses", "Init Containers")):
-        if statuses := [parsed for child in root.under(title) if (parsed := parse_status(child)) is not None]:
+        if statuses := [parsed for child in root.get_children(title) if (parsed := parse_status(child)) is not None]:
             pod_status[key] = statuses
     if not pod_status["phase"]:
         pod_status["phase"] = _phase(pod_status.get("containerStatuses", []))
@@ -371,7 +379,7 @@ def _parse_cron_job(root: Node) -> Object:
 
 
 def _parse_node(root: Node) -> Object:
-    taints = [match.groupdict("") for text in root.listed("Taints") if (match := _TAINT.fullmatch(text))]
+    taints = [match.groupdict("") for text in root.get_lines("Taints") if (match := _TAINT.fullmatch(text))]
     rows: Sequence[Mapping[str, str]] = root.rows("Conditions")
     observed: Object = {
         "conditions": [
@@ -390,7 +398,7 @@ def _parse_node(root: Node) -> Object:
         else {},
     }
     for key, title in (("capacity", "Capacity"), ("allocatable", "Allocatable")):
-        observed[key] = {child.key: child.value for child in root.under(title)}
+        observed[key] = {child.key: child.value for child in root.get_children(title)}
     if total := re.match(r"\((\d{1,6}) in total", root["Non-terminated Pods"]):
         observed["allocated"] = {"pods": total[1]}  # computed by kubectl; not an API field
     return {"spec": {"taints": taints, "unschedulable": root["Unschedulable"] == "true"}, "status": observed}
@@ -428,7 +436,7 @@ def _parse_volume(root: Node) -> Object:
 
 def _parse_service(root: Node) -> Object:
     ports: list[Object] = []
-    for entry in root.below:
+    for entry in root.children:
         if entry.key == "Port":
             name, _, port = entry.value.rpartition(" ")
             amount, _, protocol = port.partition("/")
@@ -457,7 +465,7 @@ _SERVICE_SPEC = {
 
 def _parse_autoscaler(root: Node) -> Object:
     kind, _, name = root["Reference"].partition("/")
-    counts = next((_counts(child.value) for child in root.below if child.key.endswith(" pods")), {})
+    counts = next((_counts(child.value) for child in root.children if child.key.endswith(" pods")), {})
     spec: Object = {key: parse_number(root[title]) for key, title in _REPLICA_BOUNDS.items() if root[title]}
     if name:
         scaled = _owner(f"{kind}/{name}").items()
@@ -472,7 +480,7 @@ _REPLICA_BOUNDS = {"minReplicas": "Min replicas", "maxReplicas": "Max replicas"}
 
 def _quota_rows(root: Node) -> Sequence[Mapping[str, str]]:
     """Parse the Resource, Used and Hard columns of ``kubectl describe resourcequota`` output."""
-    lines = [child.line for child in root.below]
+    lines = [child.line for child in root.children]
     start = next((n for n, line in enumerate(lines) if line.split() == ["Resource", "Used", "Hard"]), len(lines))
     return parse_table(lines[start:])
 

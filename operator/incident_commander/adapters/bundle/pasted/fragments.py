@@ -89,19 +89,19 @@ _SOURCES = {
 
 @dataclass(frozen=True, slots=True)
 class Fragment:
-    """A fragment's inferred command, missing header lines and lost indentation (``moved``)."""
+    """A fragment's inferred command, missing header lines and lost indentation (``lost_indent``)."""
 
     command: Command
-    above: tuple[str, ...]
-    moved: int = 0
+    headers: tuple[str, ...]
+    lost_indent: int = 0
 
 
-def find_fragment(lines: Sequence[str], place: int, asked: Command | None) -> Fragment | None:
-    """Return the description fragment that starts at line ``place``, if any.
+def find_fragment(lines: Sequence[str], index: int, command: Command | None) -> Fragment | None:
+    """Return the description fragment that starts at line ``index``, if any.
 
-    ``asked`` is the directly preceding command. With it, a single field is enough, as in ``grep`` output.
+    ``command`` is the directly preceding command. With it, a single field is enough, as in ``grep`` output.
     """
-    line, rest = lines[place], lines[place : place + _NAME_WINDOW_LINES]
+    line, rest = lines[index], lines[index : index + _NAME_WINDOW_LINES]
     title = _TITLE.fullmatch(line) or (line == "Events:" and len(rest) > 1 and _TITLE.fullmatch(rest[1]))
     row = _ROW.fullmatch(line) if not title else None
     if title or row is not None:
@@ -117,9 +117,9 @@ def find_fragment(lines: Sequence[str], place: int, asked: Command | None) -> Fr
         return Fragment(_infer_command(lines, rest) if kind is kinds.POD else _describe_unnamed(kind), ())
     if line in _PARTS and len(rest) > _FIRST and _NAME.fullmatch(rest[1]) and _CONTAINER_FIELD.fullmatch(rest[_FIRST]):
         return Fragment(_infer_command(lines, rest), ())
-    kind = resolve_kind(asked.kind) if asked is not None else None
-    if asked is not None and kind is not None and kind not in kinds.ALL and _CONDITION_FIELD.fullmatch(line):
-        return Fragment(asked, ("Status:", "  Conditions:"))
+    kind = resolve_kind(command.kind) if command is not None else None
+    if command is not None and kind is not None and kind not in kinds.ALL and _CONDITION_FIELD.fullmatch(line):
+        return Fragment(command, ("Status:", "  Conditions:"))
     field = _CONTAINER_FIELD.fullmatch(line)
     near = (
         [item for item in map(_CONTAINER_FIELD.fullmatch, rest[:_FIELD_WINDOW_LINES]) if item is not None]

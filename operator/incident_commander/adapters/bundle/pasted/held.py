@@ -38,8 +38,8 @@ class MemoryFolder(Folder):
             raise BundleFileError(f"{path}: not in the pasted text")
         return BytesIO(self._contents[path])
 
-    def _take(self, path: str, most: int, *, from_end: bool) -> tuple[bytes, int]:
-        """Return up to ``most`` bytes from the start or end of a file, and its total size."""
+    def _take(self, path: str, max_bytes: int, *, from_end: bool) -> tuple[bytes, int]:
+        """Return up to ``max_bytes`` bytes from the start or end of a file, and its total size."""
         with self.open(path) as file:
             content = file.read()
-        return (content[-most:] if from_end else content[:most]) if most > 0 else b"", len(content)
+        return (content[-max_bytes:] if from_end else content[:max_bytes]) if max_bytes > 0 else b"", len(content)

@@ -65,14 +65,14 @@ def group_logs(
     return by_container
 
 
-def find_log_command(lines: Sequence[str], above: Command | None, visited: Sequence[Command]) -> Command | None:
+def find_log_command(lines: Sequence[str], preceding: Command | None, visited: Sequence[Command]) -> Command | None:
     """Return the command that identifies a log's source. ``visited`` holds the paste's ``exec`` and ``top`` commands.
 
     Users also inspect dependencies. A log without a command is therefore attributed to the only visited pod only if it
     mentions that name, and never as a remote host.
     """
-    if above is not None:
-        return above.visited or above
+    if preceding is not None:
+        return preceding.visited or preceding
     if len({(visit.namespace, visit.name) for visit in visited}) != 1 or _find_pod_name(lines):
         return None
     name = re.escape(_NUMBERED.sub("", infer_deployment_name(visited[0].name) or visited[0].name))

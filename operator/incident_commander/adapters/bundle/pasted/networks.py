@@ -32,13 +32,13 @@ def parse_ingress(root: Node) -> Object:
     default = _BACKEND.fullmatch(root["Default backend"])
     if default is not None and default["name"] != _NO_DEFAULT:
         spec["defaultBackend"] = _parse_backend(default)
-    tls = [match for line in root.under("TLS") if (match := _TLS.fullmatch(line.line.strip())) is not None]
+    tls = [match for line in root.get_children("TLS") if (match := _TLS.fullmatch(line.line.strip())) is not None]
     if tls:
         spec["tls"] = [
             {"hosts": entry["hosts"].split(","), **({"secretName": entry["secret"]} if entry["secret"] else {})}
             for entry in tls
         ]
-    if rules := list(_parse_ingress_rules([line.line.strip() for line in flatten(root.under("Rules"))])):
+    if rules := list(_parse_ingress_rules([line.line.strip() for line in flatten(root.get_children("Rules"))])):
         spec["rules"] = rules
     addresses = [build_ingress_address(entry) for entry in root["Address"].split(",") if entry]
     return {"spec": spec, "status": {"loadBalancer": {"ingress": addresses} if addresses else {}}}
@@ -67,7 +67,7 @@ def _parse_ingress_rules(lines: Sequence[str]) -> Iterator[Object]:
 
 def list_backend_services(root: Node) -> list[str]:
     """Return the names of the Ingress's backend Services that exist."""
-    lines = [line.line for line in flatten(root.under("Rules"))]
+    lines = [line.line for line in flatten(root.get_children("Rules"))]
     backends = [match for line in (*lines, root["Default backend"]) if (match := _BACKEND.search(line)) is not None]
     existing = (match["name"] for match in backends if not _NOT_FOUND.search(match["reached"]))
     return [name for name in dict.fromkeys(existing) if name != _NO_DEFAULT]
@@ -101,7 +101,7 @@ def parse_network_policy(root: Node) -> Object:
     spec["policyTypes"] = [name.strip() for name in node["Policy Types"].split(",") if name.strip()]
     for key, peers in (("ingress", "from"), ("egress", "to")):
         if (allowed := node.at(f"Allowing {key} traffic")) is not None:
-            spec[key] = [_parse_policy_rule(part, peers) for part in _split_rules(allowed.below)]
+            spec[key] = [_parse_policy_rule(part, peers) for part in _split_rules(allowed.children)]
     return {"spec": spec}
 
 
@@ -142,7 +142,7 @@ def _parse_peer(node: Node) -> Object:
 def parse_endpoints(root: Node) -> Object:
     """Parse an Endpoints description. Each subset starts with Addresses."""
     subsets: list[Object] = []
-    for node in root.under("Subsets"):
+    for node in root.get_children("Subsets"):
         addresses = [{"ip": ip} for ip in node.value.split(",") if ip and ip != "<none>"]
         if node.key == "Addresses":
             subsets.append({"addresses": addresses})
@@ -156,7 +156,7 @@ def parse_endpoints(root: Node) -> Object:
 def parse_endpoint_slice(root: Node) -> Object:
     """Parse an EndpointSlice description."""
     entries = []
-    for node in root.under("Endpoints"):
+    for node in root.get_children("Endpoints"):
         match = re.fullmatch(r"- Addresses:\s+(.*)", node.line.strip())
         conditions = node.at("Conditions")
         if match is not None and conditions is not None:
@@ -172,7 +172,7 @@ def parse_endpoint_slice(root: Node) -> Object:
 
 def _ports(node: Node) -> list[Object]:
     """Parse a table with Name, Port and Protocol columns."""
-    rows = [line.line.split() for line in node.below[2:]]
+    rows = [line.line.split() for line in node.children[2:]]
     return [
         {"port": parse_number(row[1]), "protocol": row[2], **({"name": row[0]} if row[0] != "<unset>" else {})}
         for row in rows

@@ -84,31 +84,31 @@ _ORDER = (Form.JSON, Form.YAML, Form.DESCRIPTION, Form.TABLE, Form.SELECTED)
 @dataclass(slots=True)
 class _ParsedObjects:
     objects: dict[tuple[Kind, str, str], Object] = field(default_factory=dict)
-    asked: dict[Kind, bool] = field(default_factory=dict)
+    complete: dict[Kind, bool] = field(default_factory=dict)
     """Whether each kind's list is complete."""
     gaps: dict[str, None] = field(default_factory=dict)
     workloads: dict[tuple[Kind, str, str], None] = field(default_factory=dict)
     """Workloads named in ``logs`` commands."""
-    left: list[Piece] = field(default_factory=list)
+    unparsed: list[Piece] = field(default_factory=list)
     """Partly parsed output, which is stored as notes."""
 
     inferred: list[str] = field(default_factory=list)
     """Fields inferred from events, as ``Kind/namespace/name status.conditions``."""
 
-    def leave(self, piece: Piece, *, understood: bool = False) -> None:
+    def set_aside(self, piece: Piece, *, understood: bool = False) -> None:
         """Set aside pasted text that produced no objects, and report an evidence gap unless ``understood``."""
-        self.left.append(piece)
+        self.unparsed.append(piece)
         if not understood:
             self.gaps[f"not enough detail, use `kubectl describe`: {_first_line(piece)}"] = None
 
     def add(self, kind: Kind, objects: Iterable[Object], *, whole: bool) -> None:
         """Add objects, merging those already parsed. ``whole`` means that they come from an unfiltered list."""
-        self.asked[kind] = self.asked.get(kind, False) or whole
+        self.complete[kind] = self.complete.get(kind, False) or whole
         for obj in objects:
             known = self.objects.setdefault((kind, fields.namespace(obj), fields.name(obj)), obj)
             complete(known, obj)
 
-    def of(self, kind: Kind) -> list[Object]:
+    def list_objects(self, kind: Kind) -> list[Object]:
         """Return the parsed objects of a kind."""
         return [obj for (obj_kind, _, _), obj in self.objects.items() if obj_kind is kind]
 
@@ -130,7 +130,7 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     for piece in texts:
         if piece not in log_pieces and piece not in nodes and (piece.command is None or piece.command.verb):
             _add_rest(piece, parsed)
-    if not parsed.asked and not logs and not nodes and not any(map(_is_tool_output, [*texts, *parsed.left])):
+    if not parsed.complete and not logs and not nodes and not any(map(_is_tool_output, [*texts, *parsed.unparsed])):
         raise BundleError(f"the input contains no kubectl output or logs; {'; '.join([*parsed.gaps][:3]) or 'no text'}")
     known = set(parsed.objects)
     typed = (line for piece in texts if piece.command is None for line in piece.lines)
@@ -141,7 +141,7 @@ def build_bundle(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle
     ]
     notes = {
         f"{EXTRA}/pasted-{n}.txt": [*filter(None, [piece.typed]), *piece.lines]
-        for n, piece in enumerate([*texts, *parsed.left], 1)
+        for n, piece in enumerate([*texts, *parsed.unparsed], 1)
         if piece not in log_pieces
     }
     note_files = {
@@ -156,7 +156,7 @@ def _collect_logs(
 ) -> dict[LogRef, list[str]]:
     """Group pasted log lines by container, and record in ``parsed`` the workloads that their commands name."""
     logs: dict[LogRef, list[str]] = {}
-    pods, services = parsed.of(kinds.POD), parsed.of(kinds.SERVICE)
+    pods, services = parsed.list_objects(kinds.POD), parsed.list_objects(kinds.SERVICE)
     for piece in log_pieces:
         command = find_log_command(piece.lines, piece.command, () if pods else visited)
         log_namespace = (command and command.namespace) or namespace
@@ -172,48 +172,52 @@ def _add_mentioned_objects(
 ) -> None:
     """Add Events and Ingresses from controller logs, and Events quoted in prose."""
     events = [event for lines in logs.values() for event in logged.iter_events(lines, at)]
-    if not events and not parsed.asked.get(kinds.EVENT):
-        unready = [pod for pod in parsed.of(kinds.POD) if fields.condition(pod, "Ready").get("status") != "True"]
-        if len(unready) == 1 or not parsed.asked.get(kinds.POD):
+    if not events and not parsed.complete.get(kinds.EVENT):
+        unready = [
+            pod for pod in parsed.list_objects(kinds.POD) if fields.condition(pod, "Ready").get("status") != "True"
+        ]
+        if len(unready) == 1 or not parsed.complete.get(kinds.POD):
             events = list(extract_quoted_events(prose, fields.name(unready[0]) if unready else UNNAMED, namespace, at))
     ingresses = [ingress for lines in logs.values() for ingress in logged.iter_ingresses(lines)]
     if events:
         parsed.add(kinds.EVENT, events, whole=False)
-    if ingresses and not parsed.asked.get(kinds.INGRESS):
+    if ingresses and not parsed.complete.get(kinds.INGRESS):
         parsed.add(kinds.INGRESS, ingresses, whole=False)
 
 
 def _add_implied(parsed: _ParsedObjects, logs: Mapping[LogRef, Sequence[str]], at: datetime) -> None:
     """Add objects inferred from logs and events, and the pods' owners."""
-    events = parsed.of(kinds.EVENT)
-    if not parsed.asked.get(kinds.POD):  # with a complete pod list, pods seen only in events were deleted
+    events = parsed.list_objects(kinds.EVENT)
+    if not parsed.complete.get(kinds.POD):  # with a complete pod list, pods seen only in events were deleted
         parsed.add(kinds.POD, implied.infer_pods_from_events(events), whole=False)
     parsed.add(kinds.POD, implied.infer_pods_from_logs(logs, at), whole=False)
     for kind, obj in reported.infer_objects_from_events(events):
         _add_reported(parsed, kind, obj, events, at)
-    mark_unscheduled_pods(parsed.of(kinds.POD), events)
-    mark_gated_pods(parsed.of(kinds.POD), events)
+    mark_unscheduled_pods(parsed.list_objects(kinds.POD), events)
+    mark_gated_pods(parsed.list_objects(kinds.POD), events)
     for workload in parsed.workloads:
-        assign_to_requested_workload(parsed.of(kinds.POD), *workload)
-    if runs := list(past_runs(parsed.of(kinds.POD))):
-        parsed.add(kinds.JOB, runs, whole=parsed.asked[kinds.POD])
-    adopt_runs(parsed.of(kinds.JOB))
-    adopt(parsed.of(kinds.POD), parsed.objects)
-    with_endpoints = {(fields.namespace(obj), fields.name(obj)) for obj in parsed.of(kinds.ENDPOINTS)}
+        assign_to_requested_workload(parsed.list_objects(kinds.POD), *workload)
+    if runs := list(past_runs(parsed.list_objects(kinds.POD))):
+        parsed.add(kinds.JOB, runs, whole=parsed.complete[kinds.POD])
+    adopt_runs(parsed.list_objects(kinds.JOB))
+    adopt(parsed.list_objects(kinds.POD), parsed.objects)
+    with_endpoints = {(fields.namespace(obj), fields.name(obj)) for obj in parsed.list_objects(kinds.ENDPOINTS)}
     without_endpoints = [
-        obj for obj in parsed.of(kinds.SERVICE) if (fields.namespace(obj), fields.name(obj)) not in with_endpoints
+        obj
+        for obj in parsed.list_objects(kinds.SERVICE)
+        if (fields.namespace(obj), fields.name(obj)) not in with_endpoints
     ]
-    drop_unverifiable_selectors(without_endpoints, parsed.of(kinds.POD), whole=parsed.asked[kinds.POD])
-    for kind, owner in [*infer_owners(parsed.of(kinds.POD)), *infer_owners_from_events(events)]:
+    drop_unverifiable_selectors(without_endpoints, parsed.list_objects(kinds.POD), complete=parsed.complete[kinds.POD])
+    for kind, owner in [*infer_owners(parsed.list_objects(kinds.POD)), *infer_owners_from_events(events)]:
         if fields.mapping(parsed.objects.get((kind, fields.namespace(owner), fields.name(owner)), {}), "status"):
             owner.pop("status", None)  # keep the reported status, even if it has zero ready replicas
-        parsed.add(kind, [owner], whole=parsed.asked[kinds.POD])
+        parsed.add(kind, [owner], whole=parsed.complete[kinds.POD])
 
 
 def _add_reported(parsed: _ParsedObjects, kind: Kind, obj: Object, events: Sequence[Object], at: datetime) -> None:
     """Add an object inferred from events, unless a complete list omits it or its shown state is newer."""
     shown = parsed.objects.get((kind, fields.namespace(obj), fields.name(obj)))
-    if shown is None and parsed.asked.get(kind):
+    if shown is None and parsed.complete.get(kind):
         return
     if shown is not None and not fields.items(shown, "status", "conditions"):
         if kind is kinds.HORIZONTAL_POD_AUTOSCALER and reported.are_warnings_stale(shown, events, at):
@@ -267,15 +271,15 @@ def _infer_namespace(sections: Sequence[Piece]) -> str | None:
 def _estimate_capture_time(sections: Sequence[Piece], namespace: str, now: datetime) -> datetime:
     """Estimate the capture time from the newest timestamp and the ages of pods and Jobs with known start times."""
     objects = _parse_objects([piece for piece in sections if piece.form is not Form.TABLE], namespace, now)
-    events = objects.of(kinds.EVENT)
+    events = objects.list_objects(kinds.EVENT)
     ends = [find_log_end_time("\n".join(piece.lines[-50:])) for piece in sections if piece.form is Form.TEXT]
-    known = [obj for kind in objects.asked if kind is not kinds.EVENT for obj in objects.of(kind)]
+    known = [obj for kind in objects.complete if kind is not kinds.EVENT for obj in objects.list_objects(kind)]
     newest = find_newest_timestamp(known, [], {}, [at for at in ends if at is not None], now)
     unzoned = (find_log_end_time("\n".join(p.lines[-50:]), any_zone=True) for p in sections if p.form is Form.TEXT)
     later = max((at for at in unzoned if at is not None and at < now), default=None)
     if later is not None and (now - later > _MAX_ZONE_OFFSET if newest is None else later - newest > _MAX_ZONE_OFFSET):
         newest = later
-    runs = (*objects.of(kinds.POD), *objects.of(kinds.JOB))
+    runs = (*objects.list_objects(kinds.POD), *objects.list_objects(kinds.JOB))
     started = {fields.name(obj): fields.moment(obj, "status", "startTime") for obj in runs}
     for event in events:
         start = started.get(fields.text(event, "involvedObject", "name"))
@@ -296,7 +300,7 @@ def _estimate_capture_time(sections: Sequence[Piece], namespace: str, now: datet
 
 def _estimate_from_probes(saved: _ParsedObjects, now: datetime) -> Iterator[datetime]:
     """Yield lower bounds for the capture time: a pod has run at least as long as its probes have failed."""
-    for event in saved.of(kinds.EVENT):
+    for event in saved.list_objects(kinds.EVENT):
         namespace, name = (fields.text(event, "involvedObject", key) for key in ("namespace", "name"))
         pod, since = saved.objects.get((kinds.POD, namespace, name)), fields.moment(event, "firstTimestamp")
         # Only described events have relative ages; YAML and JSON events have absolute times.
@@ -315,9 +319,9 @@ def _estimate_from_ages(
 ) -> Iterator[datetime]:
     """Yield capture times by adding a pod's age in a table to its creation or restart timestamp."""
     listed = _parse_objects(
-        [piece for piece in sections if saved.of(kinds.POD) and piece.form is Form.TABLE], namespace, now
+        [piece for piece in sections if saved.list_objects(kinds.POD) and piece.form is Form.TABLE], namespace, now
     )
-    for pod in saved.of(kinds.POD):
+    for pod in saved.list_objects(kinds.POD):
         row = listed.objects.get((kinds.POD, fields.namespace(pod), fields.name(pod)), {})
         get_time = fields.created if fields.text(pod, "metadata", "deletionTimestamp") else _get_last_restart
         if (at := get_time(pod)) is not None and (since := get_time(row)) is not None:
@@ -337,16 +341,16 @@ def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _
     parsed = _ParsedObjects()
     for piece in sorted((p for p in sections if p.form in _ORDER), key=lambda p: _ORDER.index(p.form)):
         command = piece.command
-        scope = (command.namespace or command.home if command is not None else "") or namespace
+        scope = (command.namespace or command.default_namespace if command is not None else "") or namespace
         if piece.form is Form.TABLE:
             kind, rows = tables.parse_table_objects(piece.lines, command, scope, at)
             if kind is None:
-                parsed.leave(piece)
+                parsed.set_aside(piece)
             else:
                 parsed.add(kind, rows, whole=command is None or not command.narrowed)
         elif piece.form is Form.DESCRIPTION:
             requested = resolve_kind(command.kind) if command is not None else None
-            name = command.described if command is not None else ""
+            name = command.described_name if command is not None else ""
             objects, unsupported = descriptions.parse_described_objects(
                 [normalise_punctuation(line) for line in piece.lines], requested, name, scope, at
             )
@@ -367,12 +371,12 @@ def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _
             _add_selected(piece, command, parsed, scope)
         else:
             _add_manifests(piece, parsed, scope)
-    pods = parsed.of(kinds.POD)
+    pods = parsed.list_objects(kinds.POD)
     adopt(pods, parsed.objects)
     mark_completed_job_pods(pods)
-    count_ready([*parsed.of(kinds.REPLICA_SET), *parsed.of(kinds.STATEFUL_SET)], pods)
-    drop_unknown_port_names(parsed.of(kinds.SERVICE), pods, parsed.of(kinds.DEPLOYMENT))
-    assign_single_node(pods, parsed.of(kinds.NODE) if parsed.asked.get(kinds.NODE) else [])
+    count_ready([*parsed.list_objects(kinds.REPLICA_SET), *parsed.list_objects(kinds.STATEFUL_SET)], pods)
+    drop_unknown_port_names(parsed.list_objects(kinds.SERVICE), pods, parsed.list_objects(kinds.DEPLOYMENT))
+    assign_single_node(pods, parsed.list_objects(kinds.NODE) if parsed.complete.get(kinds.NODE) else [])
     return parsed
 
 
@@ -380,7 +384,7 @@ def _add_selected(piece: Piece, command: Command, parsed: _ParsedObjects, namesp
     """Merge selected fields. Built-in objects must already exist, or their other fields would appear unset."""
     kind, merged = resolve_kind(command.kind), False
     if kind is None:
-        parsed.leave(piece)
+        parsed.set_aside(piece)
         return
     for obj in selected.parse_objects([normalise_punctuation(line) for line in piece.lines], command):
         obj["metadata"] = ({"namespace": namespace} if kind.namespaced else {}) | obj["metadata"]
@@ -390,7 +394,7 @@ def _add_selected(piece: Piece, command: Command, parsed: _ParsedObjects, namesp
         elif kind not in kinds.ALL:
             parsed.add(kind, [obj | {"apiVersion": kind.api_version, "kind": kind.kind}], whole=False)
         merged = merged or known is not None or kind not in kinds.ALL
-    parsed.leave(piece, understood=merged)
+    parsed.set_aside(piece, understood=merged)
 
 
 def _add_manifests(piece: Piece, parsed: _ParsedObjects, namespace: str) -> None:
@@ -405,12 +409,12 @@ def _add_manifests(piece: Piece, parsed: _ParsedObjects, namespace: str) -> None
         except BundleFileError as error:
             failed = str(error)
             continue
-        for kind, objects in saved.of_kinds.items():
+        for kind, objects in saved.by_kind.items():
             for obj in objects if kind.namespaced else ():
                 obj["metadata"] = {"namespace": namespace} | fields.mapping(obj, "metadata")
             narrowed = piece.command is not None and piece.command.narrowed
-            parsed.add(kind, objects, whole=not (saved.cut_off or narrowed) and len(objects) != 1)
-        parsed.gaps |= dict.fromkeys(f"unsupported kind: {kind}" for kind in saved.strange)
+            parsed.add(kind, objects, whole=not (saved.truncated or narrowed) and len(objects) != 1)
+        parsed.gaps |= dict.fromkeys(f"unsupported kind: {kind}" for kind in saved.unsupported_kinds)
         return
     parsed.gaps[failed] = None
 
@@ -426,14 +430,14 @@ def _build_files(
     manifest = {
         "version": VERSION,
         "capturedAt": format_timestamp(at),
-        "partial": [kind.resource for kind, whole in parsed.asked.items() if not whole],
+        "partial": [kind.resource for kind, whole in parsed.complete.items() if not whole],
         "assumedNamespace": assumed_namespace,
         "implied": [*guessed, *parsed.inferred],
         "gaps": list(parsed.gaps),
     }
     files = {MANIFEST: json.dumps(manifest).encode()}
-    for kind in parsed.asked:
-        files[objects_path(kind)] = json.dumps({"items": parsed.of(kind)}).encode()
+    for kind in parsed.complete:
+        files[objects_path(kind)] = json.dumps({"items": parsed.list_objects(kind)}).encode()
     for source, lines in logs.items():
         files[log_path(source)] = "\n".join(lines).encode("utf-8", "replace")
     return files

@@ -58,7 +58,7 @@ class Piece:
     lines: list[str] = field(default_factory=list)
     typed: str = ""
     """The line with the command, whose prompt may name the machine."""
-    moved: int = 0
+    lost_indent: int = 0
     """Columns of lost indentation to restore."""
 
 
@@ -94,8 +94,8 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
         if fragment is not None:
             if any(current.lines):
                 yield current
-            source = above if above is not None and above.described else fragment.command
-            current = Piece(Form.DESCRIPTION, source, [*fragment.above], moved=fragment.moved)
+            source = above if above is not None and above.described_name else fragment.command
+            current = Piece(Form.DESCRIPTION, source, [*fragment.headers], lost_indent=fragment.lost_indent)
         elif form is not None:
             if any(current.lines):
                 yield current
@@ -103,7 +103,7 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
             if form is Form.TABLE and (cut_off := infer_heading(line)):
                 current.lines.append(cut_off)
         if line:
-            line = " " * current.moved + (line.replace("\t", "  ") if current.form is Form.TABLE else line)
+            line = " " * current.lost_indent + (line.replace("\t", "  ") if current.form is Form.TABLE else line)
         if current.form is Form.DESCRIPTION and line and _is_wrapped(line, current):
             current.lines[-1] += line
         else:
@@ -115,12 +115,17 @@ def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
 def _get_pending_describe(current: Piece) -> Command | None:
     """Return the piece's command if it describes one object and has no output yet."""
     command = current.command
-    return command if command is not None and command.described and not any(current.lines) else None
+    return command if command is not None and command.described_name and not any(current.lines) else None
 
 
-def _is_logged_trace(line: str, above: Command | None, current: Piece) -> bool:
+def _is_logged_trace(line: str, preceding: Command | None, current: Piece) -> bool:
     """Return True if a shell trace line belongs to a container's log rather than the user's session."""
-    return above is not None and above.verb == "logs" and line.startswith("+") and not current.typed.startswith("+")
+    return (
+        preceding is not None
+        and preceding.verb == "logs"
+        and line.startswith("+")
+        and not current.typed.startswith("+")
+    )
 
 
 def _strip_chat_prefix(line: str, lines: Sequence[str], index: int) -> str:
@@ -141,7 +146,7 @@ def _detect_boundary(line: str, lines: Sequence[str], index: int, current: Piece
     begins = _detect_format(line, lines, index)
     if begins is not None:
         return begins
-    after_describe = current.form is Form.TEXT and current.command is not None and current.command.described
+    after_describe = current.form is Form.TEXT and current.command is not None and current.command.described_name
     if after_describe and _SECTION.fullmatch(line):
         return Form.DESCRIPTION
     if current.form is not Form.TABLE and infer_heading(line):

@@ -20,18 +20,20 @@ _STALLED_AFTER = timedelta(minutes=15)
 """Well above Helm's default timeout of five minutes."""
 
 
-def parse_status(root: Node, place: str, at: datetime) -> Object | None:
+def parse_status(root: Node, namespace: str, at: datetime) -> Object | None:
     """Parse ``helm status`` or ``helm upgrade`` output, or return None for other output."""
     if "LAST DEPLOYED" not in root:
         return None
     row = {key: root[key] for key in ("NAME", "NAMESPACE", "STATUS", "REVISION", "DESCRIPTION")}
-    return _build_release(row | {"UPDATED": root["LAST DEPLOYED"]}, "", place, at)
+    return _build_release(row | {"UPDATED": root["LAST DEPLOYED"]}, "", namespace, at)
 
 
-def parse_rows(rows: Sequence[Mapping[str, str]], name: str, place: str, at: datetime) -> list[Object]:
+def parse_rows(rows: Sequence[Mapping[str, str]], name: str, namespace: str, at: datetime) -> list[Object]:
     """Parse every row of ``helm list``, or the last row of ``helm history``."""
     history = "DESCRIPTION" in rows[0]
-    return [_build_release(row, name, place, at) for row in (rows[-1:] if history else rows) if row.get("NAME", name)]
+    return [
+        _build_release(row, name, namespace, at) for row in (rows[-1:] if history else rows) if row.get("NAME", name)
+    ]
 
 
 def _build_release(row: Mapping[str, str], name: str, namespace: str, at: datetime) -> Object:

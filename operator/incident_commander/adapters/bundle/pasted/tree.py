@@ -23,7 +23,7 @@ class Node:
     key: str
     value: str
     line: str
-    below: list[Node] = field(default_factory=list)
+    children: list[Node] = field(default_factory=list)
 
     def __getitem__(self, key: str) -> str:
         """Return a child's value, or an empty string if it is missing or ``<none>``."""
@@ -35,26 +35,26 @@ class Node:
 
     def keys(self) -> frozenset[str]:
         """Return the children's keys."""
-        return frozenset(node.key for node in self.below)
+        return frozenset(node.key for node in self.children)
 
     def at(self, key: str) -> Node | None:
         """Return the first child with the key."""
-        return next((node for node in self.below if node.key == key), None)
+        return next((node for node in self.children if node.key == key), None)
 
-    def under(self, key: str) -> list[Node]:
+    def get_children(self, key: str) -> list[Node]:
         """Return the nodes nested under a key."""
         child = self.at(key)
-        return child.below if child is not None else []
+        return child.children if child is not None else []
 
-    def listed(self, key: str) -> list[str]:
+    def get_lines(self, key: str) -> list[str]:
         """Return the lines of a multi-line value, such as labels."""
         child = self.at(key)
-        values = [child.value, *(node.line.strip() for node in child.below)] if child is not None else []
+        values = [child.value, *(node.line.strip() for node in child.children)] if child is not None else []
         return [value for value in values if value not in _EMPTY_VALUES]
 
     def rows(self, key: str) -> Sequence[Mapping[str, str]]:
         """Parse the table under a key."""
-        return parse_table([node.line for node in flatten(self.under(key))])
+        return parse_table([node.line for node in flatten(self.get_children(key))])
 
 
 def build_tree(lines: Sequence[str]) -> Node:
@@ -65,9 +65,9 @@ def build_tree(lines: Sequence[str]) -> Node:
         if not line.strip():
             continue
         indent = len(line) - len(line.lstrip())
-        last = root.below[-1] if root.below else root
-        if not indent and last.key == _LAST and last.below:
-            last.below.append(Node("", "", line))
+        last = root.children[-1] if root.children else root
+        if not indent and last.key == _LAST and last.children:
+            last.children.append(Node("", "", line))
             continue
         match = _KEYED.fullmatch(line.strip())
         node = Node(match["key"], (match["value"] or "").strip(), line) if match else Node("", "", line)
@@ -78,7 +78,7 @@ def build_tree(lines: Sequence[str]) -> Node:
             indent += 1  # the paste lost its indentation
         while stack[-1][0] >= indent:
             stack.pop()
-        stack[-1][1].below.append(node)
+        stack[-1][1].children.append(node)
         stack.append((indent, node))
     return root
 
@@ -87,7 +87,7 @@ def flatten(nodes: Sequence[Node]) -> Iterator[Node]:
     """Yield the nodes and their descendants in line order."""
     for node in nodes:
         yield node
-        yield from flatten(node.below)
+        yield from flatten(node.children)
 
 
 def parse_table(lines: Sequence[str]) -> Sequence[Mapping[str, str]]:

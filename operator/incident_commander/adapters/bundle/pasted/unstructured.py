@@ -25,19 +25,19 @@ _NO_LIST = re.compile(
 _METADATA = ("Name", "Namespace", "Labels", "Annotations", "API Version", "Kind", "Metadata", "Events")
 
 
-def parse_custom_object(root: Node, metadata: Object, named: tuple[str, str]) -> Object | None:
+def parse_custom_object(root: Node, metadata: Object, type_meta: tuple[str, str]) -> Object | None:
     """Parse a custom resource, or return None for other formats.
 
-    ``metadata`` comes from the description's header. ``named`` is the ``apiVersion`` and ``kind``.
+    ``metadata`` comes from the description's header. ``type_meta`` is the ``apiVersion`` and ``kind``.
     """
-    if not all(named) or (kinds.find_kind(*named) or kinds.custom_kind(*named)) is None:
+    if not all(type_meta) or (kinds.find_kind(*type_meta) or kinds.custom_kind(*type_meta)) is None:
         return None
-    extra = _parse_mapping(root.under("Metadata"))
-    obj: Object = {"apiVersion": named[0], "kind": named[1], "metadata": {**extra, **metadata}}
+    extra = _parse_mapping(root.get_children("Metadata"))
+    obj: Object = {"apiVersion": type_meta[0], "kind": type_meta[1], "metadata": {**extra, **metadata}}
     if created := normalise_timestamp(str(extra.get("creationTimestamp", ""))):
         obj["metadata"]["creationTimestamp"] = created
     return obj | {
-        _to_field_name(node.key): _parse_value(node) for node in root.below if node.key and node.key not in _METADATA
+        _to_field_name(node.key): _parse_value(node) for node in root.children if node.key and node.key not in _METADATA
     }
 
 
@@ -49,15 +49,15 @@ def _to_field_name(label: str) -> str:
 
 
 def _parse_value(node: Node) -> Any:
-    if not node.below:
+    if not node.children:
         return _parse_scalar(node.value)
-    if all(not below.key for below in node.below):
-        return [below.line.strip() for below in node.below]
+    if all(not below.key for below in node.children):
+        return [below.line.strip() for below in node.children]
     name = _to_field_name(node.key)
-    parts = list(_split_list_items(node.below))
+    parts = list(_split_list_items(node.children))
     if len(parts) > 1 or (name.endswith("s") and not _NO_LIST.fullmatch(name)):
         return [_parse_mapping(part) for part in parts]
-    return _parse_mapping(node.below)
+    return _parse_mapping(node.children)
 
 
 def _split_list_items(nodes: Sequence[Node]) -> Iterator[list[Node]]:

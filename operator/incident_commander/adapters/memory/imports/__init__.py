@@ -53,12 +53,12 @@ class Read:
     refused: Sequence[str]
 
 
-def read(name: str, content: bytes, known_by: str = "") -> Read:
-    """Parse a file, skipping invalid entries. ``known_by`` identifies the file so that a reimport replaces it."""
+def read(name: str, content: bytes, source_id: str = "") -> Read:
+    """Parse a file, skipping invalid entries. ``source_id`` identifies the file so that a reimport replaces it."""
     text = _decode(content).replace("\r\n", "\n").replace("\r", "\n")
     patterns: list[Pattern] = []
     refused: list[str] = []
-    for location, make in _parse(name, text, known_by):
+    for location, make in _parse(name, text, source_id):
         try:
             patterns.append(_validate_uid(make()))
         except Unusable as error:
@@ -89,7 +89,7 @@ def _validate_uid(pattern: Pattern) -> Pattern:
 _Entry = tuple[str, Callable[[], Pattern]]
 
 
-def _parse(name: str, text: str, known_by: str) -> Iterator[_Entry]:
+def _parse(name: str, text: str, source_id: str) -> Iterator[_Entry]:
     """Choose the format by the file's suffix, or by its content if the suffix is unknown."""
     suffix = PurePath(name).suffix.lower().lstrip(".")
     markdown = suffix in ("md", "markdown")
@@ -100,7 +100,7 @@ def _parse(name: str, text: str, known_by: str) -> Iterator[_Entry]:
         advice = "import Markdown (.md), or JSON from the PagerDuty or incident.io API"
         yield name, _reject_with(f"{other or suffix.upper()} is not supported: {advice}")
     else:
-        yield name, lambda: post_mortem.parse_post_mortem(name, text, known_by=known_by)
+        yield name, lambda: post_mortem.parse_post_mortem(name, text, source_id=source_id)
 
 
 def _detect_unsupported(text: str) -> str:
@@ -179,10 +179,10 @@ def _select_parser(entry: Any) -> Callable[[], Pattern]:
     return _reject_with("unknown format; expected an export from Incident Commander, PagerDuty or incident.io")
 
 
-def _reject_with(why: str) -> Callable[[], Pattern]:
+def _reject_with(reason: str) -> Callable[[], Pattern]:
     """Return a parser for an invalid import entry, which raises ``Unusable`` with the reason when called."""
 
     def refuse() -> Pattern:
-        raise Unusable(why)
+        raise Unusable(reason)
 
     return refuse

@@ -76,11 +76,11 @@ _MAX_DATE_SPREAD = timedelta(days=7)
 _DATE_ADVICE = "begin it with a line such as `Date: 2026-11-30`"
 
 
-def parse_post_mortem(name: str, text: str, beside: str = "", known_by: str = "") -> Pattern:
+def parse_post_mortem(name: str, text: str, fallback_text: str = "", source_id: str = "") -> Pattern:
     """Convert a post-mortem to a Pattern. Raises ``Unusable``.
 
-    The file ``name`` and ``beside`` are fallback sources for the date. ``known_by`` determines the UID, so a reimport
-    replaces the entry; it defaults to the document's URL.
+    The file ``name`` and ``fallback_text`` are fallback sources for the date. ``source_id`` determines the UID, so a
+    reimport replaces the entry; it defaults to the document's URL.
     """
     front, body = _split_front_matter(text)
     title, sections, narrative = _sections(body)
@@ -93,7 +93,7 @@ def parse_post_mortem(name: str, text: str, beside: str = "", known_by: str = ""
         title = re.split(r"(?<=[.!?])\s", sections["summary"], maxsplit=1)[0].rstrip(".") or title
     title = to_short_line(metadata.get("title") or title or PurePath(name).stem)
     file = PurePath(name).name
-    began = _find_start({"date": sections["date"], **metadata}, f"{file} {title}", narrative, beside)
+    began = _find_start({"date": sections["date"], **metadata}, f"{file} {title}", narrative, fallback_text)
     if not body.strip():
         raise Unusable("the document is empty")
     story = " ".join(
@@ -107,9 +107,9 @@ def parse_post_mortem(name: str, text: str, beside: str = "", known_by: str = ""
     cause = to_short_line(metadata.get("cause"))
     document_links = [valid_url for url in (metadata.get("link"), metadata.get("url")) for valid_url in link(url)]
     links = [*document_links, *(valid_url for url in _LINK.findall(body) for valid_url in link(url))]
-    known_by = known_by or next(iter(document_links), f"{title} {began:%F}")
+    source_id = source_id or next(iter(document_links), f"{title} {began:%F}")
     return Pattern(
-        uid=f"{WRITTEN}{hashlib.sha256(known_by.encode()).hexdigest()[:16]}",
+        uid=f"{WRITTEN}{hashlib.sha256(source_id.encode()).hexdigest()[:16]}",
         namespace=to_short_line(metadata.get("namespace")),
         name=to_short_line(PurePath(name).stem),
         began=began,

@@ -57,7 +57,7 @@ class Instrument(Generic[_Metric]):
     ``name`` excludes histogram suffixes such as ``_bucket``. ``buckets`` are upper bounds.
     """
 
-    made: type[_Metric]
+    metric_type: type[_Metric]
     name: str
     source: Source
     text: str
@@ -67,7 +67,7 @@ class Instrument(Generic[_Metric]):
     @property
     def type(self) -> str:
         """The Prometheus metric type."""
-        return self.made.__name__.lower()
+        return self.metric_type.__name__.lower()
 
     @property
     def series(self) -> tuple[str, ...]:
@@ -77,7 +77,7 @@ class Instrument(Generic[_Metric]):
     def make(self, registry: CollectorRegistry) -> _Metric:
         """Create and register the collector."""
         more: dict[str, Any] = {"buckets": self.buckets} if self.buckets else {}
-        return self.made(self.name, self.text, tuple(self.labels), registry=registry, **more)
+        return self.metric_type(self.name, self.text, tuple(self.labels), registry=registry, **more)
 
     def begin(self, metric: _Metric) -> None:
         """Initialise every series to 0 so that increase() sees the first event.
