@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
@@ -136,6 +137,7 @@ def _forward_call(*args: Any, _handler: Callable[..., Any], **kwargs: Any) -> An
 @contextmanager
 def _intercept(function: Callable[..., Any], handler: Callable[..., Any]) -> Iterator[None]:
     """Route calls to ``handler(original, ...)``. Replacing the code reaches every import and table of the function."""
+    function = inspect.unwrap(function)
     original = FunctionType(function.__code__, function.__globals__, argdefs=function.__defaults__)
     original.__kwdefaults__ = function.__kwdefaults__
     function.__code__, function.__kwdefaults__ = _forward_call.__code__, {"_handler": partial(handler, original)}

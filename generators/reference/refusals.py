@@ -39,7 +39,7 @@ def _find_refusals(function: object, package: str, seen: set[object]) -> Iterato
     if not isinstance(function, FunctionType) or not function.__module__.startswith(package) or function in seen:
         return
     seen.add(function)
-    names = function.__globals__
+    names = inspect.unwrap(function).__globals__
     for node in _walk_in_order(ast.parse(textwrap.dedent(inspect.getsource(function)))):
         if not isinstance(node, ast.Call):
             continue

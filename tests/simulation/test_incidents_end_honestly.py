@@ -12,8 +12,9 @@ from tests.simulation.run import hold, rehearse
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
-async def test_every_scenario_ends_as_its_truth_allows(name: str) -> None:
-    run = await rehearse(name, 1, paging=True)
+@pytest.mark.parametrize("seed", [1, pytest.param(2, marks=pytest.mark.slow)])
+async def test_every_scenario_ends_as_its_truth_allows(name: str, seed: int) -> None:
+    run = await rehearse(name, seed, paging=True)
     hold(run)
     if not run.incidents:
         assert None in run.truth.outcomes, "no Incident was made of a real fault"

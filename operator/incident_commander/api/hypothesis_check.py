@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from typing import Literal
 
+from pydantic import ConfigDict
+
 from incident_commander.api.meta import Model, ShortText
 
 
 class HypothesisCheck(Model):
     """The result of one attempt to refute a hypothesis or its advice."""
+
+    model_config = ConfigDict(use_attribute_docstrings=True)
 
     name: Literal["StillTrue", "ExplainsSymptom", "DiffersFromBaseline", "AdviceSafe"]
     """The check."""

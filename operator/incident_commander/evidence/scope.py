@@ -82,7 +82,7 @@ class Scope:
         """Return True if this scope includes everything in ``other``."""
         if not other.target_only and (self.target_only or (self.related_only and not other.related_only)):
             return False
-        flags = ("logs", "metrics", "surroundings", "custom")
+        flags = ("logs", "metrics", "cluster_context", "custom")
         return set(other.kinds) <= set(self.kinds) and all(getattr(self, f) or not getattr(other, f) for f in flags)
 
 

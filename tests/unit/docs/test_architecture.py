@@ -30,9 +30,9 @@ def reached(function: object, seen: set[object]) -> Iterator[str]:
         yield from (Phase[v.attr] for v in told if isinstance(v, ast.Attribute) and ast.unparse(v.value) == "Phase")
         called = call.func.id if isinstance(call.func, ast.Name) else ""
         if isinstance(call.func, ast.Attribute) and isinstance(call.func.value, ast.Name):
-            module = function.__globals__.get(call.func.value.id)
+            module = inspect.unwrap(function).__globals__.get(call.func.value.id)
             yield from reached(getattr(module, call.func.attr, None) if isinstance(module, ModuleType) else None, seen)
-        yield from reached(function.__globals__.get(called), seen)
+        yield from reached(inspect.unwrap(function).__globals__.get(called), seen)
 
 
 def following() -> dict[str, set[str]]:

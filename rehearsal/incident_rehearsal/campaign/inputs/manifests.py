@@ -92,9 +92,13 @@ def _construct_integer(loader: _Loader, node: yaml.ScalarNode) -> int | str:
         return str(node.value)
 
 
+def _construct_string(loader: _Loader, node: yaml.ScalarNode) -> str:
+    return str(loader.construct_yaml_str(node))
+
+
 _Loader.add_constructor(f"{_TAG_PREFIX}int", _construct_integer)
-_Loader.add_constructor(f"{_TAG_PREFIX}value", _Loader.construct_yaml_str)
-_Loader.add_constructor(f"{_TAG_PREFIX}binary", _Loader.construct_yaml_str)
+_Loader.add_constructor(f"{_TAG_PREFIX}value", _construct_string)
+_Loader.add_constructor(f"{_TAG_PREFIX}binary", _construct_string)
 
 
 def read_manifests(path: Path) -> tuple[list[Manifest], list[str]]:
@@ -179,7 +183,7 @@ def _count_values(file: Path, text: str, max_values: int) -> int:
         if len(parents) > MAX_DEPTH:
             problem = f"nested more than {MAX_DEPTH} levels deep"
         if problem:
-            raise InputError(f"{file}:{event.start_mark.line + 1}", problem, advice)
+            raise InputError(f"{file}:{event.start_mark.line + 1}" if event.start_mark else str(file), problem, advice)
     return count
 
 

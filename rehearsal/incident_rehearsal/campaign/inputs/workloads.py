@@ -114,7 +114,7 @@ def _find_skip_reason(manifest: Manifest) -> str:
 def _strip_server_fields(manifest: Manifest, kind: Kind, namespace: str) -> Object:
     obj: Object = copy_json({key: value for key, value in manifest.body.items() if key != "status"})
     source = fields.mapping(obj, "metadata")
-    metadata = {key: source[key] for key in ("name", "labels", "annotations") if key in source}
+    metadata: Object = {key: source[key] for key in ("name", "labels", "annotations") if key in source}
     if kind.namespaced:
         metadata["namespace"] = source.get("namespace") or namespace
     if annotations := fields.mapping(metadata, "annotations"):
