@@ -117,10 +117,12 @@ class Desk:
 
     async def _paste(self, block: Block, *, code: int = 0) -> str:
         self.say(f"{block}: {block.first}")
+        # The substitute image is in another registry, so a plan shows both full names, which take two lines.
+        expected = "\n".join(block.seen).replace("image missing … 3.10", f"image {_MISSING}\npause:3.10")
         here = replace(
             block,
             text=block.text.replace(_MISSING, self.missing_image),
-            seen=tuple(line.replace(_MISSING, self.missing_image) for line in block.seen),
+            seen=tuple(expected.replace(_MISSING, self.missing_image).splitlines()),
         )
         try:
             said = await asyncio.to_thread(self._shell.run, here, code=code)
