@@ -14,7 +14,6 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.addresses import CONNECTION_FAILURES
 
-_CONNECTIVITY_CAUSES = (Cause.DNS_RESOLUTION_FAILURE, Cause.NETWORK_POLICY_BLOCKS)
 _PROXIES = ("/istio-proxy", "/linkerd-proxy", "/envoy")
 _MIN_RISE_FACTOR, _MIN_SLOWDOWN_FACTOR, _MIN_SLOWDOWN_MILLISECONDS = 1.3, 2.0, 5.0
 
@@ -50,7 +49,7 @@ def _find_connectivity_cause(finding: Finding, rivals: Sequence[Finding]) -> Fin
     lines = [citation for citation in finding.evidence if citation.kind is CitationKind.LOG]
     if not lines or not all(line.ref.endswith(_PROXIES) or CONNECTION_FAILURES.search(line.value) for line in lines):
         return None
-    causes = (r for r in rivals if r.cause in _CONNECTIVITY_CAUSES and r.confidence >= CONFIDENCE_THRESHOLD)
+    causes = (r for r in rivals if r.cause.record.blocks_connections and r.confidence >= CONFIDENCE_THRESHOLD)
     return next((cause for cause in causes if str(finding.object) in cause.affected), None)
 
 

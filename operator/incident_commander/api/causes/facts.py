@@ -26,7 +26,6 @@ COMMON: Mapping[str, str] = {
     ),
     "migrated": "evidence that the latest revision ran a data migration",
     "outside": "the application's error about a problem outside the cluster, such as an unpaid account",
-    "unreachableHost": "a host other than a Service to which the pods log connection errors while none is ready",
     "changedConfigMap": "a ConfigMap that the pods read and that was edited just before the failure",
     "configError": "parse or validation errors in the log of a failing pod, after a ConfigMap edit or in a CronJob",
     "upgradedRelease": "the Helm release whose upgrade changed both the pod template and `changedConfigMap`",
@@ -60,6 +59,7 @@ SHARED_FACTS: Mapping[str, str] = {
     "changed": "what the newest revision changed in the container, of: image, command, args, env, config, resources, "
     "probes, ports, volumes, placement, network, other",
     "suggestedMemoryLimit": "twice the limit and at least 1.5 times the observed peak, rounded up to a whole MiB",
+    "unreachableHost": "a host other than a Service to which the pods log connection errors while none is ready",
     "remedy": "a manual fix that is more specific than the default advice for the cause",
 }
 """Descriptions of facts that several causes share."""

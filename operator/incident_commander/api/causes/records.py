@@ -47,6 +47,8 @@ class Record:
     """
     startup_only: bool = False
     """Affects only starting pods, not running ones."""
+    blocks_connections: bool = False
+    """Outranks the connection errors that the workload logs as a result."""
     before_calls: bool = False
     """Terminates the process before it calls any dependency."""
     at_callers: bool = False
@@ -899,6 +901,7 @@ class Cause(enum.StrEnum):
         "A hostname that the application uses does not resolve.",
         object="the caller's top controller or Pod, or that of the cluster's DNS, else its Service",
         facts="host reason remedy",
+        blocks_connections=True,
         explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} CrashAfterRollout",
         brought_by="command args env config network",
         advice=_ROUTING,
@@ -923,6 +926,7 @@ class Cause(enum.StrEnum):
         "A NetworkPolicy, or a rule of the mesh, does not allow a connection that is needed.",
         object="the NetworkPolicy, or the PeerAuthentication",
         facts="networkPolicy direction dependency dependent remedy",
+        blocks_connections=True,
         explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} CrashAfterRollout DNSResolutionFailure ControlPlaneDown",
         target_facts=(("networkPolicy", "NetworkPolicy/"),),
         next_steps=("If the traffic is intended, allow ${facts.dependent} in NetworkPolicy ${facts.networkPolicy}.",),

@@ -43,7 +43,6 @@ from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.graph import build_graph
 from incident_commander.evidence.scope import ON_DEMAND_LIMITS
 from incident_commander.history.changes.memory import Memory
-from incident_commander.rules.live import list_rules
 from incident_commander.rules.matching import find_advice
 from incident_commander.rules.noise import remove_noise
 from incident_commander.rules.validation import CompiledRule, compile_resources
@@ -196,6 +195,8 @@ async def gather_and_diagnose(
 ) -> tuple[str, Workup]:
     """Gather and diagnose live evidence. Return the report's subject and the diagnosis."""
     ref = None
+    from incident_commander.rules.live import list_rules  # offline diagnosis starts faster without it
+
     ctx.set_operation(f"diagnose namespace {ctx.namespace}")
     await ctx.namespace_must_exist(
         ctx.namespace, "list namespaces with `kubectl get namespaces` and select one with -n"

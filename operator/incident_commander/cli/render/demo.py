@@ -233,7 +233,7 @@ def _render_timings(recording: Recording) -> Section:
         ("cause and plan", _find_phase_start(recording, Phase.VOTING)),
         ("votes", _find_phase_start(recording, Phase.EXECUTING)),
         ("patch", patched),
-        ("replicas ready", recording.recovered_at),
+        ("ready", recording.recovered_at),
         ("verification failed", _find_phase_start(recording, Phase.ROLLING_BACK)),
         ("end", _find_phase_start(recording, Phase.RESOLVED, Phase.ESCALATED, Phase.CLOSED)),
     ]
