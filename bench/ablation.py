@@ -122,7 +122,7 @@ class Ablation:
         found = {**baseline.by_analyser, **run_analysers(callers - {_ENGINE}, case)}
         if callers and _ENGINE not in callers and found == baseline.by_analyser:
             return baseline
-        with patch.multiple(engine, case_of=lambda *_: case, run_analysers=lambda *_: found):
+        with patch.multiple(engine, build_case=lambda *_: case, run_analysers=lambda *_: found):
             return engine.run_diagnosis(case.evidence, case.incident, case.now)
 
     def _run_analysers(self, analysers: Iterable[str], case: Case) -> dict[str, list[Finding]]:

@@ -52,6 +52,14 @@ class _MovedNamesLoader(SourceFileLoader):
         super().exec_module(module)
         add_aliases(module, RENAMED.get(self.name, {}))
         names, fallback = _NAMES_BY_MODULE.get(self.name, {}), vars(module).get("__getattr__")
+        for name, target in names.items():
+            # A re-exported function used to hide the submodule of the same name, which ``__getattr__`` cannot do.
+            if (
+                isinstance(vars(module).get(name), ModuleType)
+                and target.startswith(f"{self.name}:")
+                and hasattr(module, "__path__")
+            ):
+                vars(module)[name] = vars(module)[target.partition(":")[2]]
 
         def resolve(name: str) -> object:
             if name in names:

@@ -129,8 +129,8 @@ class Behave(Step):
         container, symptom = get_container(workload.original), dict(self.symptom)
         limits = {"memory": get_limit(container, "memory", 256 * MIB), "cpu": get_limit(container, "cpu", 1.0)}
         symptom |= {name: ratio * limits[name.partition("_")[0]] for name, ratio in self.of_limit.items()}
-        if "chatter" in symptom:
-            symptom["chatter"] = symptom["chatter"].format(name=roles[""].spec.name)
+        if "periodic_log" in symptom:
+            symptom["periodic_log"] = symptom["periodic_log"].format(name=roles[""].spec.name)
         workload.effects.append(Effect(symptom, applies))
 
     def _holds_for(self, roles: Mapping[str, Workload]) -> bool:

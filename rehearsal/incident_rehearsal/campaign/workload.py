@@ -30,7 +30,7 @@ def crash(*lines: str) -> Symptom:
 
 def fail_probes(line: str = "") -> Symptom:
     """Return the symptom of a process that keeps running, fails its probes and repeats a log line."""
-    return {"answering": lambda: False, "chatter": line, "chatter_seconds": 10.0}
+    return {"accepts_probes": lambda: False, "periodic_log": line, "periodic_log_seconds": 10.0}
 
 
 def get_limit(container: Object, resource: str, default: float) -> float:

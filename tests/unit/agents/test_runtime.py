@@ -190,7 +190,7 @@ class TestSpeaking:
     async def test_is_silent_while_another_process_has_its_name(self, stage: Stage) -> None:
         await stage.open()
         agent = Scripted()
-        assert await stage.runner(agent, in_charge=lambda: False).reconcile("shop", "web-down") is not None
+        assert await stage.runner(agent, is_leader=lambda: False).reconcile("shop", "web-down") is not None
         assert agent.cases == []
 
     async def test_an_incident_that_is_gone_needs_nothing(self, stage: Stage) -> None:
@@ -460,7 +460,7 @@ class TestVoting:
             charge[0] = False
 
         agent.meanwhile = meanwhile
-        await stage.runner(agent, in_charge=lambda: charge[0]).reconcile("shop", "web-down")
+        await stage.runner(agent, is_leader=lambda: charge[0]).reconcile("shop", "web-down")
         assert await stage.voted() is None
 
     async def test_an_aside_is_written_together_with_the_vote(self, stage: Stage) -> None:

@@ -162,7 +162,7 @@ class TestDiagnosing:
         transition = board.step(
             board.diagnosed(),
             proposal,
-            outside=("the write is not what RestartRollout yields",),
+            catalogue_mismatches=("the write is not what RestartRollout yields",),
             proposal_envelope=sign(proposal, board.keys["resolution"]),
         )
         assert [(a, q.offence) for a, q in transition.quarantines] == [("resolution", Offence.OUTSIDE_CATALOGUE)]

@@ -98,7 +98,7 @@ class TestOvertaken:
         board.step()
         board.step(now=later(60))
         seen = Observation((*HEALTHY.checks, alert_check(firing, "Down is said to fire")))
-        board.step(now=later(120), observation=seen, last_look=True)
+        board.step(now=later(120), observation=seen, is_final_check=True)
         assert board.status.phase is phase
         told = "Down is said to fire. No valid diagnosis" in board.status.message
         assert told is (phase is Phase.ESCALATED)
@@ -122,7 +122,7 @@ class TestOvertaken:
         found = Hypothesis(cause=Cause.CPU_THROTTLED, confidence=80, summary="it is throttled", evidence=cited)
         board.status = board.status.model_copy(update={"hypotheses": [found]})
         seen = Observation((*HEALTHY.checks, alert_check(True, "Down is said to fire")))
-        board.step(now=later(120), observation=seen, last_look=True)
+        board.step(now=later(120), observation=seen, is_final_check=True)
         assert (board.status.phase, "may have recovered" in board.status.message) == (Phase.ESCALATED, doubted)
 
     @pytest.mark.parametrize(

@@ -154,11 +154,11 @@ def test_a_mistyped_registry_is_told_beside_the_one_that_others_use() -> None:
 
 def test_a_pull_secret_that_is_missing_is_named_with_the_namespace_that_has_it() -> None:
     seen = pulled("failed to fetch anonymous token: 401 Unauthorized", secrets=("ghcr",))
-    stuck = seen.of(kinds.POD)[0]
+    stuck = seen.list_objects(kinds.POD)[0]
     said = "Unable to retrieve some image pull secrets (ghcr); attempting to pull the image may not succeed."
     told = event(stuck, "FailedToRetrieveImagePullSecret", said)
     held = {"apiVersion": "v1", "kind": "Secret", "metadata": meta("ghcr", namespace="billing")}
-    objects = {kinds.EVENT.resource: [*seen.of(kinds.EVENT), told], kinds.SECRET.resource: [held]}
+    objects = {kinds.EVENT.resource: [*seen.list_objects(kinds.EVENT), told], kinds.SECRET.resource: [held]}
     top = diagnose(replace(seen, objects={**seen.objects, **objects}), incident(), NOW).hypotheses[0]
     assert "pull Secret ghcr does not exist in its namespace; namespace billing has one of that name" in top.summary
     assert top.facts["remedy"] == "Create pull Secret ghcr in namespace shop, as a copy of the one in billing."

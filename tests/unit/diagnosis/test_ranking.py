@@ -58,7 +58,7 @@ findings = st.builds(
     st.integers(0, 100),
     st.just(""),
     st.just(()),
-    about=st.frozensets(st.sampled_from(string.ascii_lowercase[:6]), max_size=3),
+    affected=st.frozensets(st.sampled_from(string.ascii_lowercase[:6]), max_size=3),
     depends_on=st.frozensets(st.sampled_from(string.ascii_lowercase[:6]), max_size=2),
 )
 

@@ -36,7 +36,7 @@ def test_rewording_every_finding_changes_no_result(name: str, monkeypatch: pytes
         return replace(finding, summary="it fails", facts={**finding.facts, **advice})
 
     expected, evidence = outcome(worked_up(name)), recorded(name)
-    monkeypatch.setattr(Finding, "shown", reword)
+    monkeypatch.setattr(Finding, "shorten", reword)
     assert outcome(run_diagnosis(evidence, None, evidence.captured_at)) == expected
 
 

@@ -21,7 +21,8 @@ def quoted(*logs: Log, **asked: Any) -> list[str]:
 
 def test_the_innermost_exception_is_quoted_and_not_the_word_traceback() -> None:
     said = quoted(
-        log(SICK, "starting", "Traceback (most recent call last):", '  File "a.py", line 3', "KeyError: 'rate'"), most=1
+        log(SICK, "starting", ("Traceback (most recent call last):"), '  File "a.py", line 3', "KeyError: 'rate'"),
+        limit=1,
     )
     assert said == ["KeyError: 'rate'"]
 
@@ -47,7 +48,7 @@ def test_what_a_shell_says_are_last_words_though_a_line_of_the_other_stream_foll
 
 
 def test_the_previous_container_has_the_last_word() -> None:
-    said = quoted(log(SICK, "ERROR now"), log(SICK, "ERROR before the end", previous=True), most=1)
+    said = quoted(log(SICK, "ERROR now"), log(SICK, "ERROR before the end", previous=True), limit=1)
     assert said == ["ERROR before the end"]
 
 
@@ -55,14 +56,14 @@ def test_what_a_healthy_sibling_says_as_well_is_quoted_last() -> None:
     said = quoted(
         log(SICK, "ERROR cannot read the licence", "ERROR metrics endpoint is slow"),
         log(WELL, "ERROR metrics endpoint is slow", "ready"),
-        most=1,
+        limit=1,
     )
     assert said == ["ERROR cannot read the licence"]
 
 
 def test_many_lines_of_one_shape_are_quoted_once() -> None:
     lines = [f"2026-03-03T12:00:{n:02d}Z ERROR order {n} failed" for n in range(40)]
-    assert len(quoted(log(SICK, *lines, "FATAL giving up"), most=3)) == 2
+    assert len(quoted(log(SICK, *lines, "FATAL giving up"), limit=3)) == 2
 
 
 @pytest.mark.parametrize("line", ["GET / 200", "INFO ready", "listening on :8080"])

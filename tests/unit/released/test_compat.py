@@ -12,7 +12,7 @@ import yaml
 from prometheus_client import CollectorRegistry
 from rich.console import Console
 
-from incident_agents.diagnosis.engine import work_up
+from incident_agents.diagnosis.engine import run_diagnosis
 from incident_agents.diagnosis.report.report import report_of
 from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.telemetry.instruments.instrument import Source
@@ -56,12 +56,12 @@ def test_shims_are_not_loaded_until_used() -> None:
 
 def test_a_bundle_is_diagnosed_and_an_incident_rendered() -> None:
     evidence = asyncio.run(released("replay")(Bundle(DATA / "bundle")))
-    assert released("weigh")(evidence, None, evidence.captured_at)
+    assert resolve("incident_agents.diagnosis.engine:weigh")(evidence, None, evidence.captured_at)
     status = Incident.model_validate(yaml.safe_load((DATA / "incidents.yaml").read_text())["items"][0]).status
     assert status.plan is not None
     console = Console()
     for name, arguments in {
-        "report_view": (report_of("shop", work_up(evidence, None, evidence.captured_at)),),
+        "report_view": (report_of("shop", run_diagnosis(evidence, None, evidence.captured_at)),),
         "evidence_view": (status.hypotheses, status.gaps),
         "votes_view": (status.consensus,),
         "certificate_line": (status.consensus.certificate,),
@@ -109,7 +109,7 @@ def test_a_removed_detector_returns_the_findings_of_its_analyser() -> None:
     cluster = shop()
     line = "[error] 31#31: *7 client intended to send too large body: 2097152 bytes"
     cluster.logs.append(log(cluster.pods["web"], *[line] * 3, container="web"))
-    case = work_up(cluster.evidence(), None, NOW).case
+    case = run_diagnosis(cluster.evidence(), None, NOW).case
     (finding,) = released("closed_early")(case)
     assert list(released("suffered")(case, case.by_ref["Deployment/shop/web"])) == [finding]
     assert not list(released("suffered")(case, case.by_ref["Deployment/shop/db"]))

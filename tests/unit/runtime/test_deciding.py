@@ -51,7 +51,7 @@ async def until(condition: Any) -> None:
 
 
 async def test_it_is_listened_to_while_the_lease_is_held() -> None:
-    chat, stop, lease = Chat(), asyncio.Event(), SimpleNamespace(held=lambda: held[0])
+    chat, stop, lease = Chat(), asyncio.Event(), SimpleNamespace(is_held=lambda: held[0])
     held = [False]
     running = asyncio.create_task(deciding.listen("chat", chat, nothing, lease, stop))  # type: ignore[arg-type]
     await asyncio.sleep(0.01)
@@ -68,7 +68,7 @@ async def test_it_is_listened_to_while_the_lease_is_held() -> None:
 
 async def test_it_is_tried_again_whatever_went_wrong() -> None:
     troubles = NotListening("invalid_auth"), ConfigurationError("no token"), ZeroDivisionError("a defect")
-    chat, stop, lease = Chat(*troubles), asyncio.Event(), SimpleNamespace(held=lambda: True)
+    chat, stop, lease = Chat(*troubles), asyncio.Event(), SimpleNamespace(is_held=lambda: True)
     running = asyncio.create_task(deciding.listen("chat", chat, nothing, lease, stop))  # type: ignore[arg-type]
     await until(lambda: chat.listening == 1)
     stop.set()

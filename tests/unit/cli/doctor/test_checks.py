@@ -134,8 +134,8 @@ class TestAHealthyInstallation:
         broken = [
             installation(server_time=None, gateway=unread, token=unread, alertmanager=unread, breaker=unread),
             installation(objects=dict.fromkeys((kinds.AGENT, kinds.RUNBOOK, kinds.DEPLOYMENT), unread)),
-            installation(offered={}, rights=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), False)),
-            installation(prometheus=None, alertmanager=None, token=None, rights={}),
+            installation(offered={}, permissions=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), False)),
+            installation(prometheus=None, alertmanager=None, token=None, permissions={}),
         ]
         for facts in broken:
             for finding in run_checks(facts):
@@ -173,11 +173,11 @@ class TestTheCluster:
 
     def test_without_such_rights_nothing_is_said(self) -> None:
         ended = dict.fromkeys(needs.setup_hook_permissions(NAMESPACE), False)
-        assert not list(cluster_checks.check_setup_hook(installation(rights=ended)))
+        assert not list(cluster_checks.check_setup_hook(installation(permissions=ended)))
 
     def test_before_an_installation_only_what_it_needs_is_asked(self) -> None:
         facts = installation(
-            offered={"pods/resize": True}, rights=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), True)
+            offered={"pods/resize": True}, permissions=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), True)
         )
         checks = {f.check: f.verdict for f in cluster_checks.check_install_permissions(facts)}
         assert checks == {"Your permissions": Verdict.OK}
@@ -191,7 +191,7 @@ class TestOnlyTheCrds:
         nothing: dict[Any, Any] = {kinds.VALIDATING_ADMISSION_POLICY_BINDING: [], kinds.LEASE: []}
         changes["objects"] = nothing | changes.pop("objects", {})
         return installation(
-            rights=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), True), gateway=None, **changes
+            permissions=dict.fromkeys(needs.list_installer_permissions(NAMESPACE), True), gateway=None, **changes
         )
 
     def test_are_told_in_one_line_with_what_to_do(self) -> None:
@@ -333,7 +333,7 @@ class TestTheInstallation:
             if "coordinator" in r.user and "deployments" in r.resource
         )
         rights[wrong] = True
-        finding = the("RBAC", install_checks.check_rbac(installation(rights=rights)))
+        finding = the("RBAC", install_checks.check_rbac(installation(permissions=rights)))
         assert finding.verdict is Verdict.FAIL
         assert "coordinator: patch deployments.apps" in finding.message
 

@@ -63,14 +63,16 @@ class TestNetworkPolicies:
     def test_that_let_in_chosen_pods_only_are_named_with_the_value_that_helps(self) -> None:
         finding = the(
             "Network",
-            monitoring_checks.check_prometheus(installation(around=PrometheusNetwork(PROMETHEUS, [OWN_ONLY]))),
+            monitoring_checks.check_prometheus(
+                installation(prometheus_network=PrometheusNetwork(PROMETHEUS, [OWN_ONLY]))
+            ),
         )
         assert finding.verdict is Verdict.WARN
         assert "monitoring/prometheus-k8s" in finding.message
         assert "networkPolicies.prometheusIngress.namespace=monitoring" in finding.advice
 
     def test_are_not_spoken_of_when_prometheus_answers_the_operator_all_the_same(self) -> None:
-        facts = installation(around=PrometheusNetwork(PROMETHEUS, [OWN_ONLY]), queries=Queries(1, 0))
+        facts = installation(prometheus_network=PrometheusNetwork(PROMETHEUS, [OWN_ONLY]), queries=Queries(1, 0))
         assert not [f for f in monitoring_checks.check_prometheus(facts) if f.check == "Network"]
 
     @pytest.mark.parametrize(
@@ -195,7 +197,7 @@ class TestWhatIsRead:
     async def test_who_runs_it_can_give_a_login_before_anything_is_installed(self) -> None:
         web, own = Pages(query=ANSWER), PrometheusAccess(headers={"X-Scope-OrgID": "mine"})
         wanted = DoctorOptions(prometheus_url="http://localhost:9090", access=own)
-        await monitoring.add_monitoring_facts(Facts(NOW, NAMESPACE, "jane"), Stored(), web, wanted)  # type: ignore[arg-type]
+        await monitoring.add_monitoring_facts(Facts(NOW, NAMESPACE, ("jane")), Stored(), web, wanted)  # type: ignore[arg-type]
         assert web.sent[0] == own.headers
 
     async def test_the_queries_of_the_operators_processes_are_added_up(self) -> None:

@@ -175,7 +175,7 @@ def _select_parser(entry: Any) -> Callable[[], Pattern]:
     if isinstance(entry, Mapping):
         for format_ in (exported, pagerduty, incident_io):
             if entry.keys() >= format_.KNOWN_BY:
-                return lambda: format_.pattern(entry)
+                return lambda: format_.parse_incident(entry)
     return _reject_with("unknown format; expected an export from Incident Commander, PagerDuty or incident.io")
 
 
