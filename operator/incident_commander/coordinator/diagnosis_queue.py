@@ -99,7 +99,10 @@ class DiagnosisQueue:
         self._busy.pop(incident.metadata.uid, None)
 
     def _count_free_slots(self, now: datetime) -> int:
-        """Return the number of diagnoses that may start now."""
+        """Return the number of diagnoses that may start now.
+
+        For the duration ``STORM`` after an alert storm was last seen, only one may start per ``STORM_PAUSE``.
+        """
         free = self._max_concurrent - len(self._busy)
         if self._storm_seen_at is None or now - self._storm_seen_at >= STORM:
             return free

@@ -24,6 +24,7 @@ def _prepare_low_memory_limit(world: World) -> Stage:
     after = world.rng.uniform(600, 900)
 
     def grow() -> None:
+        """Raise memory usage above the limit, and make the kubelet apply that to the running containers."""
         state["grown"] = True
         world.kubelet.reconsider(service.repository)
 

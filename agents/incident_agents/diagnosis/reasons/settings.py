@@ -83,6 +83,7 @@ def explain_rejected_config(case: Case, finding: Finding) -> Reason | None:
 
 
 def _iter_sources(case: Case, workload: Workload) -> Iterator[_Source]:
+    """Yield each ConfigMap and Secret that the workload reads, with its keys and mount paths."""
     spec = fields.mapping(workload.object, "spec", "template", "spec") or fields.mapping(workload.object, "spec")
     mounts = [
         mount for container in fields.items(spec, "containers") for mount in fields.items(container, "volumeMounts")

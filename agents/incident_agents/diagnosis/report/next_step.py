@@ -62,7 +62,11 @@ def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextSte
 
 
 def _build_remedy(finding: Finding, template: str, text: str) -> Remedy:
-    """Return the typed advice for the selected template, whose expansion is ``text``."""
+    """Return the advice together with the object that it changes. ``text`` is the expanded ``template``.
+
+    If the template quotes the fact ``remedy`` or ``lasting`` (the permanent fix), that fact is the advice.
+    Otherwise the object comes from the first of the cause's ``target_facts`` that the finding has.
+    """
     for fact in ("remedy", "lasting"):
         if f"facts.{fact}" in list_references(template):
             return Remedy.of(finding.facts[fact])
