@@ -5,10 +5,12 @@ from typing import Any
 
 import pytest
 
+from incident_agents.resolution.agent import ResolutionAgent
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
+from incident_commander.coordinator.view import View
 from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, build_policy
@@ -70,3 +72,16 @@ async def test_a_workload_that_the_fix_does_not_help_escalates() -> None:
     assert reasons(other).count(Reason.AWAITING_SHARED_FIX) == 1
     assert other.status.phase is Phase.ESCALATED
     assert fixer.key in other.status.message
+
+
+async def test_an_incident_that_recovers_before_its_proposal_names_the_fix(monkeypatch) -> None:
+    propose = ResolutionAgent.speak
+
+    async def propose_for_web(agent, case):
+        return await propose(agent, case) if case.incident.spec.target_ref.name == "web" else None
+
+    monkeypatch.setattr(ResolutionAgent, "speak", propose_for_web)
+    monkeypatch.setattr(View, "overdue", False)
+    monkeypatch.setattr("incident_commander.coordinator.phases.diagnosis._get_planning_seconds_left", lambda _: 15)
+    _, other = await break_shared_config(1, 0)
+    assert reasons(other) == [Reason.RECEIVED, Reason.SHARED_FIX]

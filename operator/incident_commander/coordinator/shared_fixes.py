@@ -10,6 +10,8 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import NOT_ARCHIVED
+from incident_commander.api.role import Role
+from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator.gather import CoordinatorContext, recheck_health
 from incident_commander.coordinator.phases.shared_fix import find_shared_fix, may_share_fix, share_fix
 from incident_commander.coordinator.transition import Transition
@@ -31,7 +33,11 @@ async def apply_shared_fix(context: CoordinatorContext, view: View, transition: 
         others = await _read_acting_incidents(context.cluster, target.namespace) if dependencies else []
     except ClusterError:
         return transition
-    fix = find_shared_fix(incident, transition.status.cause, dependencies, others)
+    cause = transition.status.cause
+    # The status has no cause yet if the workload recovers before a plan is proposed.
+    if not cause and (diagnosis := view.get_statement(Role.DIAGNOSIS, Diagnosis)) and diagnosis.hypotheses:
+        cause = diagnosis.hypotheses[0].cause
+    fix = find_shared_fix(incident, cause, dependencies, others)
     if fix is None:
         return transition
     return share_fix(view if view.is_final_check else await recheck_health(context, view), transition, fix)
