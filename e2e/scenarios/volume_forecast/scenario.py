@@ -10,7 +10,8 @@ from e2e.harness.stage import Stage
 
 LETTER = "5"
 LOCAL = True
-_HISTORY_SECONDS = 260
+_HISTORY_SECONDS = 460
+"""Thirty samples. The kubelet updates volume statistics irregularly, so fewer may not look steady enough to warn."""
 _BYTES_PER_SECOND = 1024**2
 _WRITER = (
     "began=$(date +%s); while sleep 1; do "
