@@ -11,6 +11,7 @@ from dataclasses import replace
 from incident_agents.diagnosis.absence import is_fully_listed
 from incident_agents.diagnosis.engine import build_case, diagnose
 from incident_agents.diagnosis.topology import endpoints
+from incident_agents.diagnosis.topology.callers import list_failed_calls
 from incident_commander.api import kinds
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import MIN_CONFIDENCE
@@ -31,8 +32,10 @@ async def add_shared_health(cluster: Cluster, clock: Clock, evidence: Evidence) 
     if not evidence.logs or not (followed := list_followed_namespaces(evidence)):
         return evidence
     case = build_case(evidence, None, clock.now())
-    callers = sorted(case.connection_errors, key=lambda ref: ref not in case.target_refs)
-    hosts = dict.fromkeys(error.address.host for ref in callers for error in reversed(case.connection_errors[ref]))
+    callers = sorted(case.workloads, key=lambda caller: caller.ref not in case.target_refs)
+    hosts = dict.fromkeys(
+        error.address.host for caller in callers for error in reversed(list_failed_calls(case, caller))
+    )
     called = dict.fromkeys(resolve_remote_service(evidence, host) for host in hosts)
     services = [service for service in called if service and service[0] in followed][:_MAX_SERVICES]
     results = await asyncio.gather(*(_read_health(cluster, clock, *service) for service in services))

@@ -24,6 +24,8 @@ UNREAD = "check the endpoints of Service ledger in namespace bank"
     [
         ("bank", "other, shop", "ledger.bank.svc.cluster.local", True, DOWN),
         ("*", "*", "ledger.bank", False, DOWN),
+        ("*", "*", "http://ledger.bank.svc:80/", False, DOWN),
+        ("*", "", "http://ledger.bank.svc:80/", False, UNREAD),
         ("*", "*", "alias", True, DOWN),
         ("*", "shopping", "ledger.bank.svc", False, UNREAD),
         ("", "*", "ledger.bank", True, UNREAD),
@@ -44,7 +46,9 @@ async def test_the_notification_names_the_service(
         world.edit(kinds.NAMESPACE, None, name, metadata={**metadata, "annotations": consent})
 
     def call(_: Context) -> Behaviour:
-        error = f"dial tcp {host}:80: connect: connection refused"
+        error = (
+            f"no luck with {host}" if host.startswith("http") else f"dial tcp {host}:80: connect: connection refused"
+        )
         if crashes:
             return Behaviour(exit_after=1.0, exit=Exit(1, (f"FATAL {error}",)))
         return Behaviour(periodic_log=f"ERROR {error}", periodic_log_seconds=5, answer_status=503)

@@ -2,21 +2,47 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.configuration import find_script_addresses, list_address_settings
 from incident_agents.diagnosis.topology.file_servers import file_servers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
-from incident_commander.evidence.addresses import LoggedConnectionError, is_ip
+from incident_commander.evidence.addresses import LoggedConnectionError, is_ip, parse_hosts
 from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.logs.heads import get_level
+from incident_commander.evidence.logs.levels import Level
+from incident_commander.evidence.logs.transcript import RECENCY_CURRENT
+from incident_commander.evidence.remote_services import resolve_remote_service
 from incident_commander.ports import Object
+
+_MAX_REPEATS = 3
 
 
 def find_client_errors(case: Case, service: Object) -> list[tuple[Workload, Citation]]:
     """Return the clients that log connection errors for a Service, with citations. Its own pods are excluded."""
     errors = case.connection_errors_by_service.get(reference(service), ())
     return [(workload, citing.cite_log(error.log, error.line)) for workload, error in errors]
+
+
+def list_failed_calls(case: Case, workload: Workload) -> Sequence[LoggedConnectionError]:
+    """Return the workload's connection errors.
+
+    If an unhealthy workload has none, use its errors of any wording that name a Service in another namespace.
+    """
+    if (errors := case.connection_errors[workload.ref]) or not case.list_unhealthy_pods(workload):
+        return errors
+    return [
+        LoggedConnectionError(address, indexed.log, group.line)
+        for indexed in case.listen_to(workload)
+        for group in indexed.iter_containing((".svc",))
+        if get_level(group.line) >= Level.ERROR and indexed.recency(group.last) >= RECENCY_CURRENT
+        for address in parse_hosts(group.line)
+        if resolve_remote_service(case.evidence, address.host)
+        for _ in group.indexes[-_MAX_REPEATS:]
+    ]
 
 
 def requested_port(error: LoggedConnectionError) -> int | None:

@@ -13,7 +13,7 @@ from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.config_edits import find_stale_config
 from incident_agents.diagnosis.symptoms.log_highlights import is_fatal_line
 from incident_agents.diagnosis.topology import endpoints
-from incident_agents.diagnosis.topology.callers import find_configured_services
+from incident_agents.diagnosis.topology.callers import find_configured_services, list_failed_calls
 from incident_agents.diagnosis.topology.external_hosts import is_external_host
 from incident_agents.diagnosis.topology.names import format_address
 from incident_agents.diagnosis.topology.stores import find_service_backend
@@ -124,7 +124,7 @@ def _find_errors_mentioning(case: Case, workload: Workload, name: str) -> Iterat
 def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependency]:
     """Return the in-cluster dependencies in the workload's errors and, if unhealthy, its configuration."""
     dependencies: dict[str, _Dependency] = {}
-    for error in case.connection_errors[workload.ref]:
+    for error in list_failed_calls(case, workload):
         service = case.service_at(error.address, workload.namespace)
         if service is not None and case.is_behind(workload, service):
             continue
