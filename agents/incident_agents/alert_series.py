@@ -108,6 +108,10 @@ class AlertSeries:
         return named
 
     async def _cite_series(self, metrics: Metrics, alert: Alert) -> list[Citation]:
+        """Cite the last 30 minutes of up to three of the alert's series.
+
+        An Incident in the operator's namespace falls back to series without a namespace label.
+        """
         budget = RequestBudget(self._clock, _LIMITS, self._gaps)
         now = budget.started
         for namespace in (self._namespace, "") if self._is_cluster_level else (self._namespace,):
@@ -121,6 +125,7 @@ class AlertSeries:
 
 
 def _matches_alert(series: Series, alert: Alert) -> bool:
+    """Return True if the series and the alert agree on every label that both have."""
     return all(alert.labels.get(name, value) == value for name, value in series.labels.items())
 
 

@@ -124,6 +124,10 @@ class EvidenceSource:
             return await self._diagnose(incident, changes=changes or self._changes)
 
     async def _diagnose(self, incident: Incident, *, changes: bool) -> tuple[Evidence, Diagnosis]:
+        """Return the evidence and its diagnosis, recomputed if the snapshot or the Incident's spec has changed.
+
+        The diagnosis also uses the alert's series, the health of Services in other namespaces, and any usage forecast.
+        """
         snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes)
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
             series = AlertSeries(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
@@ -141,6 +145,10 @@ class EvidenceSource:
         return snapshot.evidence, snapshot.diagnosed[1]
 
     async def _get_snapshot(self, incident: Incident, scope: Scope, *, changes: bool = False) -> _Snapshot:
+        """Return the Incident's cached evidence, or collect it if it is too old, too narrow or lacks change history.
+
+        A lock per Incident lets concurrent callers share one collection.
+        """
         uid = incident.metadata.uid
         lock = self._locks.setdefault(uid, asyncio.Lock())
         async with lock:

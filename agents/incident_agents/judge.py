@@ -233,7 +233,11 @@ class JudgingAgent:
         self._judge = judge
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
-        """Return the agent's rejection, else the judge's objection, else the agent's vote. ``aside`` is preserved."""
+        """Return the agent's rejection, else any objection from re-deriving the plan, else the agent's vote.
+
+        A preventive plan has no symptom yet, so an abstention for that reason becomes an approval if the plan can be
+        re-derived. The ballot's ``extra_statement`` is always preserved.
+        """
         objection, ballot = await asyncio.gather(self._judge.objection(case, plan), self.agent.vote(case, plan))
         lacks_symptom = ballot.reason in (VoteReason.SYMPTOM_PREDICTED, VoteReason.NOTHING_TO_COMPARE)
         if objection is None and lacks_symptom and plan.cause is Cause.EXHAUSTION_PREDICTED:

@@ -25,7 +25,10 @@ _RESTRICTING_FACTS = ("unreachableHost", "outside", "migrated")
 
 
 def add_reported_facts(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hypothesis:
-    """Add the diagnosis agent's configuration error and restricting facts to a hypothesis made without logs."""
+    """Copy facts that only logs reveal from the diagnosis agent's report into a hypothesis made without logs.
+
+    These are the configuration error, and facts that can only block a plan or make it need approval.
+    """
     facts = {
         name: other.facts[name]
         for other in (reported.hypotheses if reported is not None else ())

@@ -138,7 +138,7 @@ class Rulebook:
             raise Refusal(permanent.reason, permanent.message, summary=permanent.summary)
 
     def certain(self, plan: Plan) -> GuardVerdict | None:
-        """Return a denial that will outlast the votes, or None."""
+        """Return a guard denial that is permanent or lasts longer than the executor can wait, or None."""
         return next(
             (o for o in self.objections(plan) if o.retry_at is None or o.retry_at > self.now + MAX_GUARD_WAIT), None
         )
@@ -185,7 +185,7 @@ class RulebookReader:
         self._reads: OrderedDict[int, dict[str, asyncio.Future[Any]]] = OrderedDict()
 
     def _read_once(self, incident: Incident, key: str, read: Callable[[], Coroutine[Any, Any, T]]) -> Awaitable[T]:
-        """Share one read between the agent and its judge for the duration of a vote."""
+        """Share one API read per ``key`` between the agent's own check and its re-derivation of the plan."""
         if id(incident) not in self._reads:
             # Each reconcile parses its own Incident, so the reads are released when that reconcile ends.
             weakref.finalize(incident, self._reads.pop, id(incident), None)
@@ -277,6 +277,10 @@ class RulebookReader:
         return replace(derived, declined=(*derived.declined, *declined)), rulebook
 
     async def _read_attempts(self, incident: Incident, now: datetime) -> list[PastAttempt]:
+        """Return the remediation attempts of all Incidents, for the guards.
+
+        Those of other Incidents are cached briefly. This Incident's come from the given object, so they are current.
+        """
         async with self._lock:
             expired = self._history_expires_at is None or now >= self._history_expires_at
             if not may_reuse(self._history_stamp, expired=expired):

@@ -114,6 +114,7 @@ class AgentRunner:
         return await self._publish_statement(incident, agents)
 
     async def _publish_statement(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
+        """Sign and write the statement annotation if its content changed. Return the requeue delay in seconds."""
         case = self._build_case(incident, agents)
         body = redact(await self._agent.speak(case))
         if body is not None and (case.previous_statement is None or body != case.previous_statement.body):
@@ -128,6 +129,10 @@ class AgentRunner:
         return REQUEUE_SECONDS
 
     async def _vote(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
+        """Sign and write at most one vote per round. Return the requeue delay in seconds, or None.
+
+        A deferred ballot is evaluated again until the round's deadline is near.
+        """
         plan = self._find_votable_plan(incident, agents, self._clock.now())
         if plan is None:
             return None
@@ -200,6 +205,7 @@ class AgentRunner:
         return plan
 
     def _has_voted(self, incident: Incident, agents: Sequence[AgentResource]) -> bool:
+        """Return True if the Incident has this agent's validly signed vote for the current or a later round."""
         text = incident.metadata.annotations.get(vote_annotation(self._identity.name))
         if text is None:
             return False
@@ -217,6 +223,7 @@ class AgentRunner:
     def _sign_attached_statement(
         self, incident: Incident, agents: Sequence[AgentResource], ballot: Ballot
     ) -> dict[str, str]:
+        """Return the annotation for the ballot's ``extra_statement``. Empty if absent or already published."""
         previous = self._build_case(incident, agents).previous_statement
         if ballot.extra_statement is None or (previous is not None and previous.body == ballot.extra_statement):
             return {}
@@ -240,6 +247,11 @@ class AgentRunner:
         return VOTE_VALIDITY + timedelta(seconds=max(waits))
 
     def _build_case(self, incident: Incident, agents: Sequence[AgentResource]) -> Case:
+        """Build the agent's input from the Incident and the latest verified statement of each role.
+
+        Statements that are invalid, outdated, from a quarantined agent, or copied from another agent's annotation or
+        another Incident are ignored.
+        """
         now = self._clock.now()
         verified: list[Statement] = []
         for agent in agents:
@@ -323,6 +335,7 @@ class AgentRunner:
 
 
 def _compute_digest(plan: Plan) -> str:
+    """Return the plan's digest, or an empty string if it cannot be computed."""
     try:
         return plan_digest(plan)
     except ValueError:

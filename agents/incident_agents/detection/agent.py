@@ -80,7 +80,10 @@ class DetectionAgent:
         return list(await asyncio.gather(*(self._query_alert(incident, alert, now) for alert in alerts)))
 
     async def _query_alert(self, incident: Incident, alert: Alert, now: datetime) -> AlertView:
-        """Query the alert's state in Prometheus. The presence is UNHEARD if Prometheus is unavailable."""
+        """Query the alert's state in Prometheus. Without a reachable Prometheus, the presence is unknown (``UNHEARD``).
+
+        For an inactive alert, also check whether its source metrics disappeared, which would look like recovery.
+        """
         if self._metrics is None:
             return AlertView(alert, Presence.UNHEARD)
         try:

@@ -72,6 +72,10 @@ def summarize_symptom(views: Sequence[AlertView], health: WorkloadHealth | None)
 
 
 def _combine_states(alerts: AlertState, health: WorkloadHealth | None) -> AlertState:
+    """Combine the alerts' state with the workload's health. Either one is enough to show a symptom.
+
+    Resolved alerts mean recovery only if the target is healthy, is of a kind without a health check, or is not set.
+    """
     healthy = health.healthy if health is not None else None
     if alerts in (AlertState.FIRING, AlertState.FLAPPING):
         return alerts
@@ -89,6 +93,7 @@ def _assess_severity(incident: Incident, health: WorkloadHealth | None) -> Sever
 
 
 def _pin_target(incident: Incident, evidence: Evidence) -> TargetRef | None:
+    """Return the Incident's target with its live UID. A deleted or recreated target keeps its original reference."""
     target = incident.spec.target_ref
     obj = _find_target(evidence)
     if target is None or obj is None or (target.uid and obj["metadata"].get("uid") != target.uid):
@@ -103,6 +108,7 @@ def _find_target(evidence: Evidence) -> Object | None:
 
 
 def _build_citations(views: Sequence[AlertView], health: WorkloadHealth | None, evidence: Evidence) -> list[Citation]:
+    """Cite up to three alerts and the target's count of ready replicas."""
     alerts = (
         Citation(
             kind=CitationKind.ALERT,

@@ -10,7 +10,7 @@ from incident_commander.evidence.evidence import Evidence
 def is_fully_listed(evidence: Evidence, kind: Kind, namespace: str | None = None) -> bool:
     """Return True if the evidence contains every object of the kind in the namespace.
 
-    ``Evidence.asked`` is weaker: it is also true for a single pasted object or a truncated list.
+    ``Evidence.was_collected`` is weaker: it is also true for a single pasted object or a truncated list.
     """
     if (
         not evidence.was_collected(kind)

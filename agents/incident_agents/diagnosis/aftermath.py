@@ -74,7 +74,11 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
 
 
 def _find_masked_cause(evidence: Evidence, original: Hypothesis, changed_at: datetime) -> Hypothesis | None:
-    """Return the original hypothesis with a warning if its cause is only masked, otherwise None."""
+    """Return the original hypothesis with a warning if the remediation only masked its cause, otherwise None.
+
+    A memory leak is masked if the images are unchanged. A startup fault is masked if the pod template still has it and
+    no new pod has become ready.
+    """
     ref = original.object
     workload = _find_workload(evidence, ref)
     if workload is None:
@@ -184,6 +188,7 @@ def _list_images(spec: dict[str, Any]) -> list[str]:
 
 
 def _is_same_image(cause: Cause, image: str, other: str) -> bool:
+    """Compare two image references. Registry and credential faults affect every tag, so they ignore the tag."""
     if cause not in _REGISTRY_CAUSES:
         return image == other
     first, second = image_reference.parse_image(image), image_reference.parse_image(other)

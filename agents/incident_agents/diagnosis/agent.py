@@ -65,6 +65,7 @@ class DiagnosisAgent:
         return diagnosis.model_copy(update={"rule_matches": matches or None})
 
     async def _diagnose_after_change(self, case: Case, before: Diagnosis | None) -> Diagnosis | None:
+        """Diagnose the state after a remediation, once per attempt and only when verification requests it."""
         verification = case.incident.status.verification
         if (
             verification is None
@@ -97,6 +98,7 @@ def _get_top_hypothesis(diagnosis: Diagnosis) -> Hypothesis | None:
 
 
 def _is_worth_publishing(before: Hypothesis, now: Hypothesis | None) -> bool:
+    """Return True if the top cause or object changed, or the confidence moved notably or is now enough to act on."""
     if now is None or (now.cause, now.object) != (before.cause, before.object):
         return True
     return now.confidence >= MIN_CONFIDENCE or abs(now.confidence - before.confidence) >= _MIN_CONFIDENCE_CHANGE

@@ -288,6 +288,7 @@ class Case:
         )
 
     def _get_stale_cutoff(self, log: Log) -> datetime | None:
+        """Return the time before which a healthy pod's log lines are outdated. None for an unhealthy or unknown pod."""
         pod = self.find(kinds.POD, log.namespace, log.pod)
         return None if pod is None or self.is_unhealthy(pod) else self.now - STALE
 
@@ -329,6 +330,10 @@ class Case:
         }
 
     def _find_connection_errors(self, log: Log, *, healthy: bool) -> Iterator[LoggedConnectionError]:
+        """Yield a log's latest connection errors, oldest first, with one entry per host that a line names.
+
+        For a ``healthy`` pod, errors that have stopped are skipped.
+        """
         parsed = self.listen(log)
         patterns = parsed.prefilter(CONNECTION_FAILURES)
         indices: list[int] = []

@@ -83,6 +83,10 @@ def confirm_cause(evidence: Evidence, incident: Incident | None, now: datetime, 
 
 
 def _find_certain_hypotheses(case: Case, cause: Cause) -> list[Hypothesis]:
+    """Return the hypotheses of this cause that concern the target, have near-maximum confidence and no deeper cause.
+
+    If the target has been deleted, only TargetGone can be confirmed.
+    """
     findings = rank_findings(case, run_analysers(select_analysers(cause), case))
     if cause is not Cause.TARGET_GONE and any(finding.cause is Cause.TARGET_GONE for finding in findings):
         return []

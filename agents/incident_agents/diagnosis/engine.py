@@ -106,6 +106,7 @@ def run_diagnosis(evidence: Evidence, incident: Incident | None, now: datetime) 
 
 
 def _find_effect_indices(cause: Finding | None, findings: Sequence[Finding | None]) -> frozenset[int]:
+    """Return the indices of the findings that ``cause`` explains, directly or transitively."""
     return frozenset(n for n, f in enumerate(findings) if cause and f and cause.key in f.explained_by)
 
 
@@ -154,6 +155,11 @@ def build_hypothesis(finding: Finding) -> Hypothesis:
 
 
 def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_weak_findings: bool) -> Hypothesis:
+    """Build the ``Unknown`` hypothesis that reports the verdict when no cause has enough confidence.
+
+    It carries starting points for an investigation: the most relevant error message, the workload where failures
+    originate, rejected requests and firing alerts.
+    """
     target = case.evidence.target
     prefix = "healthy: " if verdict is Verdict.HEALTHY else ""
     subject = f"{target}: {prefix}" if target is not None else ""

@@ -119,6 +119,7 @@ def _format_missing_config(finding: Finding) -> str:
 
 
 def _build_identity(case: Case, finding: Finding) -> _Identity:
+    """Collect the terms by which another object's error message could refer to the finding's object."""
     ref = finding.object
     obj = get_resources(case).get(str(ref))
     if ref is None or obj is None:

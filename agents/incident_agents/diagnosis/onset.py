@@ -57,6 +57,7 @@ class _HealthyRun:
     end: datetime
 
     def measure_after(self, changed_at: datetime) -> timedelta:
+        """Return how long the healthy period lasted after the change. Negative if it ended before the change."""
         return self.end - max(self.start, changed_at)
 
 
@@ -90,7 +91,11 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
 
 
 def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datetime] | None:
-    """Return the kind and time of the onset, or None if nothing separates the failure from the last change."""
+    """Return how the failure's start relates to the last rollout or ConfigMap edit, and when it was.
+
+    The workload either ran healthily after the change or was already failing before it. Return None if neither is
+    shown, or if only new pods fail while old ones are ready: the change then remains the suspect.
+    """
     history, edit = merge_restart_revisions(workload.revisions), find_config_edit(workload)
     released_at = history[0].since
     old_pods_serve = any(
@@ -117,6 +122,7 @@ def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datet
 
 
 def _classify(healthy_for: timedelta, started_at: datetime) -> tuple[Onset, datetime] | None:
+    """Classify the healthy period between a change and the failure as long or short. None if it is negligible."""
     if healthy_for < MIN_HEALTHY_RUN:
         return None
     return Onset.AFTER_LONG_RUN if healthy_for >= LONG_HEALTHY_RUN else Onset.AFTER_SHORT_RUN, started_at
@@ -135,6 +141,7 @@ def _exits_at_startup(pod: Object) -> bool:
 
 
 def _get_mode(failing: Sequence[Object], started_at: datetime) -> FailureMode:
+    """Return how the workload fails: containers restart, pods are unready, or only an alert shows the failure."""
     if any(pods.count_restarts_since(pod, started_at - MIN_HEALTHY_RUN) for pod in failing):
         return FailureMode.EXITING
     return FailureMode.UNREADY if failing else FailureMode.ALERT_ONLY

@@ -124,6 +124,7 @@ def limit_unconfirmed(ranked: Sequence[Finding]) -> list[Finding]:
 
 
 def _cap_confidence(ranked: list[Finding], n: int, cap: int, other: int, reason: str) -> None:
+    """Lower finding ``n`` to at most ``cap`` in place, and record finding ``other`` as the reason."""
     cap = max(1, cap)
     if ranked[n].confidence > cap:
         reasons = (*ranked[n].reasons, f"{cap} at most: {_format_finding(ranked[other])} {reason}")
@@ -167,6 +168,7 @@ def _find_causes(all_effects: Sequence[frozenset[int]], order: Sequence[int]) ->
 def _score_finding(
     n: int, findings: Sequence[Finding], effects: list[list[int]], target: frozenset[str], related: frozenset[str]
 ) -> Finding:
+    """Return finding ``n`` with a bonus for its effects, and a penalty if it does not concern the target."""
     finding = findings[n]
     reasons = [f"{finding.confidence} from the analyser"]
     if gained := min(_MAX_BONUS, _BONUS_PER_EFFECT * len(effects[n])):
@@ -219,10 +221,15 @@ def _concerns_target(n: int, findings: Sequence[Finding], effects: list[list[int
 
 
 def _exits_before_calls(finding: Finding) -> bool:
+    """Return True if a confident finding shows a local failure that precedes any call to a dependency."""
     return (finding.settled or finding.cause.record.before_calls) and finding.confidence >= CONFIDENCE_THRESHOLD
 
 
 def _adjust_for_relevance(confidence: int, about_target: bool, finding: Finding, related: frozenset[str]) -> int:
+    """Lower the confidence slightly for an object related to the target, and sharply for an unrelated one.
+
+    Sharing only a node with the target does not make a finding related.
+    """
     if about_target:
         return confidence
     if any(not ref.startswith("Node/") for ref in finding.affected & related):

@@ -106,6 +106,7 @@ def _iter_pasted_symptoms(case: Case) -> Iterator[str]:
 
 
 def _is_harmless(case: Case, alert: Alert) -> bool:
+    """Return True if the alert does not contradict healthy pods: it is about status or scraping, or is explained."""
     return is_status_or_scrape_alert(alert) or find_explanation(case, alert) is not None
 
 

@@ -49,6 +49,7 @@ def vote(plan: Plan, diagnosis: Diagnosis) -> Ballot:
 
 
 def _reject_unsupported(plan: Plan, top: Hypothesis, diagnosis: Diagnosis) -> Ballot:
+    """Reject a plan whose cause was found in a different object, or not found at all."""
     elsewhere = next((h for h in diagnosis.hypotheses if h.cause is plan.cause and h.object is not None), None)
     if elsewhere is not None:
         message = f"the plan acts on {plan.object}, but {plan.cause} was found in {elsewhere.object}"

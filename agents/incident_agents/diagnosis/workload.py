@@ -159,6 +159,7 @@ class Workload:
         return self._has_recent_change(merge_restart_revisions(self.revisions))
 
     def _has_recent_change(self, history: Sequence[Revision]) -> bool:
+        """Return True if the newest of several revisions is from the last hour or the hour before the first alert."""
         since = history[0].since if len(history) > 1 else None
         if since is None:
             return False
@@ -206,6 +207,7 @@ class Workload:
         )
 
     def _get_revision_health(self, revision: Revision) -> str:
+        """Return whether a revision was healthy (``true``, ``false`` or ``unknown``), by status or else by metrics."""
         from_status = has_served_traffic(revision, self.object, self.revisions, self.pods)
         healthy = self._was_healthy_by_metrics(revision) if from_status is None else from_status
         return "unknown" if healthy is None else _format_bool(healthy)
@@ -382,6 +384,7 @@ def _get_field_path(revision: Revision, name: str, key: str) -> str:
 
 
 def _filter_revision_series(measured: Sequence[Series], revision: Revision) -> list[Series]:
+    """Return the non-empty series of the revision's pods, matched by the ReplicaSet's name as a pod name prefix."""
     namespace = fields.namespace(revision.source)
     in_namespace = (s for s in measured if s.points and s.labels.get("namespace", namespace) == namespace)
     return [s for s in in_namespace if s.labels.get("pod", "").startswith(f"{revision.name}-")]

@@ -66,6 +66,10 @@ class PredictionAgent:
         )
 
     async def _check_capacity(self, plan: Plan) -> CapacityCheck:
+        """Estimate whether the plan's extra pods fit on the nodes, and how many schedulable nodes a cordon leaves.
+
+        If a read fails, a demand with an unknown fit is returned, so that the agent cannot approve.
+        """
         nodes_after: int | None = None
         largest, template = Demand(0, {}), Object()
         try:

@@ -53,6 +53,7 @@ def get_requests(template: Object) -> Amounts:
 
 
 def _compute_request(template: Object, name: str) -> Decimal:
+    """Return a pod's effective request for one resource. Native sidecars are summed with the regular containers."""
     total = largest_init = Decimal(0)
     for container in pods.containers(template):
         request = fields.quantity(container.spec, "resources", "requests", name)
@@ -146,5 +147,6 @@ def _apply_step(step: Step, target: Object) -> Object | None:
 
 
 def _find_written_value(step: Step, path: str) -> object:
+    """Return the value that the step's JSON Patch sets at ``path``, or None."""
     operation = next((op for op in step.operations if op.path == path and op.op is not Op.REMOVE), None)
     return decode(operation.value) if operation is not None else None

@@ -133,6 +133,7 @@ def _complete_forecast(base: Forecast, projection: Outlook, slope: float, growth
 
 
 def _seconds_until_full(headroom: float, slope: float) -> float | None:
+    """Return the seconds until growth uses up the headroom, or None if that does not happen within a day."""
     if headroom <= 0:
         return 0.0
     if slope <= 0 or headroom / slope > HORIZON_SECONDS or not math.isfinite(headroom / slope):
@@ -141,6 +142,7 @@ def _seconds_until_full(headroom: float, slope: float) -> float | None:
 
 
 def _rank_urgency(projection: Outlook) -> tuple[float, bool, float]:
+    """Return a sort key: soonest exhaustion first, then series that already hit their limit, then the fullest."""
     seconds_left = projection.expected if projection.expected is not None else math.inf
     return seconds_left, not projection.usage.limit_reached, -projection.usage.usage_ratio
 

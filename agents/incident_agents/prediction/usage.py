@@ -47,6 +47,7 @@ def list_usage_series(evidence: Evidence) -> list[UsageSeries]:
 
 
 def _iter_memory_series(evidence: Evidence) -> Iterator[UsageSeries]:
+    """Yield the working set of each target container with a memory limit. An OOM kill marks the limit as reached."""
     used = evidence.metrics.get("container_memory_working_set")
     if used is None:
         return
@@ -70,6 +71,7 @@ def _iter_memory_series(evidence: Evidence) -> Iterator[UsageSeries]:
 
 
 def _iter_volume_series(evidence: Evidence) -> Iterator[UsageSeries]:
+    """Yield the used bytes of the target PVC, or of the PVCs that the target's pods mount."""
     used, capacity = evidence.metrics.get("volume_used"), evidence.metrics.get("volume_capacity")
     if used is None or capacity is None:
         return

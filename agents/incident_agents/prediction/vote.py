@@ -53,6 +53,10 @@ def vote(
 
 
 def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealth | None) -> Ballot:
+    """Approve if waiting does harm: the target is unhealthy or will reach a resource limit within a day.
+
+    Otherwise reject if the target is healthy and its usage is falling or the plan is high risk, and else abstain.
+    """
     harm = []
     if health is not None and health.healthy is False:
         harm.append(f"{health.target} is not healthy")
@@ -75,6 +79,7 @@ def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealt
 
 
 def _is_usage_falling(projection: Outlook | None) -> bool:
+    """Return True if the slope's whole confidence interval is negative and the limit has not been reached."""
     falls = projection is not None and projection.trend is not None and projection.trend.high < 0
     return projection is not None and falls and not projection.usage.limit_reached and projection.expected is None
 

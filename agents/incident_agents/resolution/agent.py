@@ -72,6 +72,11 @@ class ResolutionAgent:
             return await self._propose(case, hypotheses)
 
     async def _propose(self, case: Case, hypotheses: Sequence[Hypothesis]) -> Proposal | None:
+        """Derive plans from the Runbooks not yet tried, and return the proposal to publish.
+
+        Return None if the diagnosis is too uncertain to escalate, or if the same guard still delays the plan. Raise
+        ``Unavailable`` to retry if the change history lacks the latest edit.
+        """
         if case.incident.status.phase is Phase.PLANNING:
             # The published diagnosis predates the last plan, and voters use current evidence.
             _, current = await self._source.diagnosis(case.incident, changes=True)
@@ -99,6 +104,7 @@ class ResolutionAgent:
         return vote(plan, case.proposal(), rulebook.situations, get_bounds(rulebook.policy), rulebook.certain(plan))
 
     async def _load_runbooks(self) -> list[Runbook]:
+        """Return the cluster's Runbooks merged with the packaged ones, and log those that are invalid."""
         installed, problems = parse_runbooks(await self._cluster.list(RUNBOOK))
         for problem in problems:
             _log.warning("Skipping a Runbook that cannot be parsed", problem=problem)

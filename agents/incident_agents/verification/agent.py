@@ -63,6 +63,7 @@ class VerificationAgent:
         return vote(plan, dry_runs, instruments, rulebook.certain(plan))
 
     async def _dry_run_step(self, step: Step) -> DryRun:
+        """Run one step as a server-side dry run and classify the response. A resourceVersion conflict is retried."""
         if step.verb is Verb.NONE:
             return DryRun(step.name, DryRunOutcome.PASSED, "nothing is written")
         problem = ""
@@ -94,6 +95,7 @@ class VerificationAgent:
         await send(self._cluster, build_apply_request(step, current), dry_run=True, field_manager=_FIELD_MANAGER)
 
     async def _probe_checks(self, incident: Incident, plan: Plan, now: datetime) -> CheckAvailability:
+        """Test whether the health, alert and PromQL checks that would verify the plan can be evaluated now."""
         verification, target = plan.verification, incident.spec.target_ref
         health, alerts, checks = await asyncio.gather(
             self._probe_health(target) if verification.workload_healthy and target is not None else _skip_probe(),
@@ -148,6 +150,7 @@ class VerificationAgent:
 
 
 async def _skip_probe() -> None:
+    # A placeholder in asyncio.gather for a check that the plan does not use.
     return None
 
 

@@ -94,6 +94,7 @@ _VARIABLE_PARTS = re.compile(r"[\d\s]|\b[0-9a-f]{8,}\b|(?<=-)[a-z0-9]{5}\b")
 
 
 def _collect_from_logs(case: Case) -> Iterator[Complaint]:
+    """Yield each container log's distinct possible errors, keeping the most severe and frequent ones."""
     for log in case.evidence.logs:
         pod = case.find(kinds.POD, log.namespace, log.pod)
         workload = case.workload_of(pod) if pod is not None else None
@@ -120,6 +121,7 @@ def _collect_from_logs(case: Case) -> Iterator[Complaint]:
 
 
 def _is_informative(remark: LineGroup) -> bool:
+    """Return False for very short lines, shell traces, and shutdown or failed-start messages that give no reason."""
     line = remark.line
     return (
         not (is_uninformative(line) or is_wrapper_error(line) or is_shell_trace(line))
@@ -128,6 +130,7 @@ def _is_informative(remark: LineGroup) -> bool:
 
 
 def _collect_from_conditions(case: Case) -> Iterator[Complaint]:
+    """Yield the problems in objects' status. Work in progress is included only if its message is a known error."""
     for resource, objects in case.evidence.objects.items():
         if resource in _SKIPPED_RESOURCES or resource.endswith(f".{GROUP}"):
             continue
@@ -148,6 +151,10 @@ _KUBELET_STARTUP_REASON = "InvalidDiskCapacity"
 
 
 def _collect_from_events(case: Case) -> Iterator[Complaint]:
+    """Yield recent, unresolved Warning events, attributed to the involved object's top-level controller.
+
+    Events about this operator's resources, kubelet startup and probes of exited containers are skipped as noise.
+    """
     for event in case.evidence.list_objects(kinds.EVENT):
         involved = fields.mapping(event, "involvedObject")
         is_operator_event = fields.text(involved, "apiVersion").startswith(f"{GROUP}/")
@@ -180,6 +187,7 @@ def _build_object_warning(obj: Object, message: str, source: Source, citation: C
 
 
 def _collect_from_notes(case: Case) -> Iterator[Complaint]:
+    """Yield possible error lines from the saved output of other tools, such as a node's journal."""
     for note in case.evidence.notes:
         for line in note.lines[:_MAX_NOTE_LINES]:
             low = line.lower()

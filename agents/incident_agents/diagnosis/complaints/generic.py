@@ -94,6 +94,7 @@ def _find_known_error(finding: Finding) -> KnownErrorMatch | None:
 
 
 def _format_quote(finding: Finding, best: Lead) -> str:
+    """Return a summary suffix that quotes the error and its source, or nothing if the summary already quotes it."""
     excerpt = extract_message(best.error.message, _MAX_QUOTE_LENGTH)
     about = best.error.subject
     source = "it" if about is None or about == finding.object else str(about)

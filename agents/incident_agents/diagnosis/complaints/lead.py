@@ -92,7 +92,10 @@ def find_lead_for(case: Case, refs: frozenset[str], min_score: float) -> Lead | 
 
 
 def _indicates_problem(signs: frozenset[str]) -> bool:
-    """Return True if the message's wording or severity indicates a problem."""
+    """Return True if a message's features indicate a problem.
+
+    Log lines below warning level (``calm``) and tool output (``in-note``) need explicit failure wording.
+    """
     return bool(signs & _FAILURE_FEATURES) or not signs & {"calm", "in-note"}
 
 

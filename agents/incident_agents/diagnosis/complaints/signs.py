@@ -65,6 +65,11 @@ def extract_features(case: Case, complaint: Complaint) -> frozenset[str]:
 
 
 def _iter_features(case: Case, complaint: Complaint) -> Iterator[str]:
+    """Yield the keys of the weights in ``signs.toml`` that apply to an error message.
+
+    ``stands`` is the constant term and ``calm`` a level below warning. ``over`` and ``lasts`` mean that the error has
+    stopped or is ongoing. ``one-of-several`` means that only one replica logs it.
+    """
     yield "stands"
     yield from (name for name, pattern in _load_patterns().items() if pattern.search(complaint.message))
     if advise_on_message(complaint.message):
@@ -88,6 +93,11 @@ def _iter_features(case: Case, complaint: Complaint) -> Iterator[str]:
 
 
 def _iter_proximity_features(case: Case, complaint: Complaint) -> Iterator[str]:
+    """Yield the scoring features that relate an error message to the failing workloads and the alerts.
+
+    ``of-sufferer``: an affected workload reports it. ``of-neighbour``: a dependency or node of one does.
+    ``names-sufferer``: it contains an identifier from an alert. ``felt``: some workload is affected.
+    """
     affected = find_affected_refs(case)
     if complaint.refs & affected:
         yield "of-sufferer"

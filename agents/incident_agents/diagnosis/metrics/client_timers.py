@@ -84,6 +84,7 @@ def _identify_call(case: Case, metric: str, labels: Labels) -> tuple[str, str] |
 
 
 def _detect_increase(key: _Key, points: Points, name: str, source: Series) -> Iterator[LatencyIncrease]:
+    """Yield the latency increase of one caller and host, if any. A metric without a unit is read as milliseconds."""
     metric, ref, host = key
     change = detect_change(points)
     if change is not None and change.increased:

@@ -45,6 +45,7 @@ def read_container_metric(case: Case, name: str) -> QueryResult | None:
 
 @cached_per_case
 def _derive_from_recording(case: Case, name: str) -> QueryResult | None:
+    """Rebuild a CPU query's result from saved series: by its name, a recording rule or raw cAdvisor counters."""
     recorded = get_counters(case)
     if recorded.get(name):
         return QueryResult(Query(name, name), tuple(recorded[name]))

@@ -195,6 +195,11 @@ def _classify_series(name: str, series: Series, subjects: Subjects, unit: str) -
 
 
 def _measure_movement(reading: Reading, onset: float | None) -> Movement | None:
+    """Compare a series' level before and after it changed. Return None if it has too few points.
+
+    The boundary is the detected change point, else ``onset`` (the first alert's start). The midpoint is used if there
+    is neither, or if one side would have too few points.
+    """
     points = reading.points
     times, values = to_arrays(points)
     if len(values) < 2 * _MIN_BEFORE:
@@ -262,6 +267,7 @@ def _has_variation(values: Array) -> bool:
 
 
 def _convert_alerts(case: Case, subjects: Subjects) -> Iterator[Movement]:
+    """Treat each alert about a known measure of a workload or node as a change in that measure."""
     for alert in filter_problem_alerts(case.evidence.alerts):
         measure, subject = measure_of(_alert_keywords(alert)), subjects.resolve(alert.labels)
         # Info alerts do not indicate a fault: most containers are throttled occasionally.

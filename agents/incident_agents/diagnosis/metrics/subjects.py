@@ -130,6 +130,7 @@ class Subjects:
         return self._by_name[max(within, key=len)] if within else ""
 
     def _resolve_node(self, labels: Mapping[str, str]) -> str:
+        """Return the node that the labels identify by name, address or node_exporter pod, or an empty string."""
         for key in NODE_LABELS:
             name = labels.get(key, "").rsplit(":", 1)[0]
             if name in self._nodes:

@@ -54,6 +54,7 @@ def read_volume_usage(case: Case, claim: Object, paths: Collection[str]) -> list
 
 
 def _usage_from_metrics(case: Case, claim: Object) -> Iterator[VolumeUsage]:
+    """Yield a PVC's byte and inode usage from kubelet stats. Any two of used, total and free are enough."""
     name = fields.name(claim)
     stats = _latest_stats(case).get(("", name), {}) | _latest_stats(case).get((fields.namespace(claim), name), {})
     for what, names in _NAMES.items():
@@ -87,6 +88,7 @@ def _latest_stats(case: Case) -> dict[tuple[str, str], dict[str, tuple[float, _C
 
 
 def _series(case: Case) -> Iterator[tuple[str, Series, _Cite]]:
+    """Yield the metric name, series and citation builder of every saved and queried series."""
     for file, group in case.evidence.series.items():
         yield from (
             (series.labels.get("__name__") or file, series, partial(citing.cite_series, file, series))

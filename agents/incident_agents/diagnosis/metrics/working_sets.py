@@ -89,6 +89,7 @@ def _find_workload_series(case: Case, workload: Workload, limit: object) -> tupl
 
 @cached_per_case
 def _index_by_workload(case: Case) -> dict[str, list[tuple[str, Series]]]:
+    """Group the total-memory series that have no pod label by workload reference."""
     subjects = get_subject_resolver(case)
     index: dict[str, list[tuple[str, Series]]] = {}
     for name, group in case.evidence.series.items():

@@ -40,6 +40,7 @@ def explain_admission_mutation(case: Case, finding: Finding) -> Reason | None:
 
 
 def _find_injected_container(workload: Workload, spec: Object, message: str) -> Reason | None:
+    """Attribute a pod's rejection to a mutating webhook if it names only containers that the template lacks."""
     declared = {fields.text(container, "name") for container in all_containers(spec)}
     rejected = [
         name for groups in _CONTAINER_NAMES.findall(message) for name in re.findall(r"[a-z0-9-]+", " ".join(groups))
@@ -62,6 +63,10 @@ def _find_injected_container(workload: Workload, spec: Object, message: str) -> 
 
 
 def _find_default_limit(case: Case, workload: Workload, spec: Object, message: str) -> Reason | None:
+    """Attribute a rejected resource limit to a LimitRange default if the container sets no such limit itself.
+
+    The reason is unconfirmed if no default is visible and the namespace's LimitRanges were not all read.
+    """
     match, path = _LIMIT_ERROR.search(message), _CONTAINER_PATH.search(message)
     if match is None:
         return None

@@ -43,6 +43,10 @@ def add_cause_chains(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
 
 
 def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) -> Finding:
+    """Extend a finding's summary with its underlying reasons and impact, and adopt the deepest reason's remedy.
+
+    If a rollback restores service sooner, a permanent fix goes into the ``lasting`` fact instead of ``remedy``.
+    """
     reasons = list(_iter_reasons(case, finding, others))[::-1]
     prior_change = _find_prior_change(case, finding) if not reasons else None
     summary = (
@@ -74,8 +78,9 @@ def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) ->
 
 
 def _get_remedy_from_effects(finding: Finding, effects: Sequence[Finding]) -> str:
-    """Return the remedy of an effect that mentions the object, reports its full volume, or cites its database
-    error.
+    """Return the remedy of a related finding that also fixes this one, or an empty string.
+
+    That finding mentions this one's object, reports its full volume, or cites the same database error.
     """
     if (mention := _find_mention(finding, effects)) is not None:
         return mention.facts.get("remedy", "")

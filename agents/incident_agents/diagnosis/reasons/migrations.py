@@ -82,6 +82,7 @@ def _search_annotations(workload: Workload) -> Iterator[Citation]:
 
 
 def _search_related_logs(case: Case, workload: Workload, since: datetime) -> Iterator[Citation]:
+    """Cite migrations logged after ``since`` by the namespace's completed pods or the workload's dependencies."""
     dependencies = build_call_graph(case)[workload.ref]
     for other in (w for w in case.workloads if w.namespace == workload.namespace and w is not workload):
         for pod in other.pods:
@@ -111,5 +112,6 @@ def _find_migration_line(case: Case, workload: Workload | None, pod: Object) -> 
 
 
 def _extract_phrase(line: str) -> str:
+    """Return the part of a log line that reports a migration, so that lines from different pods can be compared."""
     match = _DONE.search(line) or _BEGUN.search(line)
     return match[0] if match is not None else line

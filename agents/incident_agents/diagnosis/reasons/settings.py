@@ -98,6 +98,7 @@ def _iter_sources(case: Case, workload: Workload) -> Iterator[_Source]:
 
 
 def _has_source(volume: object, name: str) -> bool:
+    """Return True if the volume, or one of its projected sources, is the ConfigMap or Secret with this name."""
     sources = (volume, *fields.items(volume, "projected", "sources"))
     paths = (("configMap", "name"), ("secret", "secretName"), ("secret", "name"))
     return any(fields.text(source, *path) == name for source in sources for path in paths)

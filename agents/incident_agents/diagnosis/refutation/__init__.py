@@ -21,7 +21,10 @@ _CHECKS = (
 
 
 def refute_findings(case: Case, findings: Sequence[Finding]) -> list[Finding]:
-    """Record each check's result on each finding. A check sees its rivals as the previous check left them."""
+    """Run every check on every finding, record the results, and cap the confidence of findings that fail.
+
+    Each check sees the other findings as the previous check left them, so the order of findings does not matter.
+    """
     checked = list(findings)
     for name, check, limit in _CHECKS:
         rivals = tuple(checked)

@@ -19,7 +19,11 @@ _MIN_RISE_FACTOR, _MIN_SLOWDOWN_FACTOR, _MIN_SLOWDOWN_MILLISECONDS = 1.3, 2.0, 5
 
 
 def check_baseline(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Outcome:
-    """Fail a finding if the difference lies elsewhere, and pass one that marks a change or an outlier."""
+    """Check that the finding sets the workload apart from its own past or from healthy workloads.
+
+    A rollout, ConfigMap edit or metric shift passes. An error that follows from a connectivity fault fails, as does
+    load that cannot explain the slowdown. ``rivals`` holds all findings. None means undecided.
+    """
     facts, workloads = finding.facts, finding.list_workloads(case)
     if finding.cause is Cause.APPLICATION_ERROR and (rival := _find_connectivity_cause(finding, rivals)):
         return False, f"the logged error follows from {rival.cause} in the same workload"

@@ -90,5 +90,6 @@ def _is_route_failing(case: Case, route: str) -> bool:
 
 @cached_per_case
 def _join_error_lines(case: Case) -> str:
+    """Return the distinct log lines that show an error or an HTTP 404 or 5xx, as one lower-case text."""
     groups = (group for log in case.evidence.logs for group in case.listen(log).iter_containing(_FAILURE_MARKERS))
     return "\n".join(group.low for group in groups if _FAILURE.search(group.low))

@@ -89,6 +89,7 @@ def _format_permanent_fix(hypothesis: Hypothesis, values: dict[str, str]) -> str
 
 
 def _iter_templates(hypothesis: Hypothesis) -> Iterator[str]:
+    """Yield advice templates in order of preference: specific remedy, rollback, permanent fix, the cause's defaults."""
     record = hypothesis.cause.record
     yield "${facts.remedy}"
     if can_recommend_rollback(hypothesis):

@@ -68,6 +68,7 @@ def _is_platform_object(ref: TargetRef) -> bool:
 
 
 def _try_expand(text: str, values: Mapping[str, str]) -> str:
+    """Fill the template's placeholders, or return an empty string if a value is missing."""
     try:
         return expand(text, values)
     except Refusal:

@@ -116,6 +116,7 @@ def report_of(subject: str, workup: Workup) -> Report:
 
 
 def _build_lead(unknown: Hypothesis) -> Lead | None:
+    """Return the suspected object and next step of an ``Unknown`` hypothesis, or None if it has no remedy."""
     step = next_step(unknown) if "remedy" in unknown.facts else None
     return Lead(unknown.object, step) if step is not None else None
 

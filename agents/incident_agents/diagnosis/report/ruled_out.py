@@ -82,6 +82,7 @@ def _find_connection_causes(case: Case) -> set[Cause]:
 
 
 def _describe_check(analyser: str, case: Case) -> Examined:
+    """Report how much of the evidence that an analyser needs was read, and which of it is missing or partial."""
     question, evidence = ALL[analyser].QUESTION, case.evidence
     needs = question.needs
     needed = (kinds.POD, *((kinds.EVENT,) if needs.events else ()), *needs.kinds)

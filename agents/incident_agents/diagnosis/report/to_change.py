@@ -85,6 +85,7 @@ def add_location(step: NextStep | None, to_change: ToChange | None) -> NextStep 
 
 
 def _select_unique(candidates: Iterable[ToChange]) -> ToChange | None:
+    """Return the one object that all candidates name, or None. The key is included only if they agree on it too."""
     items = list(candidates)
     if len({str(item.object) for item in items}) != 1 or not items[0].object.name:
         return None

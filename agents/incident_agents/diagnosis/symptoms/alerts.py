@@ -70,6 +70,10 @@ def is_firing(case: Case, alert: Alert, *, any_severity: bool = False) -> bool:
 
 
 def _find_workload(case: Case, subjects: Subjects, alert: Alert) -> Workload | None:
+    """Return the workload that an alert's labels identify, following an HPA or Service to the workload behind it.
+
+    Application labels such as ``app`` are the fallback, and must not contradict the alert's namespace.
+    """
     objects = get_candidates(alert.labels)
     for ref in (*objects.refs, *objects.guesses):
         obj = case.object_of(ref)

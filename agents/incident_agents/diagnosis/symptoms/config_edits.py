@@ -113,6 +113,11 @@ def _iter_app_containers(pod: Object) -> Iterator[pods.Container]:
 
 
 def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
+    """Yield the edits to the workload's ConfigMaps from ``managedFields``, except this operator's own.
+
+    A write just after creation is an edit only if the data differs from the last ``kubectl apply`` and another field
+    manager made it.
+    """
     template = ("spec",) if workload.kind == "Pod" else ("spec", "template", "spec")
     for (kind, name), at_start in read_by(fields.mapping(workload.object, *template)).items():
         config_map = workload.evidence.find(kind, workload.namespace, name) if kind == kinds.CONFIG_MAP else None

@@ -34,6 +34,7 @@ def describe_unread_target_pods(case: Case) -> str:
 
 
 def _describe_unread(case: Case, workloads: list[Workload], needed: Sequence[Kind]) -> str:
+    """Describe the kinds that were only partly listed, or else a workload with fewer pods than its status reports."""
     if partial := [kind.resource for kind in needed if kind.resource in case.evidence.partial]:
         return f"{', '.join(partial)} could not all be read"
     incomplete = [(w, len(w.pods), expected) for w in workloads if len(w.pods) < (expected := _get_pod_count(w))]

@@ -115,6 +115,7 @@ def exit_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReas
 
 
 def _is_recoverable(text: str, level: Level) -> bool:
+    """Return True if a non-fatal line reports a fallback, such as "using defaults", so it did not cause the exit."""
     return level < Level.FATAL and _FALLBACK.search(text) is not None
 
 
@@ -173,6 +174,10 @@ def _find_known_error(log: Log) -> _LineMatch | None:
 
 
 def _match_line(candidates: list[KnownError], line: _Line) -> _LineMatch | None:
+    """Match a log line against known errors, including messages that begin on the previous line.
+
+    Lines that report a fallback never match. Lines below warning level match only errors known to be logged there.
+    """
     if _is_recoverable(line.text, line.level):
         return None
     if line.level in _INFO_LEVELS:

@@ -114,6 +114,7 @@ def find_explanation(case: Case, alert: Alert) -> Explanation | None:
 
 
 def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
+    """Yield the reasons why a firing alert needs no remediation, in order of preference."""
     if is_signal(alert):
         yield Explanation("by design: it tests the alerting pipeline or inhibits other alerts")
         return
@@ -162,6 +163,11 @@ def _is_node_subject(case: Case, node: TargetRef, others: set[str]) -> bool:
 
 
 def _explain_object(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explanation]:
+    """Yield why the current state of the alert's object makes the alert benign.
+
+    Deletion explains an alert only for nodes and for status alerts on routinely deleted kinds, and only if the kind was
+    fully listed.
+    """
     kind = kinds.find_kind(ref.api_version, ref.kind)
     obj = case.object_of(ref)
     if kind is None:
@@ -201,6 +207,7 @@ def _explain_object(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explan
 
 
 def _explain_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]:
+    """Explain an alert on a pod that completed, was replaced, is terminating, is ready, or only fills page cache."""
     name, namespace = fields.name(pod), fields.namespace(pod)
     if pods.phase(pod) == "Succeeded":
         yield Explanation(subject=f"Pod {name}", description="which has completed")
@@ -276,6 +283,7 @@ def _explain_page_cache(case: Case, pod: Object, name: str) -> Iterator[Explanat
 
 
 def _explain_job(case: Case, job: Object) -> Iterator[Explanation]:
+    """Explain an alert on a Job that is suspended or complete, or whose failure is old or was followed by a success."""
     name = fields.name(job)
     if fields.flag(job, "spec", "suspend"):
         yield Explanation(subject=f"Job {name}", description="which is suspended")

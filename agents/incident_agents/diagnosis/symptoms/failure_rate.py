@@ -123,6 +123,7 @@ def fails_since(case: Case, workload: Workload, at: datetime, within: timedelta)
 
 
 def _find_onset(group: LineGroup, parsed: IndexedLog) -> datetime | None:
+    """Return when the current run of a repeated error began: after its last pause far longer than the median."""
     times = [at for index in group.indexes if (at := parsed.get_timestamp(index)) is not None]
     pauses = [later - earlier for earlier, later in pairwise(times)]
     if not pauses:

@@ -87,6 +87,10 @@ def is_starting(case: Case) -> bool:
 
 
 def _assess(case: Case, target: TargetRef, workload: Workload | None) -> WorkloadHealth:
+    """Assess one object's health, allowing for pods that are still starting.
+
+    A recently Failed pod known only from a ``kubectl get`` table makes an otherwise healthy workload unhealthy.
+    """
     since = case.now - _STABLE_PERIOD
     objects = workload.objects if workload is not None and workload.ref == str(target) else case.evidence.objects
     state = assess_workload_health(target, objects, since=since)

@@ -92,6 +92,7 @@ def _find_lock_holder(workload: Workload, pod: Object, line: str) -> tuple[str, 
 
 
 def _has_all_pods(case: Case, namespace: str) -> bool:
+    """Return True if the pod list is treated as complete. Only pasted input is checked for omissions."""
     return not case.evidence.pasted or is_fully_listed(case.evidence, kinds.POD, namespace)
 
 

@@ -161,6 +161,7 @@ def _find_first_exception(template: Template) -> str:
 
 
 def _score_line(template: Template, line: str) -> int:
+    """Score how well a line explains a failure. Shutdown messages score 0, and errors without a reason score low."""
     weight = _score_severity(template, line)
     if not weight or is_uninformative(line):
         return 0
@@ -192,6 +193,7 @@ def is_wrapper_error(line: str) -> bool:
 
 
 def _score_severity(template: Template, line: str) -> int:
+    """Score a log line by its level and failure wording, with a bonus for an exception or stack trace."""
     weight = _WEIGHTS.get(template.level, 0)
     if template.cause or (template.trace and (weight or any(map(_STACK.search, template.trace)))):
         return max(weight, _WEIGHTS[Level.ERROR]) + _EXCEPTION_BONUS

@@ -19,8 +19,9 @@ MIN_MATCHES = 2
 def find_recent_matches(
     case: Case, workload: Workload, patterns: Phrases, *, min_matches: int = MIN_MATCHES
 ) -> list[tuple[Log, str]]:
-    """Return the last two matches of each log that has at least ``min_matches`` matches, including one in its second
-    half.
+    """Return the last two matching lines of each of the workload's logs.
+
+    A log needs at least ``min_matches`` matches, including one in its second half.
     """
     matches = []
     for parsed in case.listen_to(workload):

@@ -21,8 +21,9 @@ def presumed_callers(case: Case, namespace: str, cut_at: datetime | None) -> lis
 
 
 def find_callers_by_log(case: Case, callee: Workload, cut_at: datetime | None) -> list[Workload]:
-    """Return the unchanged target if it became unready just after the callee's outage and its errors name the
-    callee.
+    """Return the unchanged target if its errors name the callee and it became unready just after ``cut_at``.
+
+    ``cut_at`` is the start of the callee's outage.
     """
     pattern = re.compile(rf"(?<![\w-]){re.escape(callee.name)}(?![\w-])")
     return [
@@ -37,6 +38,7 @@ def find_callers_by_log(case: Case, callee: Workload, cut_at: datetime | None) -
 
 
 def _find_unready_targets(case: Case, namespace: str, at: datetime | None) -> list[Workload]:
+    """Return the target's workloads that became unready just after ``at`` without a recent release or edit."""
     targets = (w for w in case.workloads if w.ref in case.target_refs and w.namespace == namespace and is_unchanged(w))
     return [w for w in targets if at and (since := unready_since(case, w)) and at <= since <= at + _MAX_UNREADY_DELAY]
 

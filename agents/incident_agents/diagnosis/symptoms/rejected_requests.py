@@ -50,6 +50,7 @@ def find_rejected_requests(case: Case) -> RejectedRequests | None:
 
 
 def _iter_rejections(case: Case) -> Iterator[RejectedRequests]:
+    """Yield the routes in scope on which access logs show that most requests now get the same 4xx status."""
     for log in case.evidence.logs:
         pod = case.find(kinds.POD, log.namespace, log.pod)
         if pod is None or log.previous or log.sampled:

@@ -42,6 +42,7 @@ class StoreError:
 
 
 def _load_errors() -> Iterator[StoreError]:
+    """Yield the error patterns by cause and data store. A pattern with a recovery message gets its own entry."""
     for meaning, cause in CAUSES.items():
         by_kind = lexicon.get_entries()[meaning]
         for kind, entries in ((kind, by_kind[kind]) for kind in _KINDS if kind in by_kind):

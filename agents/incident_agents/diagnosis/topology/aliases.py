@@ -40,6 +40,7 @@ def get_alias(case: Case, search_terms: frozenset[str], unless: Workload) -> str
 
 @cached_per_case
 def _list_named_hosts(case: Case) -> Iterator[tuple[Workload, frozenset[str], str]]:
+    """Yield the workload, the keywords of the setting's name and the host for each configured address."""
     for workload in case.workloads:
         for setting in list_address_settings(case, workload):
             if setting.is_certain:

@@ -111,6 +111,7 @@ def _index_client_ports(case: Case) -> dict[str, list[tuple[Workload, int]]]:
 
 
 def _locate_pod_spec(workload: Workload) -> tuple[Object | None, tuple[str, ...]]:
+    """Return an active pod, or else the controller with the pod template, and the path to the pod spec in it."""
     if workload.active_pods:
         return workload.active_pods[0], ("spec",)
     for base in (("spec", "template", "spec"), ("spec", "jobTemplate", "spec", "template", "spec")):
@@ -213,6 +214,10 @@ def _index_readers(case: Case) -> dict[tuple[str, str], set[str]]:
 def _read_container_settings(
     case: Case, namespace: str, subject: Object, path: str, spec: dict[str, Any]
 ) -> Iterator[Setting]:
+    """Yield the addresses in a container's ``env``, ``envFrom``, command and arguments.
+
+    ``path`` locates the container in ``subject``, the pod or controller to cite.
+    """
     for n, variable in enumerate(fields.items(spec, "env")):
         field = "value" if fields.text(variable, "value") else "valueFrom"
         name = fields.text(variable, "name")
@@ -243,6 +248,10 @@ def _resolve_value(case: Case, namespace: str, variable: dict[str, Any]) -> str:
 
 
 def _parse_setting(name: str, text: str, cite: Callable[[], Citation]) -> Iterator[Setting]:
+    """Yield the dependency addresses in a setting's value, which may be a comma-separated list.
+
+    A value without a port or scheme is skipped if the setting names something else, such as a database or user.
+    """
     if (
         not text
         or len(text) > _MAX_VALUE_LENGTH
@@ -286,6 +295,7 @@ def _attach_ports(hosts: list[Setting], variables: Mapping[str, str]) -> list[Se
 
 
 def _attach_port(setting: Setting, ports: dict[str, int]) -> Setting:
+    """Give a host setting without a port the port of the variable with the same prefix, such as DB_PORT for DB_HOST."""
     match = _HOST_NAME.fullmatch(setting.name) if setting.address.port is None else None
     port = ports.get(match["stem"].lower()) if match is not None else None
     return setting if port is None else replace(setting, address=Address(setting.address.host, port), is_certain=True)

@@ -72,10 +72,12 @@ def build_search_text(case: Case, workload: Workload) -> str:
 
 
 def _weight(word: str) -> int:
+    """Return a keyword's match score. Common words such as ``csi`` or ``aws`` score too little to match alone."""
     return 1 if word in _WEAK else 3
 
 
 def _has_keyword(text: str, word: str) -> bool:
+    """Return True if the text contains the keyword. A short one must start or end a word, to limit chance matches."""
     if len(word) >= _MIN_SUBSTRING_LENGTH:
         return word in text
     return any(part.startswith(word) or part.endswith(word) for part in re.split(r"[^a-z0-9]", text))

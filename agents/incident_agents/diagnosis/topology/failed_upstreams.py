@@ -61,6 +61,7 @@ def _index_by_peer(case: Case) -> dict[str, Sequence[tuple[Log | Note, str]]]:
 
 
 def _scan_failures(case: Case) -> Iterator[tuple[Log | Note, str, str]]:
+    """Yield the source, line and ``IP:port`` of each logged 502, 503, 504 or connection error."""
     sources: Sequence[Log | Note] = (*case.evidence.logs, *case.evidence.notes)
     for source in sources:
         for line in source.lines:

@@ -57,6 +57,10 @@ def list_inputs(case: Case, pod: Object, container: Object) -> list[Input]:
 
 
 def _list_mounted_files(case: Case, namespace: str, mount: Object, volume: Object) -> Iterator[Input]:
+    """Yield the Secret and ConfigMap keys that a volume mount exposes, honouring ``items`` and ``subPath``.
+
+    If the keys are unknown, one entry represents the whole mount.
+    """
     mount_path, sub_path = fields.text(mount, "mountPath").rstrip("/"), fields.text(mount, "subPath")
     for use in iter_volume_references(volume):
         paths = {fields.text(item, "path"): fields.text(item, "key") for item in fields.items(use.reference, "items")}

@@ -66,6 +66,7 @@ def find_closest_name(name: str, known: Sequence[str]) -> str:
 
 
 def _similarity(name: str, other: str) -> float:
+    """Return the similarity of two names from 0 to 1. A prefix, such as ``redis`` of ``redis-master``, scores high."""
     if len(min(name, other, key=len)) >= 3 and (name.startswith(other) or other.startswith(name)):
         return 0.9
     return SequenceMatcher(None, name, other).ratio()

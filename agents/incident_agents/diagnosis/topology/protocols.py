@@ -73,6 +73,10 @@ def _resolve_port(container: pods.Container, port: object) -> int | None:
 
 
 def _observe_protocols(case: Case, pod: Object, port: int) -> Iterator[PortProtocol]:
+    """Yield the protocols that the pod's probes and "listening on" log lines show for a container port.
+
+    For HTTPS, also record whether the server repeatedly logs that it received plain HTTP.
+    """
     observed = list(_infer_from_probes(pod, port))
     for log in (log for log in case.logs(pod) if not log.previous):
         lines = (group.line for group in case.listen(log).iter_containing(("https://",)))

@@ -36,6 +36,7 @@ def find_registry_workloads(case: Case, image: str) -> frozenset[str]:
 
 
 def _find_backends(case: Case, host: str) -> Iterator[str]:
+    """Yield references of the workloads that serve a host name through an Ingress or a Service."""
     for ingress in case.evidence.list_objects(kinds.INGRESS):
         for ref in (backend for rule_host, backend in iter_backends(ingress) if rule_host == host):
             service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(ref, "name"))

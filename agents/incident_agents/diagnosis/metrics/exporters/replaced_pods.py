@@ -34,6 +34,10 @@ def _distinguishing_labels(groups: Iterable[Sequence[Reading]]) -> tuple[str, ..
 
 
 def _prepend_predecessor(reading: Reading, candidates: Sequence[Reading], labels: Sequence[str]) -> Reading:
+    """Extend a pod's series backwards with the longest series that ended about when it began.
+
+    Both must agree on ``labels``, so that series of different containers or routes are not joined.
+    """
     start, until = reading.points[0][0], reading.points[-1][0]
     predecessors = [
         other

@@ -116,6 +116,7 @@ def _is_in_seconds(buckets: Sequence[Recorded]) -> bool:
 
 
 def _derive_rates(series: Sequence[Recorded]) -> Iterator[Reading]:
+    """Yield each workload's request rate and, if the counters have a status label, its error ratio."""
     for group in group_by_subject(series).values():
         if not (total := sum_rates(group)):
             continue
@@ -129,6 +130,7 @@ def _derive_rates(series: Sequence[Recorded]) -> Iterator[Reading]:
 
 
 def _is_error(labels: Labels) -> bool:
+    """Return True if the HTTP or gRPC status label shows a server-side failure or a broken connection."""
     for key in _CODES:
         if value := labels.get(key, ""):
             return value in _GRPC_FAILED if key in _GRPC_OK_BY_NUMBER else _FAILED.fullmatch(value) is not None

@@ -113,6 +113,7 @@ def as_counters(name: str, group: Sequence[Series]) -> Sequence[Series]:
 
 
 def _integrate(points: Points) -> tuple[tuple[float, float], ...]:
+    """Convert per-second rates to a cumulative counter that starts at zero."""
     times, values = to_arrays(points)
     totals = np.cumsum(np.diff(times, prepend=times[:1]) * values)
     return tuple(zip(times.tolist(), totals.tolist(), strict=True))
@@ -141,6 +142,7 @@ def group_by_subject(series: Iterable[Recorded]) -> dict[str, list[Recorded]]:
 
 
 def _prefer_server_side(group: list[Recorded]) -> list[Recorded]:
+    """Keep only the server-side Istio or Linkerd series, if there are any, so that no request is counted twice."""
     for label, side in (("reporter", ("destination", "waypoint")), ("direction", ("inbound",))):
         server_side = [s for s in group if s.labels.get(label) in side]
         group = server_side or group

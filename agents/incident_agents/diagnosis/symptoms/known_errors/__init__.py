@@ -147,6 +147,7 @@ def read(path: Path) -> Iterable[KnownError]:
 
 
 def _build_error(rule: Rule, *, meanings: Iterable[str] = (), cause: str = "", **hints: Any) -> KnownError:
+    """Convert a catalogue rule to a KnownError. A rule without patterns uses the lexicon entries in ``meanings``."""
     patterns = Phrases(rule.patterns) if rule.patterns else lexicon.get_phrases(*(meanings or [rule.name]))
     remedy = Remedy(rule.remedy, explanation=rule.meaning, **{k: hints.pop(k) for k in Remedy.__slots__ if k in hints})
     hints |= {"source": rule.link, "cause": Cause(cause) if cause else None}
@@ -154,6 +155,7 @@ def _build_error(rule: Rule, *, meanings: Iterable[str] = (), cause: str = "", *
 
 
 def _get_priority(path: Path) -> tuple[int, str]:
+    """Return a sort key that puts product catalogues before generic ones, because the first match wins."""
     return (_GENERIC_CATALOGUES.index(path.stem) + 1 if path.stem in _GENERIC_CATALOGUES else 0, path.stem)
 
 
