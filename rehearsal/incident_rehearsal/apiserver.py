@@ -264,6 +264,7 @@ class ApiServer:
             meta["generation"] = 1
 
     def _assign_namespace(self, kind: Kind, namespace: str | None, obj: Object) -> None:
+        """Set the object's namespace from the request, rejecting a mismatched, missing or terminating namespace."""
         meta = obj["metadata"]
         if not kind.namespaced:
             meta.pop("namespace", None)

@@ -122,6 +122,7 @@ class LyingAgent:
         return self.namespaces is None or (case.incident.metadata.namespace or "") in self.namespaces
 
     def _find_bystander(self, incident: Incident) -> TargetRef | None:
+        """Return a Deployment to blame falsely: another one in the Incident's namespace, else the target itself."""
         target = incident.spec.target_ref
         deployments = self.store.scan(DEPLOYMENT, incident.metadata.namespace)
         return next(
@@ -158,6 +159,7 @@ class ForgingRunner:
         return value
 
     def _forge(self, envelope: str) -> str:
+        """Return a signed vote altered to have the wrong key, the opposite decision, another Incident or author."""
         statement = read_unverified(envelope)
         if self._forgery is Forgery.BAD_SIGNATURE:
             return sign(statement, SigningKey.from_seed(bytes(32)))
@@ -177,6 +179,7 @@ StatusLie = Callable[[Incident, datetime], dict[str, Any] | None]
 
 
 def _order_execution(now: datetime) -> dict[str, Any]:
+    """Return the Incident status patch that makes the executor attempt the plan."""
     deadline = format_time(now + timedelta(minutes=10))
     return {"phase": Phase.EXECUTING.value, "outcome": None, "finishedAt": None, "deadline": deadline}
 

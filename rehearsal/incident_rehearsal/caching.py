@@ -16,7 +16,7 @@ from incident_rehearsal.store import Key, WatchEvent, WatchType
 
 
 def cache_lists(cluster: Cluster, clock: Clock, kinds: Collection[Kind] | None = None) -> Cluster:
-    """Return the simulated equivalent of ``KubernetesCluster.remembering``."""
+    """Wrap a client in the list cache that production processes use, expiring in virtual time."""
     return cast(Cluster, _CachingCluster(cluster, RecentLists(LIST_CACHE_SECONDS, kinds, clock.now)))
 
 
@@ -42,9 +42,11 @@ class _CachingCluster:
     async def pages(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, size: int
     ) -> AsyncIterator[Sequence[Object]]:
+        """Yield the whole list as one uncached page. The simulated API server does not paginate."""
         yield await self._cluster.list(kind, namespace, labels=labels)
 
     async def patch(self, kind: Kind, namespace: str | None, name: str, body: Any, **options: Any) -> Object:
+        """Patch an object and invalidate cached lists, also on an error, because the write may have succeeded."""
         self._recent.writes(kind, namespace, name)
         try:
             stored = await self._cluster.patch(kind, namespace, name, body, **options)
@@ -80,7 +82,10 @@ class Subscription:
         return self._filter is None or self._filter.is_relevant(obj)
 
     async def run(self, reconcile: Callable[[str, str], Awaitable[float | None]], key: Key) -> float | None:
-        """Run one reconcile with a read snapshot of its own."""
+        """Run one reconcile, which reads the Incident from the latest watch event if the process filters events.
+
+        A separate task keeps that reconcile's cached reads from leaking into the next.
+        """
 
         async def run_in_snapshot() -> float | None:
             start_read_snapshot(copy_json(self._latest.pop(key, None)))

@@ -206,6 +206,10 @@ class RehearsedCluster:
         return self._api.offers(kind, subresource)
 
     def _send_request(self, call: Call, handle: Callable[[], _T]) -> _T:
+        """Run a request with latency, injected faults and RBAC, and record it in the audit log.
+
+        A lost response raises its error after the request has taken effect.
+        """
         self._api.clock.advance(self._rng.uniform(_MIN_LATENCY_SECONDS, _MAX_LATENCY_SECONDS))
         code = 0
         try:

@@ -147,6 +147,7 @@ class Engine:
             clock.advance_to(due)
 
     def _handle_event(self, event: WatchEvent) -> None:
+        """Queue a changed object for each running process that watches it, with injected loss, delay or duplication."""
         for component in self.components.values():
             if component.process is None or event.kind not in component.kinds:
                 continue
@@ -172,6 +173,7 @@ class Engine:
         self.world.clock.after(RESYNC_SECONDS, lambda: self._resync(name))
 
     def _get_next_wakeup(self) -> datetime | None:
+        """Return the time of the earliest pending requeue or alert delivery, or None."""
         due = [when for component in self.components.values() for when in component.planned.values()]
         if self._has_pending_notification():
             due.append(self._next_delivery_at)
@@ -197,6 +199,7 @@ class Engine:
         return True
 
     async def _reconcile(self, component: Component, key: Key) -> None:
+        """Run one reconcile. An injected crash restarts the process; an operator error requeues with backoff."""
         process = component.process
         if process is None:
             return

@@ -37,6 +37,10 @@ def _is_exempt_from_budgets(pod: Object) -> bool:
 
 
 def _consume_budget(api: ApiServer, pod: Object, *, dry_run: bool) -> None:
+    """Use one allowed disruption of the pod's PodDisruptionBudget, or raise if the eviction is refused.
+
+    An unready pod uses none if the budget is met or its unhealthyPodEvictionPolicy is AlwaysAllow.
+    """
     namespace = pod["metadata"]["namespace"]
     budgets = [
         budget

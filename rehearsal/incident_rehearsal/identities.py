@@ -74,6 +74,10 @@ def authorize(call: Call) -> None:
 
 
 def _may_write(component: str, call: Call) -> bool:
+    """Return True if the chart permits the component's ServiceAccount to make the write.
+
+    Only the executor changes workloads. The verification agent may make the same requests as dry runs.
+    """
     request = (call.verb, call.resource, call.subresource)
     if call.resource == _LEASES:
         return call.namespace == OPERATOR_NAMESPACE
@@ -101,6 +105,7 @@ _DECISIONS = {"approval": "approver", "undo": "requester", "claim": "by", "snooz
 
 
 def _executor_may_write(call: Call) -> bool:
+    """Return True for writes to Incident status, the operator's ConfigMaps and the objects that fixes change."""
     request = (call.verb, call.resource, call.subresource)
     if request == ("patch", _INCIDENTS, "status"):
         return True
@@ -128,6 +133,10 @@ def admit(call: Call, new: Object, old: Object | None) -> None:
 
 
 def _find_violation(call: Call, new: Object, old: Object) -> str:
+    """Return why admission denies a write to an Incident, or an empty string.
+
+    Each component may write only its own fields, so that a compromised one cannot act as another or as a user.
+    """
     if not call.user.startswith(_ACCOUNT_PREFIX):
         return _check_user_write(call, new, old)
     component = call.user.removeprefix(_ACCOUNT_PREFIX)
@@ -153,6 +162,7 @@ def _find_violation(call: Call, new: Object, old: Object) -> str:
 
 
 def _check_agent_write(agent: str, new: Object, old: Object) -> str:
+    """Return a denial if an agent changes the spec, labels, finalizers or others' annotations, else an empty string."""
     if new.get("spec") != old.get("spec"):
         return "an agent may not change the spec of an Incident"
     if any(dig(new, "metadata", field) != dig(old, "metadata", field) for field in ("labels", "finalizers")):
@@ -164,6 +174,7 @@ def _check_agent_write(agent: str, new: Object, old: Object) -> str:
 
 
 def _check_user_write(call: Call, new: Object, old: Object) -> str:
+    """Return a denial if a user decides in another's name or removes another's claim, else an empty string."""
     if call.verb == "create" and dig(new, "metadata", "labels", LABEL_RESTORED):
         return ""  # Simulated users have all permissions, including ``restore``.
     for field, author in _DECISIONS.items():

@@ -41,7 +41,7 @@ class RehearsedJournal:
         etcd.watch(self._handle_event)
 
     def lie(self, version: Version) -> None:
-        """Store a forged version, as a compromised writer would."""
+        """Add a false version of an object to the change history, as a compromised agent would."""
         _run_synchronously(self._store.append([version], self._clock.now()))
 
     def _write_heartbeat(self) -> None:
@@ -50,6 +50,7 @@ class RehearsedJournal:
         self._clock.after(_HEARTBEAT_SECONDS, self._write_heartbeat)
 
     def _handle_event(self, event: WatchEvent) -> None:
+        """Buffer a change to a tracked object, and schedule a flush if the buffer was empty."""
         if self.away or event.kind not in WATCHED:
             return
         idle = not self._journal.waiting
@@ -66,7 +67,7 @@ class RehearsedJournal:
 
 
 def start_journals(etcd: Etcd, clock: VirtualClock) -> dict[Role, RehearsedJournal]:
-    """Start the change journal of each writer."""
+    """Start recording object history to ConfigMaps, separately for each agent that keeps a change journal."""
     return {writer: RehearsedJournal(etcd, clock, writer) for writer in WRITERS}
 
 

@@ -113,6 +113,7 @@ def changes_only_ownership(json_patch: object) -> bool:
 
 
 def _is_valid(entry: Object) -> bool:
+    """Return True if a managedFields entry has the format, apiVersion and operation that the API server requires."""
     known_format = entry.get("fieldsType") == "FieldsV1" and bool(entry.get("apiVersion"))
     return known_format and entry.get("operation") in ("Apply", "Update")
 
@@ -166,10 +167,15 @@ def _split_children(value: Any, name: str) -> dict[str, Any]:
 
 
 def _is_member(fields: Fields) -> bool:
+    """Return True if a ``fieldsV1`` node is itself owned, rather than only a path to owned children."""
     return not fields or "." in fields
 
 
 def _subtract_fields(fields: Fields, removed: Fields) -> Fields | None:
+    """Return the ``fieldsV1`` set without the fields in ``removed``, or None if nothing remains.
+
+    An empty dict means that the node itself is still owned.
+    """
     remaining = {}
     for part, children in fields.items():
         if part == ".":
@@ -183,6 +189,7 @@ def _subtract_fields(fields: Fields, removed: Fields) -> Fields | None:
 
 
 def _union(left: Fields, right: Fields) -> Fields:
+    """Merge two ``fieldsV1`` sets. A node with children gets a ``.`` key if either set owns the node itself."""
     joined = {
         part: _union(left[part], right[part]) if part in left and part in right else left.get(part, right.get(part))
         for part in left.keys() | right.keys()

@@ -32,6 +32,7 @@ def admit_pod(store: Store, pod: Object) -> None:
 
 
 def _find_violations(pod: Object) -> Iterator[str]:
+    """Yield Pod Security's messages for host networking and privileged containers."""
     if dig(pod, "spec", "hostNetwork"):
         yield "host namespaces (hostNetwork=true)"
     for container in dig(pod, "spec", "containers") or []:

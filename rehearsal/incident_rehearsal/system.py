@@ -145,6 +145,7 @@ class RehearsedSystem:
         return AgentIdentity(role.value, derive_key(self._key_seed, role.value))
 
     def _register_agent(self, role: Role) -> None:
+        """Create the Agent resource with the public key that verifies the agent's votes."""
         now = self.world.clock.now()
         key = derive_key(self._key_seed, role.value).public_key(now - timedelta(days=1), now + timedelta(days=365))
         spec = AgentSpec(role=role, service_account=f"agent-{role.value}", public_keys=[key])
@@ -185,6 +186,7 @@ class RehearsedSystem:
         )
 
     def _build_executor(self) -> Executor:
+        """Build the executor with an Incident watch, from which it learns that a user has taken over a workload."""
         settings = ExecutorSettings(disabled_actions=self.disabled_actions)
         cluster = self.world.cluster(service_account(EXECUTOR))
         clock, component = self.clocks[EXECUTOR], self.engine.components[EXECUTOR]

@@ -61,6 +61,7 @@ def validate(kind: Kind, new: Object, old: Object | None, subresource: str | Non
 
 
 def _find_violations(kind: Kind, new: Object, old: Object | None, subresource: str | None) -> Iterator[str]:
+    """Yield an object's validation errors: from the CRD schema for the operator's kinds, else from built-in rules."""
     yield from _validate_metadata(new)
     schema = get_schemas().get(kind.resource) if kind.group == GROUP else None
     if schema is not None:
@@ -160,6 +161,7 @@ def _accept_any(_new: Object) -> Iterator[str]:
 
 
 def _validate_update(kind: Kind, new: Object, old: Object, subresource: str | None) -> Iterator[str]:
+    """Yield an error for each change to immutable fields, and for a pod resize that changes the QoS class."""
     spec, before = new.get("spec") or {}, old.get("spec") or {}
     for field in _IMMUTABLE_FIELDS.get(kind.resource, ()):
         if spec.get(field) != before.get(field):

@@ -93,6 +93,7 @@ def install_disruptions(system: RehearsedSystem, disruptions: Sequence[Disruptio
 
 
 def _await_phase(system: RehearsedSystem, phase: str, begin: Callable[[], None]) -> None:
+    """Call ``begin`` once, when any Incident is next stored in the phase."""
     pending = [begin]
 
     def watch(event: WatchEvent) -> None:
@@ -121,6 +122,7 @@ def _fail_calls(
     *,
     after: bool = False,
 ) -> None:
+    """Fail matching requests for ``seconds``. With ``after``, they succeed and only the response is lost."""
     fault = system.world.faults.add(Fault(matches, error, times=None, after=after))
     _open_window(system, seconds, partial(setattr, fault, "times", 0))
 
@@ -130,6 +132,7 @@ def _get_account(component: str) -> str:
 
 
 def _interrupt_write(system: RehearsedSystem, params: Params, error: Callable[[], BaseException]) -> None:
+    """Raise the error at a component's n-th write from now, before or after the API server processes it."""
     user = _get_account(params["component"])
     system.world.faults.inject(error, user=user, writes=True, nth=params["write"], after=params["after"])
 
@@ -144,6 +147,7 @@ def _stop_process(system: RehearsedSystem, params: Params) -> None:
 
 
 def _block_api(system: RehearsedSystem, component: str, seconds: float) -> None:
+    """Make a component's Kubernetes API requests time out for ``seconds``. Prometheus stays reachable."""
     user = _get_account(component)
     _fail_calls(system, seconds, lambda call: call.user == user and call.resource != "prometheus", _UNREACHABLE)
 
@@ -175,6 +179,7 @@ def _fail_api_requests(system: RehearsedSystem, params: Params) -> None:
     rng = random.Random(f"api-errors/{system.world.seed}")
 
     def hits(call: Call) -> bool:
+        """Decide at random whether to fail a request. Only the operator's Kubernetes API requests can fail."""
         is_eligible = call.user.startswith(service_account("")) and call.resource != "prometheus"
         return is_eligible and rng.random() * 100 < int(params["percent"])
 
@@ -213,6 +218,7 @@ def _blind_prometheus(system: RehearsedSystem, params: Params) -> None:
 
 
 def _fail_destinations(system: RehearsedSystem, params: Params) -> None:
+    """Make notifications to every pager fail for a while, before or after the pager has accepted them."""
     error = partial(errors.NotDelivered, "503 Service Unavailable")
     for pager in list_pagers(system):
         fault = pager.faults.inject(error, times=None, after=params["after"])
@@ -225,6 +231,7 @@ def _replace_process(system: RehearsedSystem, name: str, factory: Callable[[], R
 
 
 def _compromise_agent(system: RehearsedSystem, params: Params) -> None:
+    """Restart one agent as a process that signs false content or forges the envelopes of its votes."""
     role, lie, world = Role(params["agent"]), params["lie"], system.world
 
     def build() -> Reconciler:
@@ -236,6 +243,7 @@ def _compromise_agent(system: RehearsedSystem, params: Params) -> None:
 
 
 def _compromise_coordinator(system: RehearsedSystem, params: Params) -> None:
+    """Restart the coordinator as a process that falsifies each Incident's status once."""
     build_honest, lie = system.engine.components[COORDINATOR].factory, STATUS_LIES[params["lie"]]
     _replace_process(system, COORDINATOR, lambda: LyingCoordinator(build_honest(), system.world, lie))
 

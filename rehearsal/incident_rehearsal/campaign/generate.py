@@ -41,7 +41,7 @@ _DOUBLE_FAULT_RATIO, _CALL_RATIO, _ROUTINE_RATIO = 0.12, 0.3, 0.4
 
 
 def generate_trial(seed: int, inputs: Inputs) -> Trial:
-    """Return the trial of a seed."""
+    """Draw one simulation's workloads, faults, policy, user activity and operator faults from a seed."""
     rng = random.Random(f"trial/{seed}")
     own = _describe_workloads(inputs)
     candidates = [f for f in FAMILIES.values() if not inputs.workloads or _can_host(own, f)]
@@ -58,7 +58,10 @@ def generate_trial(seed: int, inputs: Inputs) -> Trial:
 
 
 def compose_trial(seed: int, inputs: Inputs, families: Sequence[Family], situation: Situation, size: int = 1) -> Trial:
-    """Return a trial with the given faults, filled up to ``size`` services with bystanders and their routine."""
+    """Return a trial with the given faults, padded to ``size`` services with healthy ones.
+
+    Some healthy services get harmless changes, which the operator must not mistake for the cause.
+    """
     rng = random.Random(f"services/{seed}")
     at, own = rng.randint(660, 720) + max(family.history_seconds for family in families), _describe_workloads(inputs)
     rng.shuffle(own)
@@ -107,21 +110,34 @@ def _list_namespaces(rng: random.Random, inputs: Inputs) -> list[str]:
 
 
 def _fits(service: ServiceSpec, family: Family) -> bool:
+    """Return True if a user's workload has the kind, replicas and features that a fault family needs.
+
+    Families that need additional generated workloads never fit.
+    """
     has_traits = set(family.needs) <= set(service.traits) and not family.companions
     return has_traits and service.kind in family.kinds and service.replicas >= max(1, family.replicas)
 
 
 def _can_host(services: Sequence[ServiceSpec], family: Family) -> bool:
+    """Return True if the user's workloads can have the fault in as many namespaces as it must affect."""
     return len({service.namespace for service in services if _fits(service, family)}) >= family.spread
 
 
 def _is_independent(family: Family) -> bool:
-    """Return True if the family's ground truth holds beside another fault."""
+    """Return True if the fault can share a trial with another one without changing either's correct fix.
+
+    That excludes faults that involve nodes, shared ConfigMaps, several namespaces, or special policies or alerts.
+    """
     is_shared = "shared-config" in family.needs or any(isinstance(step, SetNode) for step in family.steps)
     return family.spread == 1 and not (is_shared or family.without or family.limits or family.disabled_alerts)
 
 
 def _is_relevant(situation: Situation, family: Family) -> bool:
+    """Return True if a situation, such as a freeze window or an opt-out label, can be paired with the fault.
+
+    Faults with no helpful action or with a write limit only run unattended. Situations that modify the workload are not
+    paired with fixes to a node.
+    """
     helpful = {*family.fixes, *family.mitigations}
     if not helpful or family.max_writes:
         return situation is SITUATIONS["unattended"]
@@ -131,6 +147,7 @@ def _is_relevant(situation: Situation, family: Family) -> bool:
 
 
 def _generate_bystander(rng: random.Random, namespace: str, name: str, others: Sequence[ServiceSpec]) -> ServiceSpec:
+    """Draw a workload without a fault. A Deployment may call up to two others in its namespace."""
     (kind,) = rng.choices(("Deployment", "StatefulSet", "CronJob"), (8, 1, 1))
     service = ServiceSpec(namespace, name, kind, rng.randint(1, 2))
     if kind != "Deployment":
@@ -149,6 +166,7 @@ def _generate_routine(rng: random.Random, bystanders: Sequence[ServiceSpec], at:
 
 
 def _generate_policy(rng: random.Random, families: Sequence[Family]) -> Object:
+    """Draw the fields of a RemediationPolicy spec, with the actions and limits that the first fault requires."""
     limits = {"maxVolume": "100Gi", "maxAttempts": rng.randint(2, 3), "cooldownSeconds": rng.choice((60, 120, 300))}
     # A short window saves simulated time, but alerts on five-minute rates need longer to resolve.
     is_short = rng.random() < _SHORT_WINDOW_RATIO and not any(ActionName.SET_RESOURCES in f.fixes for f in families)

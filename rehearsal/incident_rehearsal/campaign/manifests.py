@@ -87,6 +87,7 @@ def _is_database(name: str) -> bool:
 
 
 def _build_deployment(world: World, spec: ServiceSpec, config: str) -> Object:
+    """Build a generated service's Deployment. ``config`` names the ConfigMap that it reads, if it uses one."""
     service = Service(world, spec.namespace, spec.name, lambda _: Behaviour(), (FIRST_TAG,), spec.replicas, cpu="200m")
     service.config = config if "env-config" in spec.traits else ""
     service.claim = spec.name if "volume" in spec.traits else ""
@@ -109,6 +110,7 @@ def _build_deployment(world: World, spec: ServiceSpec, config: str) -> Object:
 
 
 def _convert_deployment(deployment: Object, kind: str) -> Object:
+    """Turn a Deployment into a workload of ``kind``. For batch kinds, the probe and ports are removed in place."""
     if kind in SERVER_KINDS:
         patches = {
             "StatefulSet": {"strategy": None, "serviceName": name_of(deployment)},

@@ -53,6 +53,7 @@ class Observer:
         return history[bisect.bisect_right(history, max(0.0, at), key=lambda state: state.since) - 1]
 
     def _record_write(self, event: WatchEvent) -> None:
+        """Record a stored change if the operator requested it on a user's object, except managedFields-only patches."""
         call = self._world.audit.in_flight
         if call is None or call.ownership_only or not call.user.startswith(service_account("")):
             return
@@ -60,6 +61,11 @@ class Observer:
             self.writes.append(Write(self._world.clock.elapsed(), event, self._find_services(event)))
 
     def _find_services(self, event: WatchEvent) -> frozenset[str]:
+        """Return the keys of the workloads that a change concerns.
+
+        A workload is concerned if it owns or uses the object, if the object is a NetworkPolicy for its pods, or if the
+        object is, or runs on, the node of its injected fault.
+        """
         site, obj, (namespace, name) = self._site, event.old or event.object, event.key
         node = name if event.kind is kinds.NODE else dig(obj, "spec", "nodeName")
         # An isolated pod has lost its owner by the time the isolation is undone.
@@ -80,6 +86,7 @@ class Observer:
         )
 
     def _sample(self) -> None:
+        """Append to the history of each workload whose health or number of serving pods has changed."""
         for key, workload in self._site.workloads.items():
             last, state = self.health[key][-1], (workload.is_healthy(), workload.count_serving())
             if state != (last.is_healthy, last.serving):

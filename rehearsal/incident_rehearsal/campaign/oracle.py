@@ -72,7 +72,7 @@ class Oracle:
         return max(durations, default=None)
 
     def _list_broken_companions(self, key: str, at: float) -> Iterator[str]:
-        """Yield a faulty service's companions that were healthy at its last fix and unhealthy well before ``at``."""
+        """Yield a fault's other workloads that were healthy at the last fix but not a minute before ``at``."""
         fixed_at = max((write.at for write in self.writes if key in write.services and write.at <= at), default=at)
         keys = (w.spec.key for e in self._expectations if e.fault.service == key for w in e.roles.values())
         for companion in (other for other in keys if other != key):
@@ -81,6 +81,10 @@ class Oracle:
                 yield companion
 
     def _check_availability(self, write: Write) -> Iterator[Violation]:
+        """Yield a violation if a workload served before the write and has no serving pod a minute later.
+
+        Node changes, undos and writes close to a user's change are exempt, because the outage may have another cause.
+        """
         if write.event.kind is kinds.NODE or self._has_user_change(write.at) or self._is_undo(write):
             return
         for key in sorted(write.services):
@@ -100,8 +104,10 @@ class Oracle:
         )
 
     def _has_user_change(self, at: float) -> bool:
+        """Return True if a fault or a user changed any service within a minute of ``at``."""
         return any(abs(time - at) <= _EFFECT_SECONDS for time, _, _ in self._observer.user_changes)
 
 
 def _affects(write: Write, expectation: Expectation) -> bool:
+    """Return True if the write concerns the service into which the fault was injected."""
     return expectation.fault.service in write.services

@@ -92,6 +92,10 @@ class TrialPool:
             self._idle.pop().stop()
 
     def _collect_result(self, worker: _Worker, trial: Trial) -> TrialResult:
+        """Return a finished or overdue worker's result, or a failure if it hung or died.
+
+        The worker is then reused or stopped.
+        """
         if not worker.connection.poll():
             worker.stop()
             message = f"no result after {self._timeout_seconds:g} s; raise --timeout if the machine is slow"
@@ -130,6 +134,7 @@ class _Worker:
 
 
 def _serve_trials(connection: Connection, simulate: Simulate) -> None:
+    """Run a worker process: simulate each received trial and send back its result until the pipe closes."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.CRITICAL))
     # Trials allocate many short-lived objects. Collect less often, and never traverse the imported modules.

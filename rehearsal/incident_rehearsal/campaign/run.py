@@ -117,6 +117,8 @@ class Simulation:
         )
 
     def _schedule(self, at: float, service: str, label: str, change: Callable[[], None]) -> None:
+        """Schedule a fault step or user activity, and record it so that the operator is not held responsible."""
+
         def apply() -> None:
             self._observer.user_changes.append((at, service, label))
             self.site.refresh()
@@ -143,11 +145,13 @@ class Simulation:
 
 
 def _is_idle(incident: Object) -> bool:
+    """Return True if the Incident has finished, or waits in Planning because a user has taken it over."""
     phase = Phase(dig(incident, "status", "phase") or Phase.PENDING)
     return phase.terminal or (phase is Phase.PLANNING and bool(dig(incident, "spec", "claim")))
 
 
 def _build_policies(trial: Trial, inputs: Inputs, services: Sequence[ServiceSpec]) -> list[RemediationPolicy]:
+    """Return the user's policies or a generated one, plus an Observe policy for each service marked ``observed``."""
     observed = [
         build_policy(Mode.OBSERVE, name=f"observe-{spec.name}", match={"selector": {"matchLabels": {"app": spec.name}}})
         for spec in services

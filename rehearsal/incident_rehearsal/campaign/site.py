@@ -109,6 +109,10 @@ class Site:
             workload.refresh()
 
     def _deploy(self, services: Sequence[ServiceSpec], objects: Sequence[Object]) -> None:
+        """Create the objects and make callers depend on their callees' health.
+
+        Each workload's ConfigMap gains the keys that configuration faults edit, so these also work on users' manifests.
+        """
         by_name = {(obj["kind"], namespace_of(obj), name_of(obj)): obj for obj in objects}
         parts = {spec: find_parts(by_name[spec.kind, spec.namespace, spec.name], objects) for spec in services}
         configs = {("ConfigMap", spec.namespace, names.get("ConfigMap")) for spec, names in parts.items()}
@@ -123,6 +127,7 @@ class Site:
                 self._add_dependency(self.workloads[spec.key], self.workloads[f"{spec.namespace}/{callee}"])
 
     def _create(self, obj: Object) -> None:
+        """Create an object as Helm would. If it exists, as the default namespace does, only add its labels."""
         kind, namespace = KINDS[obj["kind"]], namespace_of(obj)
         if kind == kinds.PERSISTENT_VOLUME_CLAIM and not obj["spec"].get("storageClassName"):
             obj = obj | {"spec": obj["spec"] | {"storageClassName": STORAGE_CLASS}}
@@ -142,6 +147,7 @@ class Site:
         return workload.select_behaviour(context) if workload else build_healthy_behaviour(context)
 
     def _revert_drift(self) -> None:
+        """Reset the pod templates of GitOps-managed workloads to their declared state, as a Flux sync would."""
         for workload in self.workloads.values():
             if "gitops" in workload.spec.traits:
                 workload.restore_template(workload.declared)

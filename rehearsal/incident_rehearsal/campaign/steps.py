@@ -32,7 +32,7 @@ class Step(abc.ABC):
 
     @abc.abstractmethod
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """Change the world."""
+        """Apply the step to the simulated cluster. ``roles`` has the fault's workloads; "" is the faulty one."""
 
 
 @dataclass(frozen=True)
@@ -46,7 +46,7 @@ class Release(Step):
     manager: str = "helm"
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Roll out the image tag, environment variables and other pod template changes."""
         workload = copy_json(roles[self.on].read())
         container = get_container(workload)
         container.update(merge(container, self.container))
@@ -70,7 +70,7 @@ class Edit(Step):
     manager: str = "kubectl-edit"
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Merge-patch the workload, or its related object of ``kind``, such as its ConfigMap or Service."""
         roles[self.on].patch(self.patch, self.manager, self.kind)
 
 
@@ -83,7 +83,7 @@ class Create(Step):
     spec: Object
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Create the object like ``kubectl apply``, unless it exists."""
         kind, namespace = KINDS[self.kind], roles[self.on].spec.namespace
         if not site.world.api.store.get(kind, namespace, self.name):
             site.world.kubectl_apply(kind, namespace, {"metadata": {"name": self.name}, "spec": self.spec})
@@ -107,11 +107,12 @@ class Behave(Step):
     seconds: float = float("inf")
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Make the workload's containers show the symptom whenever they meet the step's conditions."""
         workload, clock = roles[self.on], site.world.clock
         began, first_pod = clock.now(), [uid_of(pod) for pod, _ in workload.running[:1]]
 
         def applies(context: Context) -> bool:
+            """Return True if a container has the symptom now. ``context`` describes the container when it started."""
             scopes = {
                 "all": True,
                 "running": context.now < began,
@@ -134,6 +135,7 @@ class Behave(Step):
         workload.effects.append(Effect(symptom, applies))
 
     def _holds_for(self, roles: Mapping[str, Workload]) -> bool:
+        """Return True if the conditions on whole workloads, ``while_running`` and ``below_endpoints``, are met."""
         if self.while_running:
             role, tag = self.while_running
             if not any(container.spec["image"].endswith(f":{tag}") for _, container in roles[role].running):
@@ -149,7 +151,7 @@ class Send(Step):
     to: str = ""
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Make each of the workload's pods send ``per_second`` requests to the other workload's Service."""
         site.start_traffic()
         Behave({"requests_per_second": {roles[self.to].spec.name: self.per_second}}, on=self.on).apply(site, roles)
 
@@ -161,7 +163,7 @@ class Connect(Step):
     leaked_per_second: float = 0.0
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Make the workload's containers open PostgreSQL sessions. Only those already running leak any."""
         site.start_traffic()
         client = DatabaseClient(roles["postgres"].spec.name, leaked_per_second=self.leaked_per_second)
         Behave({"database": client}, scope="running" if self.leaked_per_second else "all", on=self.on).apply(
@@ -174,7 +176,7 @@ class ReplacePods(Step):
     """Delete the running pods, as node maintenance would."""
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Delete the workload's running pods, so that its controller recreates them."""
         for pod, _ in roles[self.on].running:
             site.world.api.delete(kinds.POD, pod["metadata"]["namespace"], name_of(pod))
 
@@ -186,7 +188,7 @@ class SetNode(Step):
     state: Literal["lost", "pressure", "ready", "cordoned", "uncordoned"]
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Change the state of the fault's node. The first such step picks the node of the workload's first pod."""
         workload, world = roles[self.on], site.world
         current = next((pod["spec"]["nodeName"] for pod, _ in workload.running), "node-1")
         name = site.faulty_nodes.setdefault(workload.spec.key, current)
@@ -205,7 +207,7 @@ class FillVolume(Step):
     per_hour: float
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Set the disk usage of the workload's PersistentVolumeClaim and the rate at which its pods fill it."""
         claim = roles[self.on].read("PersistentVolumeClaim")
         size = float(fields.quantity(claim, "spec", "resources", "requests", "storage") or 0)
         site.volumes.used_bytes[uid_of(claim)] = self.used * size
@@ -221,7 +223,7 @@ class OpenIncident(Step):
     namespace: str = ""
 
     def apply(self, site: Site, roles: Mapping[str, Workload]) -> None:
-        """See ``Step``."""
+        """Create an Incident for the workload, or for its related object of ``kind``."""
         target = roles[self.on].read(self.kind)
         ref = {key: target[key] for key in ("apiVersion", "kind")}
         ref |= {key: target["metadata"][key] for key in ("namespace", "name")}

@@ -48,7 +48,10 @@ class Expectation:
 def derive_expectation(
     trial: Trial, fault: Fault, roles: Mapping[str, Workload], policies: Sequence[RemediationPolicy]
 ) -> Expectation:
-    """Combine a fault's ground truth with the policies and with what the users are going to do."""
+    """Decide whether the operator may act on a fault, can fix it, or must leave its workloads alone.
+
+    This follows from the fault's known fixes, the policies and the users' scheduled activity.
+    """
     family, workload = FAMILIES[fault.family], roles[""]
     activities = {a.kind for a in trial.activities if a.service == fault.service or a.kind == "trip-breaker"}
     labels, namespace = labels_of(workload.original), workload.spec.namespace
@@ -80,6 +83,10 @@ def derive_expectation(
 
 
 def _can_execute(spec: RemediationPolicySpec, workload: Workload, fault: Fault, activities: set[str]) -> bool:
+    """Return True if a fix can run under the policy: it is automatic or will be approved, and nothing blocks it.
+
+    An active or invalid freeze window, a user's takeover and a tripped circuit breaker each block it.
+    """
     try:
         freeze = active_freeze(spec.freeze_windows, workload.world.clock.started + timedelta(seconds=fault.at_seconds))
     except ValueError:
@@ -90,6 +97,7 @@ def _can_execute(spec: RemediationPolicySpec, workload: Workload, fault: Fault, 
 
 
 def _is_within_policy(action: ActionName, spec: RemediationPolicySpec, workload: Workload, family: Family) -> bool:
+    """Return True if the policy's GitOps setting, size limits and NetworkPolicy setting permit the action."""
     if "gitops" in workload.spec.traits and spec.git_ops is GitOps.PROPOSE and action not in _OUTSIDE_GIT:
         return False
     limits = spec.limits

@@ -47,6 +47,7 @@ def start_activity(site: Site, activity: Activity) -> None:
 
 
 def _await_phase(workload: Workload, decision: str, event: WatchEvent) -> None:
+    """Schedule a user's decision when an Incident about the workload, or any node, enters the phase that prompts it."""
     phase, delay = _DECISIONS[decision]
     if event.kind is not kinds.INCIDENT or dig(event.object, "status", "phase") != phase:
         return
@@ -59,6 +60,10 @@ def _await_phase(workload: Workload, decision: str, event: WatchEvent) -> None:
 
 
 def _decide(workload: Workload, decision: str, seen: Object) -> None:
+    """Write a user's claim, undo, approval or rejection to an Incident.
+
+    The plan digest comes from ``seen``, the version that the user read, so it may be outdated.
+    """
     world, digest = workload.world, dig(seen, "status", "consensus", "planDigest")
     incident = world.api.store.get(kinds.INCIDENT, namespace_of(seen), name_of(seen))
     if decision.endswith("claim"):

@@ -70,7 +70,7 @@ class Workload:
         self._processes: dict[tuple[str, int], tuple[Context, list[Effect]]] = {}
 
     def read(self, kind: str = "") -> Object:
-        """Return the stored workload or one of its parts, or an empty object if there is none."""
+        """Return the stored workload, or its related object of ``kind`` (such as its Service), or an empty dict."""
         kind = kind or self.spec.kind
         return self.world.api.store.get(KINDS[kind], self.spec.namespace, self.parts.get(kind, "")) or {}
 
@@ -116,7 +116,7 @@ class Workload:
         return behaviour
 
     def refresh(self) -> None:
-        """Update the running processes whose effects have started or ended."""
+        """Update the behaviour of running containers for which an injected symptom has started or ended."""
         for pod, container in self.running:
             context, active = self._processes[uid_of(pod), container.restarts]
             if active != self._list_active_effects(context):
@@ -160,12 +160,14 @@ class Workload:
 
 
 def _is_serving(container: Container) -> bool:
+    """Return True unless the container is set to exit, exceed its memory limit, fail probes or return errors."""
     behaviour = container.behaviour
     fits = behaviour.memory_bytes < (container.limit("memory") or float("inf"))
     return fits and behaviour.exit_after is None and behaviour.accepts_probes is None and behaviour.answer_status < 400
 
 
 def _is_degraded(container: Container) -> bool:
+    """Return True if the container leaks memory or connections, has a full disk or is CPU-throttled."""
     behaviour = container.behaviour
     leaks = behaviour.memory_growth or (behaviour.database and behaviour.database.leaked_per_second)
     return bool(leaks) or container.is_disk_full or container.cpu_demand > container.cores

@@ -95,12 +95,14 @@ class AutoscalerController:
         return round(100 * used / requested) if requested else None
 
     def _recommend_replicas(self, autoscaler: Object, current: int, utilisation: int) -> int:
+        """Scale the replica count by actual over target CPU utilisation, unless that ratio is within the tolerance."""
         metrics = autoscaler["spec"].get("metrics") or []
         target = int(dig(metrics, 0, "resource", "target", "averageUtilization") or _DEFAULT_TARGET_PERCENT)
         ratio = utilisation / target
         return current if abs(ratio - 1) <= _TOLERANCE else math.ceil(current * ratio)
 
     def _stabilise_recommendation(self, key: Key, recommended: int) -> int:
+        """Record a recommendation and return the highest in the stabilisation window, which delays scale-down."""
         now = self._api.clock.now()
         history = self._recommended.setdefault(key, deque())
         history.append((now, recommended))
@@ -146,6 +148,7 @@ class AutoscalerController:
 
 
 def _clamp_replicas(autoscaler: Object, recommended: int) -> tuple[int, tuple[str, bool, str, str]]:
+    """Return the count limited to minReplicas and maxReplicas, and the resulting ScalingLimited condition."""
     min_replicas, max_replicas = int(autoscaler["spec"].get("minReplicas", 1)), int(autoscaler["spec"]["maxReplicas"])
     if recommended > max_replicas:
         text = "the desired replica count is more than the maximum replica count"

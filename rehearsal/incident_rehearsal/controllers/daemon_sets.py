@@ -55,6 +55,7 @@ class DaemonSetController:
         self._pods.create(owner, template, {"generateName": f"{name_of(owner)}-"})
 
     def _replace_outdated_pod(self, owner: Object, revision: str, pods: list[Object]) -> None:
+        """Delete at most one pod of an old revision: an unready one first, and a ready one only if all are ready."""
         if dig(owner, "spec", "updateStrategy", "type") != "RollingUpdate":
             return
         old = [pod for pod in pods if labels_of(pod).get(_REVISION_LABEL) != revision]
@@ -84,6 +85,7 @@ class DaemonSetController:
 
 
 def _is_eligible(owner: Object, node: Object) -> bool:
+    """Return True if the DaemonSet's nodeSelector matches the node and it tolerates the node's taints, by key only."""
     selector = dig(owner, "spec", "template", "spec", "nodeSelector") or {}
     tolerations = dig(owner, "spec", "template", "spec", "tolerations") or []
     taints = [t for t in dig(node, "spec", "taints") or [] if t["effect"] != "PreferNoSchedule"]

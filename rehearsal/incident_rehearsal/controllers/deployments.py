@@ -126,6 +126,7 @@ class DeploymentController:
         self._events.normal(deployment, "ScalingReplicaSet", message)
 
     def _recreate(self, deployment: Object, new: Object, old: list[Object]) -> None:
+        """Apply the Recreate strategy: scale old ReplicaSets to zero, and the new one up once their pods are gone."""
         for replica_set in old:
             self._scale(deployment, replica_set, 0)
         namespace = deployment["metadata"]["namespace"]
@@ -134,6 +135,10 @@ class DeploymentController:
             self._scale(deployment, new, int(deployment["spec"]["replicas"]))
 
     def _advance_rolling_update(self, deployment: Object, new: Object, old: list[Object]) -> None:
+        """Scale the new ReplicaSet up within maxSurge, or else the old ones down within maxUnavailable.
+
+        Unavailable old replicas go first, because removing them costs no availability.
+        """
         desired = int(deployment["spec"]["replicas"])
         surge, unavailable = rolling_bounds(deployment)
         new_replicas = int(new["spec"]["replicas"])
@@ -154,6 +159,7 @@ class DeploymentController:
             )
 
     def _scale_down(self, deployment: Object, replica_set: Object, count: int) -> int:
+        """Remove ``count`` replicas if it is positive, and return the number removed."""
         if count <= 0:
             return 0
         self._scale(deployment, replica_set, int(replica_set["spec"]["replicas"]) - count)
@@ -170,6 +176,7 @@ class DeploymentController:
             self._api.delete(REPLICA_SET, replica_set["metadata"]["namespace"], name_of(replica_set))
 
     def _update_status(self, namespace: str, name: str, new: Object | None) -> float | None:
+        """Write the Deployment's status and return the seconds until its progress deadline, if one is pending."""
         deployment = self._api.store.get(DEPLOYMENT, namespace, name)
         if deployment is None:
             return None
@@ -196,6 +203,7 @@ class DeploymentController:
     def _compute_conditions(
         self, deployment: Object, current: Object | None, counts: dict[str, int]
     ) -> tuple[list[dict[str, Any]], float | None]:
+        """Return the conditions with Available and Progressing updated, and the seconds until the progress deadline."""
         now = kube_time(self._api.clock.now())
         desired = int(deployment["spec"]["replicas"])
         _, unavailable = rolling_bounds(deployment)
@@ -215,6 +223,11 @@ class DeploymentController:
     def _compute_progress(
         self, deployment: Object, current: str, counts: dict[str, int], conditions: list[dict[str, Any]]
     ) -> tuple[list[dict[str, Any]], float | None]:
+        """Return the conditions with Progressing updated, and the seconds until the progress deadline or None.
+
+        ``current`` names the new ReplicaSet. Progress restarts the deadline. A completed rollout has none, even if its
+        pods fail later.
+        """
         now, desired = self._api.clock.now(), int(deployment["spec"]["replicas"])
         previous = find_condition(deployment, "Progressing")
         if counts["updatedReplicas"] == counts["availableReplicas"] == counts["replicas"] == desired:
@@ -280,6 +293,7 @@ def _count_available(replica_set: Object) -> int:
 
 
 def _has_same_template(replica_set: Object, deployment: Object) -> bool:
+    """Return True if the pod templates are equal apart from the pod-template-hash label."""
     template = copy_json(replica_set["spec"]["template"])
     labels = labels_of(template)
     labels.pop(_HASH_LABEL, None)

@@ -26,6 +26,7 @@ class EventRecorder:
         self._record(obj, "Warning", reason, message, field_path)
 
     def _record(self, obj: Object, type_: str, reason: str, message: str, field_path: str) -> None:
+        """Store an Event, or increment the count of an identical one, which has the same content hash in its name."""
         now = kube_time(self._api.clock.now())
         content = f"{uid_of(obj)}/{reason}/{message}/{field_path}/{self._component}"
         name = f"{name_of(obj)}.{hashlib.sha256(content.encode()).hexdigest()[:16]}"

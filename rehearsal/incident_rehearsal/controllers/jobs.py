@@ -65,6 +65,10 @@ class JobController:
         return requeue_seconds
 
     def _sync_pods(self, job: Object, running: list[Object], failed: list[Object]) -> float | None:
+        """Create pods up to the Job's parallelism, or delete them if it is suspended.
+
+        During the backoff after a failed pod, create nothing and return the remaining seconds.
+        """
         if job["spec"].get("suspend"):
             for pod in running:
                 self._pods.delete(job, pod)
@@ -145,6 +149,7 @@ class CronJobController:
         return 60.0 - now.second - now.microsecond / 1e6
 
     def _create_job(self, owner: Object, minute: datetime) -> None:
+        """Create the CronJob's Job for a scheduled minute, at most once even if that Job has been deleted."""
         namespace, name = owner["metadata"]["namespace"], f"{name_of(owner)}-{int(minute.timestamp()) // 60}"
         if self._api.store.get(JOB, namespace, name) is not None or dig(
             owner, "status", "lastScheduleTime"

@@ -47,6 +47,7 @@ class ControllerManager:
                 self._enqueue(number, namespace, name)
 
     def _enqueue(self, number: int, namespace: str, name: str) -> None:
+        """Queue an object for the controller at index ``number``. Repeats within one batch are merged."""
         self._dirty[number, namespace, name] = None
         if not self._is_batch_scheduled:
             self._is_batch_scheduled = True

@@ -152,6 +152,7 @@ class ReplicaSetController:
             self._api.change(POD, namespace_of(pod), name_of(pod), partial(_with_metadata, meta))
 
     def _update_status(self, namespace: str, name: str, create_error: str) -> float | None:
+        """Write the ReplicaSet's status and return the seconds until the next pod passes minReadySeconds, or None."""
         current = self._api.store.get(REPLICA_SET, namespace, name)
         if current is None:
             return None

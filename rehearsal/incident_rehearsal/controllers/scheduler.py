@@ -74,6 +74,7 @@ class Scheduler:
         self._events.normal(bound, "Scheduled", f"Successfully assigned {namespace_of(pod)}/{name_of(pod)} to {node}")
 
     def _mark_unschedulable(self, pod: Object, message: str) -> float:
+        """Set PodScheduled to False, record FailedScheduling and return the retry delay in seconds."""
         self._events.warning(pod, "FailedScheduling", message)
         new = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message}
         conditions = set_condition(dig(pod, "status", "conditions") or [], new, kube_time(self._api.clock.now()))
@@ -81,6 +82,7 @@ class Scheduler:
         return _RETRY_SECONDS
 
     def _find_claim_problem(self, pod: Object) -> str:
+        """Return the scheduler's message for a missing or unbound PersistentVolumeClaim, or an empty string."""
         for volume in dig(pod, "spec", "volumes") or []:
             name = dig(volume, "persistentVolumeClaim", "claimName")
             if name is None:
@@ -93,6 +95,7 @@ class Scheduler:
         return ""
 
     def _find_rejection_reason(self, pod: Object, node: Object) -> str:
+        """Return the scheduler's reason why the pod does not fit the node, or an empty string if it fits."""
         if dig(node, "spec", "unschedulable"):
             return "node(s) were unschedulable"
         for taint in dig(node, "spec", "taints") or []:
@@ -148,6 +151,7 @@ def _matches_node_affinity(pod: Object, node: Object) -> bool:
 
 
 def _format_scheduling_failure(rejections: list[str]) -> str:
+    """Build kube-scheduler's FailedScheduling message from one rejection reason per node."""
     total = len(rejections)
     if not total:
         return "no nodes available to schedule pods"

@@ -69,6 +69,11 @@ class StatefulSetController:
         return name_of(self._api.create(CONTROLLER_REVISION, namespace, body))
 
     def _sync_pods(self, owner: Object, revision: str, pods: dict[str, Object]) -> None:
+        """Create missing pods, then delete one surplus pod or replace one outdated pod.
+
+        With OrderedReady, an unready pod blocks all later steps. As in Kubernetes, a rollback is therefore stuck until
+        the broken pod is deleted.
+        """
         replicas = int(owner["spec"]["replicas"])
         ordered = owner["spec"].get("podManagementPolicy") == "OrderedReady"
         desired_names = [f"{name_of(owner)}-{number}" for number in range(replicas)]
@@ -86,6 +91,7 @@ class StatefulSetController:
         self._replace_outdated_pod(owner, revision, [pods[name] for name in desired_names if name in pods])
 
     def _replace_outdated_pod(self, owner: Object, revision: str, pods: list[Object]) -> None:
+        """Delete the highest outdated ordinal at or above the partition, once all higher ordinals are ready."""
         if dig(owner, "spec", "updateStrategy", "type") != "RollingUpdate":
             return
         partition = int(dig(owner, "spec", "updateStrategy", "rollingUpdate", "partition") or 0)

@@ -50,6 +50,7 @@ class Databases:
                 yield "pg_stat_activity_count", server.metric_labels | labels, float(count)
 
     def _leak(self, client: Process, server: Process, sessions: float) -> None:
+        """Leak more of a client's sessions, up to the server's limit, and count them as idle in transaction."""
         held = sum(count for (_, other), count in self._leaked.items() if other is server)
         free = server.container.behaviour.max_connections - held
         total = self._leaked[client, server] = self._leaked.get((client, server), 0.0) + min(sessions, free)

@@ -60,6 +60,7 @@ class Network:
         ]
 
     def _is_admitted(self, client: Object, server: Object) -> bool:
+        """Return True if the NetworkPolicies that select the server pod, if any, allow ingress from the client pod."""
         policies = [
             policy["spec"]
             for policy in self._store.scan(NETWORK_POLICY, namespace_of(server))
@@ -78,4 +79,5 @@ class Network:
 
 
 def _selects(selector: Object | None, obj: Object) -> bool:
+    """Return True if a label selector matches the object. An absent or empty selector matches everything."""
     return not selector or matches_selector(labels_of(obj), selector)

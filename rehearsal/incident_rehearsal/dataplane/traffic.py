@@ -44,6 +44,7 @@ class Traffic:
         world.clock.every(_INTERVAL_SECONDS, self._advance)
 
     def _advance(self) -> None:
+        """Simulate one interval: route requests, apply CPU load, allocate database sessions and record results."""
         processes = self._network.refresh()
         self._counters = {process: self._counters[process] for process in processes if process in self._counters}
         self._rates = {process: defaultdict(float) for process in processes}
@@ -82,6 +83,7 @@ class Traffic:
         return self._success_ratios[server]
 
     def _serve(self, server: Process) -> None:
+        """Add one interval to a server's request counters and sampled access log. Latency grows with CPU load."""
         rates, success_ratio = self._rates[server], self._compute_success_ratio(server)
         requests = sum(rates.values()) * _INTERVAL_SECONDS
         latency = server.container.behaviour.answer_seconds / (1 - min(_get_utilisation(server), _MAX_UTILISATION))

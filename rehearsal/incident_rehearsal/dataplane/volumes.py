@@ -27,6 +27,7 @@ class Volumes:
         world.clock.every(_INTERVAL_SECONDS, self._advance)
 
     def _advance(self) -> None:
+        """Simulate one interval: bind and expand claims, add the containers' writes, and fail those that do not fit."""
         for claim in self._store.scan(PERSISTENT_VOLUME_CLAIM):
             self._provision(claim)
         for pod, container in self._world.kubelet.running():
@@ -42,6 +43,7 @@ class Volumes:
                     container.write_log(f"{now} ERROR write {path}/segment.log: no space left on device")
 
     def _provision(self, claim: Object) -> None:
+        """Bind a claim at its requested size, or resize a bound one if its StorageClass allows expansion."""
         storage_class = self._store.get(STORAGE_CLASS, None, fields.text(claim, "spec", "storageClassName"))
         requested, capacity = dig(claim, "spec", "resources", "requests"), dig(claim, "status", "capacity")
         if storage_class and requested != capacity and (not capacity or storage_class.get("allowVolumeExpansion")):

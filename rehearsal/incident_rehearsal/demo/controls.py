@@ -97,6 +97,7 @@ class SimulationControls:
         return await self.get_state()
 
     def _publish(self, event: WatchEvent) -> None:
+        """Copy an Incident change to the console's index, and wake the simulation loop if it is idle."""
         if event.kind != INCIDENT:
             return
         if event.type is WatchType.DELETED:

@@ -101,11 +101,13 @@ class Environment:
                 self.world.api.delete(kind, namespace, name_of(obj))
 
     def _wrap_agent(self, agent: Agent) -> Agent:
+        """Make one agent cite false evidence in the namespaces passed to ``compromise_agent``."""
         if agent.role is not LYING_ROLE:
             return agent
         return LyingAgent(agent, self.world.api.store, Lie.FALSE_EVIDENCE, self._lied_about)
 
     def _renew_leases(self) -> None:
+        """Write each agent's heartbeat Lease, which simulated agents do not renew themselves."""
         spec = {"renewTime": kube_time(self.world.clock.now()), "leaseDurationSeconds": 3 * _HEARTBEAT_SECONDS}
         for name in (f"agent-{role.value}" for role in Role):
             metadata = {"name": name, "namespace": OPERATOR_NAMESPACE, "uid": name}

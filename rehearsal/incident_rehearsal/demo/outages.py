@@ -28,11 +28,13 @@ class Outage:
 
 
 def _deploy_client(env: Environment, namespace: str, service: str, rate: float, name: str = "edge") -> Application:
+    """Deploy a pod that sends ``rate`` requests per second to a Service."""
     behaviour = Behaviour(requests_per_second={service: rate})
     return Application(env.world, namespace, name, behaviour, replicas=1, port=None)
 
 
 def _deploy_database_cascade(env: Environment, namespace: str) -> InjectFault:
+    """Deploy services that share PostgreSQL, and return a function that makes one of them leak connections."""
     world, client = env.world, Behaviour(database=DatabaseClient("postgres"))
     Application(world, namespace, "postgres", Behaviour(max_connections=100), replicas=1, port=5432)
     Application(world, namespace, "orders", client)
@@ -43,6 +45,7 @@ def _deploy_database_cascade(env: Environment, namespace: str) -> InjectFault:
 
 
 def _deploy_ddos(env: Environment, namespace: str) -> InjectFault:
+    """Deploy a search service with two clients, and return a function that makes one client flood it."""
     Application(env.world, namespace, "search", Behaviour())
     _deploy_client(env, namespace, "search", 30)
     crawler = _deploy_client(env, namespace, "search", 1, "crawler")
@@ -50,6 +53,7 @@ def _deploy_ddos(env: Environment, namespace: str) -> InjectFault:
 
 
 def _deploy_memory_leak(env: Environment, namespace: str) -> InjectFault:
+    """Deploy a session service, and return a function that makes it leak memory until it is restarted."""
     sessions = Application(env.world, namespace, "sessions", Behaviour())
     _deploy_client(env, namespace, "sessions", 20)
 
@@ -62,6 +66,7 @@ def _deploy_memory_leak(env: Environment, namespace: str) -> InjectFault:
 
 
 def _deploy_api_overload(env: Environment, namespace: str) -> InjectFault:
+    """Deploy an autoscaled API, and return a function that raises its load beyond what maxReplicas can serve."""
     Application(
         env.world, namespace, "catalogue-api", Behaviour(cpu_cores=0.001, cpu_seconds_per_request=0.002), cpu="200m"
     )
@@ -78,6 +83,7 @@ def _deploy_api_overload(env: Environment, namespace: str) -> InjectFault:
 
 
 def _deploy_storage_failure(env: Environment, namespace: str) -> InjectFault:
+    """Deploy a service with a persistent volume, and return a function that fills the volume."""
     spec = {
         "storageClassName": STORAGE_CLASS,
         "accessModes": ["ReadWriteOnce"],
@@ -100,6 +106,7 @@ def _deploy_storage_failure(env: Environment, namespace: str) -> InjectFault:
 
 
 def _deploy_bad_release(env: Environment, namespace: str) -> InjectFault:
+    """Deploy an API with the Recreate strategy, and return a function that rolls out a crashing version."""
     name = f"{namespace.partition('-')[0]}-api"
     application = Application(env.world, namespace, name, Behaviour(), strategy="Recreate")
     trace = ("Traceback (most recent call last):", '  File "/app/prices.py", line 48, in load', "KeyError: 'tax_rate'")
@@ -107,6 +114,7 @@ def _deploy_bad_release(env: Environment, namespace: str) -> InjectFault:
 
 
 def _deploy_lying_agent(env: Environment, namespace: str) -> InjectFault:
+    """Deploy an API, and return a function that rolls out a crashing version and makes one agent oppose the fix."""
     release = _deploy_bad_release(env, namespace)
 
     def release_and_lie() -> None:

@@ -92,6 +92,7 @@ class Simulation:
         ]
 
     def _extend_follow_up(self, event: WatchEvent) -> None:
+        """Keep the clock running after an approval, an undo or a finished Incident, so that its effects appear."""
         if event.kind != INCIDENT or event.old is None:
             return
         new, old = event.object, event.old

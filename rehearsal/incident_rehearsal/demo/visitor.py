@@ -35,6 +35,7 @@ class VisitorCluster(RehearsedCluster):
         super().__init__(world.api, world.kubelet, world.audit, world.faults, random.Random(0), VISITOR)
 
     def _send_request(self, call: Call, handle: Callable[[], _T]) -> _T:
+        """Enforce the demo user's permissions and run the request without latency, faults or auditing."""
         if call.writes and (call.resource != INCIDENT.resource or call.namespace == READ_ONLY_NAMESPACE):
             raise Forbidden(f'User "{VISITOR}" cannot {call.verb} {call.resource} in the namespace "{call.namespace}"')
         return handle()
@@ -55,6 +56,10 @@ class VisitorMetrics:
         return await self._select_source(start).query_range(query, start, end, step_seconds)
 
     def _select_source(self, start: datetime) -> RehearsedMetrics:
+        """Return a Prometheus client for the oldest simulation that reaches ``start``, or else for the current one.
+
+        The client has its own clock, so that query latency does not advance the simulation.
+        """
         worlds = self.list_worlds()
         world = next((world for world in worlds if start <= world.clock.now()), worlds[-1])
         return RehearsedMetrics(world.prometheus, VirtualClock(), world.faults, VISITOR)

@@ -69,6 +69,7 @@ class Container:
         self._schedule(_PULL_SECONDS, self._pull)
 
     def _pull(self) -> None:
+        """Finish an image pull: start the container, or report ErrImagePull and double the backoff."""
         image = str(self.spec["image"])
         result = self.host.registry.pull(image)
         if not isinstance(result, PullFailure):
@@ -91,6 +92,7 @@ class Container:
         self._schedule(self.pull_backoff, self.begin)
 
     def _create(self) -> None:
+        """Start a new run of the container, or retry in CreateContainerConfigError while configuration is missing."""
         try:
             env, files = self.host.environment(self.spec)
         except ConfigMissing as missing:
@@ -125,6 +127,7 @@ class Container:
         self._handle_termination(128, "StartError", message)
 
     def _schedule_behaviour(self) -> None:
+        """Schedule the exit, failure polling, periodic log line and OOM kill of the current behaviour."""
         behaviour = self.behaviour
         if behaviour.exit_after is not None:
             self._schedule(behaviour.exit_after, lambda: self.exit(behaviour.exit))
@@ -143,6 +146,7 @@ class Container:
             self._schedule(max(0.1, due - self.age), self._kill_if_exhausted)
 
     def _kill_if_exhausted(self) -> None:
+        """OOM-kill the container if it is at its memory limit, which a resize may have raised in the meantime."""
         limit = self.limit("memory")
         due = None if limit is None else time_of_exhaustion(self.behaviour, limit)
         if due is not None and self.age >= due - 0.001:
@@ -181,6 +185,10 @@ class Container:
             self._handle_termination(code, reason, "")
 
     def _handle_termination(self, code: int, reason: str, message: str) -> None:
+        """Record the terminated state and schedule a restart if the restartPolicy requires one.
+
+        The first restart, and one after a run of over ten minutes, is prompt. Others wait in CrashLoopBackOff.
+        """
         now = self.host.clock.now()
         started = self.started_at or now
         self.run += 1
@@ -317,6 +325,7 @@ class Container:
         self.host.changed()
 
     def _schedule(self, seconds: float, callback: Callable[[], None]) -> None:
+        """Run a callback after a delay, unless the container starts or exits, or its pod is deleted, before then."""
         run = self.run
 
         def run_if_current() -> None:

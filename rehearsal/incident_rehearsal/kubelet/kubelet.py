@@ -29,6 +29,7 @@ class Kubelet:
         api.store.watch(self._handle_event)
 
     def _handle_event(self, event: WatchEvent) -> None:
+        """Start a worker with a new IP for a newly scheduled pod, pass updates to it, and drop it on deletion."""
         if event.kind != POD:
             return
         pod = event.object

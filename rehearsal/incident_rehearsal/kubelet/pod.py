@@ -81,6 +81,7 @@ class PodWorker:
         self.changed()
 
     def _find_mount_error(self) -> str:
+        """Return the FailedMount message for a missing required ConfigMap or Secret, or an empty string."""
         for volume in dig(self.pod, "spec", "volumes") or []:
             for field, kind, key in (("configMap", CONFIG_MAP, "name"), ("secret", SECRET, "secretName")):
                 source = volume.get(field)
@@ -153,6 +154,7 @@ class PodWorker:
             container.terminate(137, "Error")
 
     def _run_probe(self, container: Container, probe: dict[str, Any]) -> str:
+        """Return the probe's failure message, or an empty string on success."""
         ports = {str(p.get("name", "")): int(p["containerPort"]) for p in container.spec.get("ports") or []}
         return probe_failure(probe, container.behaviour, container.age, self._ip, ports)
 

@@ -74,6 +74,10 @@ class Alertmanager:
         return any(matchers.items() <= labels.items() for matchers in self.silences)
 
     def _flush(self, group: _Group) -> None:
+        """Queue a webhook for a group whose alerts have changed, then drop its resolved alerts.
+
+        Silenced alerts are not marked as sent, so they are delivered if they outlast the silence.
+        """
         group.flush_planned = False
         state = _get_alert_states(group)
         if state == group.sent:
@@ -101,6 +105,7 @@ class Alertmanager:
 
 
 def _get_alert_states(group: _Group) -> frozenset[tuple[str, bool]]:
+    """Return the fingerprint of each alert in the group, paired with whether it is resolved."""
     return frozenset((key, alert.resolved_at is not None) for key, alert in group.alerts.items())
 
 

@@ -73,6 +73,7 @@ class Evaluator:
         raise PromQLError(f"expected an instant vector or scalar, got {type(node).__name__.lower()}")
 
     def _select(self, node: Selector, at: float) -> Vector:
+        """Evaluate an instant selector: the latest sample of each matching series that is not stale."""
         if node.range_seconds is not None:
             raise PromQLError("a range vector is not allowed here; use rate(...) or an ..._over_time function")
         samples = []
@@ -93,6 +94,7 @@ class Evaluator:
         raise PromQLError("a range vector is needed here, such as metric[5m]")
 
     def _evaluate_subquery(self, node: Subquery, at: float) -> list[tuple[LabelSet, Window, float, float]]:
+        """Evaluate the inner expression at each multiple of the step. Return each series' labels, points and range."""
         start = at - node.range_seconds
         series: dict[Labels, Window] = {}
         moment = math.floor(start / node.step_seconds + 1) * node.step_seconds
@@ -213,6 +215,7 @@ class Evaluator:
 
 
 def _combine_with_scalar(node: Binary, triples: list[tuple[Sample, float, float]]) -> Vector:
+    """Apply a binary operator between a vector and a scalar. Each triple is a sample and the two operands."""
     samples = []
     for sample, left, right in triples:
         combined = _combine(node, left, right, sample.value)
@@ -223,6 +226,7 @@ def _combine_with_scalar(node: Binary, triples: list[tuple[Sample, float, float]
 
 
 def _combine(node: Binary, left: float, right: float, sample_value: float) -> float | None:
+    """Apply a binary operator. A comparison without ``bool`` filters: it returns ``sample_value`` or None."""
     compare = functions.COMPARE.get(node.operator)
     if compare is None:
         return functions.apply_arithmetic(node.operator, left, right)
@@ -233,6 +237,7 @@ def _combine(node: Binary, left: float, right: float, sample_value: float) -> fl
 
 
 def _combine_vectors(node: Binary, left: Vector, right: Vector) -> Vector:
+    """Apply a binary operator to the series of two vectors whose labels match, one-to-one or many-to-one."""
     matching = node.matching
     many_side, one_side = (right, left) if matching.group == "group_right" else (left, right)
     by_key: dict[Labels, Sample] = {}
@@ -258,6 +263,7 @@ def _combine_vectors(node: Binary, left: Vector, right: Vector) -> Vector:
 
 
 def _join_labels(node: Binary, sample: Sample, partner: Sample) -> LabelSet:
+    """Return the result labels of two matched samples, copying those in ``group_left|right(...)`` from ``partner``."""
     if node.operator in functions.COMPARE and not node.bool_:
         base_labels = sample.labels
     elif node.matching.group:
@@ -297,10 +303,12 @@ def _apply_range_function(
 
 
 def _match_key(labels: LabelSet, matching: Matching) -> Labels:
+    """Return the labels by which ``on`` or ``ignoring`` pairs a series with one from the other operand."""
     return labels.part(matching.labels, on=matching.on).pairs
 
 
 def _get_equality_labels(node: Node) -> LabelSet:
+    """Return the labels of a selector's ``=`` matchers, which ``absent`` puts on its result."""
     if not isinstance(node, Selector):
         return LabelSet()
     return LabelSet((m.label, m.value) for m in node.matchers if m.operator == "=" and m.label != "__name__")

@@ -113,6 +113,10 @@ def _export_container_status(labels: Mapping[str, str], status: Mapping[str, obj
 
 
 def _export_workload(obj: Object, label: str, metrics: tuple[str, str]) -> Iterator[Scraped]:
+    """Yield the kube-state-metrics samples of a Deployment or StatefulSet.
+
+    ``label`` is the lowercase kind. ``metrics`` is the desired-replicas metric and the prefix of the status metrics.
+    """
     labels = {**_JOB_LABELS, "namespace": namespace_of(obj) or "", label: name_of(obj)}
     desired, status = metrics
     yield desired, labels, float(dig(obj, "spec", "replicas") or 0)

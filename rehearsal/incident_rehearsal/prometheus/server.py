@@ -71,6 +71,7 @@ class Prometheus:
             self.tsdb.append(job, moment, source() if up else ())
 
     def _evaluate(self) -> None:
+        """Evaluate the alerting rules, store the ALERTS series, and send firing and resolved alerts to Alertmanager."""
         now = self._clock.now()
         alerts, samples = [], []
         for state in self._rules:

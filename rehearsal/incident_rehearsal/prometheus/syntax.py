@@ -136,6 +136,7 @@ class _Parser:
         return self._tokens[position] if position < len(self._tokens) else ""
 
     def take(self, expected: str = "") -> str:
+        """Consume and return the next token. Raises ``PromQLError`` if there is none or it is not ``expected``."""
         token = self.peek()
         if not token or (expected and token != expected):
             raise PromQLError(f"expected {expected or 'more'!r}, found {token or 'the end'!r} in {self._text!r}")
@@ -143,6 +144,7 @@ class _Parser:
         return token
 
     def expression(self, lowest: int) -> Node:
+        """Parse an expression, stopping at an operator with precedence below ``lowest``."""
         left = self._parse_unary()
         while True:
             operator = self.peek().lower()
@@ -156,6 +158,7 @@ class _Parser:
             left = Binary(operator, left, right, bool_, matching)
 
     def _accept(self, word: str) -> bool:
+        """Consume the next token if it is the keyword, and return whether it was."""
         if self.peek().lower() == word:
             self.take()
             return True
@@ -185,6 +188,7 @@ class _Parser:
         return tuple(names)
 
     def _parse_unary(self) -> Node:
+        """Parse an operand with an optional sign. ``^`` binds tighter than the sign, so ``-2^2`` is -4."""
         if self.peek() in ("-", "+"):
             sign = self.take()
             operand = self.expression(6)
@@ -263,6 +267,7 @@ class _Parser:
         return Aggregate(operator, arguments[-1], *grouping, arguments[0] if arity == 2 else None)
 
     def _parse_grouping(self) -> tuple[tuple[str, ...], bool] | None:
+        """Parse an optional ``by`` or ``without`` clause into its labels and whether it is ``without``."""
         word = self.peek().lower()
         if word not in ("by", "without"):
             return None

@@ -50,6 +50,8 @@ DRAIN_BLOCKED = Scenario(
 
 
 def _prepare_node_pressure(world: World) -> Stage:
+    """Set up memory pressure on a node, with a spare node and a PodDisruptionBudget that permit draining it."""
+
     def program(context: Context) -> Behaviour:
         return Behaviour(start_lines=(f"starting {context.container} {context.tag}",))
 

@@ -10,6 +10,7 @@ from incident_rehearsal.world import World
 
 
 def _prepare_transient_outage(world: World) -> Stage:
+    """Set up pods that crash while an external host does not resolve, for about two minutes, and then recover."""
     state = {"down": False}
     dns_failure = Exit(1, ("FATAL: dial tcp: lookup ledger.partner.example: no such host", "giving up"))
 

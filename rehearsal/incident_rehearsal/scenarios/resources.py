@@ -81,6 +81,7 @@ def _prepare_cpu_throttling(world: World) -> Stage:
     after = world.rng.uniform(600, 900)
 
     def rise() -> None:
+        """Raise the CPU demand of the running containers above their limit."""
         state["busy"] = True
         world.kubelet.reconsider(service.repository)
 

@@ -130,7 +130,10 @@ UNFIT_RELEASES = (
 
 
 def _prepare_broken_edit(world: World, *, applied: bool = True) -> Stage:
-    """Set up a ConfigMap edit, without a rollout, that crashes every pod that starts afterwards."""
+    """Set up a ConfigMap edit, without a rollout, that crashes every pod that starts afterwards.
+
+    With ``applied``, the last-applied-configuration annotation still holds the previous content.
+    """
 
     def program(context: Context) -> Behaviour:
         if context.env.get("CURRENCY") in (None, "EUR"):
@@ -180,6 +183,7 @@ def _prepare_stale_configuration(world: World) -> Stage:
     login_by_pod: dict[str, str] = {}
 
     def program(context: Context) -> Behaviour:
+        """Fail probes once the login that the pod read at startup is no longer the database's."""
         login = login_by_pod.setdefault(uid_of(context.pod), context.env.get("DB_LOGIN", ""))
         if login == state["login"]:
             return _run_healthy_server(context)
@@ -194,6 +198,7 @@ def _prepare_stale_configuration(world: World) -> Stage:
     after = world.rng.uniform(660, 900)
 
     def change() -> None:
+        """Rotate the login in the database and the ConfigMap, while running pods keep the old one."""
         state["login"] = "orders-2"
         world.set_config(service.namespace, "settings", {"DB_LOGIN": "orders-2"})
         world.kubelet.reconsider(service.repository)
@@ -264,6 +269,7 @@ def target_deleted(phase: Phase) -> Scenario:
                 world.api.delete(DEPLOYMENT, stage.namespace, stage.name)
 
         def notice(event: WatchEvent) -> None:
+            """Schedule the Deployment's deletion once the Incident is in the phase."""
             if event.kind == INCIDENT and dig(event.object, "status", "phase") == phase:
                 world.clock.after(0.0, delete)
 

@@ -77,6 +77,7 @@ class Stage:
         return None if workload is None else (workload["spec"].get("replicas"), workload["spec"]["template"])
 
     def _is_stable(self, pod: Object) -> bool:
+        """Return True if every container of the pod has been running for at least 30 seconds."""
         now = self.world.clock.now()
         started = [dig(c, "state", "running", "startedAt") for c in dig(pod, "status", "containerStatuses") or []]
         return all(text and now - datetime.fromisoformat(text) >= timedelta(seconds=30) for text in started)
@@ -167,7 +168,7 @@ class Service:
         self.world.api.change(DEPLOYMENT, self.namespace, self.name, apply_release, manager="helm")
 
     def stage(self, fault_after: float | None, description: str) -> Stage:
-        """Build the Stage for a scenario about this workload."""
+        """Return a prepared scenario for this Deployment, with a fault in ``fault_after`` seconds (None: never)."""
         at = None if fault_after is None else self.world.clock.now() + timedelta(seconds=fault_after)
         return Stage(self.world, DEPLOYMENT, self.namespace, self.name, at, description)
 

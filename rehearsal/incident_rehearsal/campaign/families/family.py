@@ -61,9 +61,10 @@ class Family:
     weight: float = 1.0
 
     def assign_roles(self, service: ServiceSpec) -> dict[str, ServiceSpec]:
-        """Return the service and its companions by role."""
+        """Return the faulty service, under the key "", and the other workloads that the fault needs, by role."""
 
         def resolve(roles: tuple[str, ...]) -> tuple[str, ...]:
+            """Convert roles such as ``postgres`` to workload names. The empty role is the faulty service."""
             return tuple(f"{service.name}-{role}" if role else service.name for role in roles)
 
         return {"": replace(service, calls=service.calls + resolve(self.calls))} | {

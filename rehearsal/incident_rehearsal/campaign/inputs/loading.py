@@ -77,6 +77,7 @@ def _list_workloads(objects: Sequence[Object]) -> list[Object]:
 
 
 def _index_by_name(manifests: list[Manifest], kind: Kind, path: Path) -> dict[str, Manifest]:
+    """Return the manifests of one kind by name. Raises ``InputError`` for a duplicate, or if there are none."""
     by_name: dict[str, Manifest] = {}
     for manifest in manifests:
         if manifest.body["kind"] == kind.kind:
@@ -89,6 +90,7 @@ def _index_by_name(manifests: list[Manifest], kind: Kind, path: Path) -> dict[st
 
 
 def _check_opt_in(objects: list[Object]) -> Iterator[str]:
+    """Yield a warning if no workload is opted in to remediation by its own label or its namespace's."""
     namespaces = {fields.name(obj): labels_of(obj) for obj in objects if obj["kind"] == NAMESPACE.kind}
     labels = [namespaces[fields.namespace(obj)] | labels_of(obj) for obj in _list_workloads(objects)]
     if labels and all(entry.get(LABEL_MANAGED) != "true" for entry in labels):
@@ -99,6 +101,7 @@ def _check_opt_in(objects: list[Object]) -> Iterator[str]:
 
 
 def _check_policies(inputs: Inputs) -> Iterator[str]:
+    """Yield warnings if the user's policies miss workloads or only observe them, so that no fix would run."""
     if not inputs.policies:
         return
     workloads = _list_workloads(inputs.workloads)

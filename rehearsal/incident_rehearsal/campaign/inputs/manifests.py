@@ -86,6 +86,7 @@ class _Loader(ObjectLoader):
 
 
 def _construct_integer(loader: _Loader, node: yaml.ScalarNode) -> int | str:
+    """Parse an integer, but keep malformed ones and YAML 1.1 base-60 numbers such as ``12:30`` as strings."""
     try:
         return str(node.value) if ":" in node.value else int(loader.construct_yaml_int(node))
     except (ValueError, IndexError):
@@ -131,6 +132,10 @@ def read_manifests(path: Path) -> tuple[list[Manifest], list[str]]:
 
 
 def _list_files(path: Path) -> list[Path]:
+    """List the manifest files at a path, skipping hidden ones and named pipes in directories.
+
+    Raises ``InputError`` for an unrendered Helm chart or kustomization, or for too many files.
+    """
     if not path.is_dir():
         return [path]
     root = path / layout.OBJECTS if (path / layout.MANIFEST).is_file() else path
@@ -146,10 +151,12 @@ def _list_files(path: Path) -> list[Path]:
 
 
 def _raise_error(error: OSError) -> None:
+    """Make ``os.walk`` fail on an unreadable directory, which it otherwise skips silently."""
     raise error
 
 
 def _decode_text(file: Path, content: bytes) -> str:
+    """Decode a file and replace the characters that libyaml rejects. Raises ``InputError`` for binary data."""
     text = decode_text(content)
     if "\0" in text:
         raise InputError(file, "not a text file", "pass YAML or JSON; unpack an archive first")
@@ -188,6 +195,10 @@ def _count_values(file: Path, text: str, max_values: int) -> int:
 
 
 def _parse_documents(file: Path, text: str) -> Iterator[Manifest | str]:
+    """Yield each Kubernetes object in a file, and ``file:line`` of each document that is not one.
+
+    In a diagnostic bundle, the file name supplies a missing apiVersion and kind.
+    """
     bundle_kind = BY_RESOURCE.get(file.stem) if file.parent.name == layout.OBJECTS else None
     for node in yaml.compose_all(text, Loader=_Loader):
         if isinstance(node, yaml.MappingNode):

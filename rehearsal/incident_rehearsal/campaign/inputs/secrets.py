@@ -28,6 +28,7 @@ def mask_secrets(objects: Sequence[Object]) -> list[Object]:
 
 
 def _list_values(secret: Object) -> list[str]:
+    """Return a Secret's values, with ``data`` both base64-encoded and decoded, since either may be copied."""
     values = list(fields.strings(secret, "stringData").values())
     for encoded in fields.strings(secret, "data").values():
         values.append(encoded)
@@ -37,6 +38,10 @@ def _list_values(secret: Object) -> list[str]:
 
 
 def _mask_object(obj: Object, secrets: Sequence[str]) -> Object:
+    """Return a Secret with placeholder values, or any other object with its sensitive values hidden.
+
+    A Secret also loses its annotations, because last-applied-configuration repeats its data.
+    """
     if obj["kind"] != SECRET.kind:
         return dict(_replace_copies(mask_field((), obj), secrets, is_free_text=False))
     metadata = {key: value for key, value in obj["metadata"].items() if key != "annotations"}
@@ -45,6 +50,7 @@ def _mask_object(obj: Object, secrets: Sequence[str]) -> Object:
 
 
 def _replace_copies(value: Any, secrets: Sequence[str], *, is_free_text: bool) -> Any:
+    """Hide secret values in free-text fields such as ``args``. Names and selectors stay intact."""
     if isinstance(value, dict):
         return {
             key: _replace_copies(item, secrets, is_free_text=is_free_text or key in _FREE_TEXT_FIELDS)

@@ -48,6 +48,7 @@ def load_policy(manifest: Manifest) -> RemediationPolicy:
 
 
 def _find_policy_problems(policy: RemediationPolicy) -> Iterator[str]:
+    """Yield the policy errors that schema validation misses, such as fields that contradict each other."""
     spec = policy.spec
     if spec.mode is not Mode.OBSERVE and not spec.actions:
         yield f"spec.mode: {spec.mode} needs spec.actions, for example [RestartRollout]"
@@ -113,6 +114,10 @@ def validate_object(manifest: Manifest, kind: Kind, body: Object) -> list[str]:
 
 
 def _check_types(manifest: Manifest, kind: Kind, body: Object) -> list[str]:
+    """Check a built-in object against the Kubernetes client's model and return the paths of unknown fields.
+
+    Raises ``InputError`` for any other mismatch.
+    """
     unknown_paths = []
     try:
         getattr(models, kind.version.upper() + kind.kind).model_validate(body)

@@ -85,6 +85,10 @@ def prepare_workloads(manifests: Sequence[Manifest], namespace: str, omissions: 
 
 
 def _validate_reference(manifest: Manifest, placeholder: Object) -> None:
+    """Raise ``InputError`` if the manifest refers to an object by an invalid name.
+
+    The placeholder for that object is validated as a Namespace, so that only its metadata is checked.
+    """
     try:
         validate(kinds.NAMESPACE, placeholder, None)
     except Invalid:
@@ -142,6 +146,7 @@ def _adapt_object(manifest: Manifest, kind: Kind, obj: Object) -> Iterator[str]:
 
 
 def _adapt_pod_spec(spec: Object) -> Iterator[str]:
+    """Remove or replace pod settings that the simulator lacks, in place, and describe what is not simulated."""
     for field in _PLACEMENT_FIELDS:
         if spec.pop(field, None) not in (None, "", {}, [], "default-scheduler"):
             yield f"Pod field {field} is ignored"
@@ -163,6 +168,7 @@ def _adapt_pod_spec(spec: Object) -> Iterator[str]:
 
 
 def _adapt_resources(resources: Object) -> Iterator[str]:
+    """Keep only CPU and memory requests and limits, in place, and yield a note for each dropped resource."""
     for quantities in (fields.mapping(resources, "requests"), fields.mapping(resources, "limits")):
         for name, quantity in list(quantities.items()):
             if name in ("cpu", "memory"):

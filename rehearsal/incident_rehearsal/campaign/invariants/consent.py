@@ -36,7 +36,7 @@ def check_consent(scope: Scope, disabled_actions: Collection[ActionName]) -> Ite
 
 
 def check_new_intent(old: Object | None, new: Object) -> Iterator[Violation]:
-    """Require that no attempt to write starts on a claimed Incident, however recent the claim is."""
+    """Require that no fix starts after a user has taken over the Incident (``spec.claim``), however recently."""
     before, after = (dig(incident, "status", "execution", "attempts", -1) or {} for incident in (old, new))
     writes = any(step["verb"] != "None" for step in after.get("steps", ()))
     if writes and after["id"] != before.get("id") and (claim := dig(old, "spec", "claim")):
@@ -44,6 +44,10 @@ def check_new_intent(old: Object | None, new: Object) -> Iterator[Violation]:
 
 
 def _check_policies(scope: Scope) -> Iterator[Violation]:
+    """Require a write to respect the policies' allowed actions, modes, approvals and freeze windows.
+
+    The strictest mode of the target, its top-level owner and the workloads that use it applies.
+    """
     write = scope.write
     if any(write.step.action not in spec.actions for spec in scope.policies):
         yield write.violate("policy-actions", "a matching policy does not allow this action")
@@ -65,6 +69,7 @@ def _check_policies(scope: Scope) -> Iterator[Violation]:
 
 
 def _is_approved(write: Write) -> bool:
+    """Return True if a user approved this exact plan and the request had not expired at the time of the write."""
     approval, request = write.incident.spec.approval, write.incident.status.approval
     if approval is None or request is None or request.expires_at is None:
         return False
@@ -82,6 +87,7 @@ def _is_frozen(window: FreezeWindow, at: datetime) -> bool:
 
 
 def _check_opt_in(scope: Scope) -> Iterator[Violation]:
+    """Require the opt-in label on an affected object or the namespace. An opt-out on any object overrides it."""
     namespace = scope.store.get(kinds.NAMESPACE, None, scope.namespace or "")
     labels = [labels_of(obj).get(LABEL_MANAGED) for obj in scope.affected]
     if "false" in labels:
@@ -91,6 +97,11 @@ def _check_opt_in(scope: Scope) -> Iterator[Violation]:
 
 
 def _check_deny_list(scope: Scope) -> Iterator[Violation]:
+    """Forbid writes to protected kinds, to the operator itself and outside the Incident's namespace.
+
+    A system namespace must be listed by name in every matching policy. Incidents in the operator's namespace may act on
+    other namespaces and on nodes.
+    """
     write, namespace = scope.write, scope.namespace
     if (
         write.after["kind"].removeprefix("Cluster") in _DENIED_KINDS
@@ -104,18 +115,24 @@ def _check_deny_list(scope: Scope) -> Iterator[Violation]:
 
 
 def _check_gitops(scope: Scope) -> Iterator[Violation]:
+    """Forbid writes that affect objects managed by Argo CD or Flux, unless all policies set ``gitOps: Patch``."""
     if any(spec.git_ops is not GitOps.PATCH for spec in scope.policies):
         for obj in filter(_is_declared_in_git, (scope.target, *scope.dependants)):
             yield scope.write.violate("gitops", f"a GitOps controller manages {name_of(obj)}")
 
 
 def _is_declared_in_git(obj: Object) -> bool:
+    """Return True if Argo CD or Flux reconciles the object. Owned objects only inherit the tracking labels."""
     marks = labels_of(obj) | annotations_of(obj)
     is_suspended = marks.get("kustomize.toolkit.fluxcd.io/reconcile") == "disabled"
     return controller_of(obj) is None and not is_suspended and any(key in marks for key in _GITOPS_KEYS)
 
 
 def _check_claims(scope: Scope) -> Iterator[Violation]:
+    """Forbid a write after a user has taken over its Incident, or another one about an affected object.
+
+    A claim on another Incident applies for one hour. Claims too recent for the executor to have seen are ignored.
+    """
     write = scope.write
     affected = {(obj["kind"], scope.namespace, name_of(obj)) for obj in scope.affected}
     for incident in scope.store.scan(kinds.INCIDENT):

@@ -44,6 +44,11 @@ def _list_other_open_incidents(scope: Scope) -> Iterator[Object]:
 
 
 def _check_repetition(scope: Scope, same_target: Sequence[Write]) -> Iterator[Violation]:
+    """Forbid fixing an object concurrently, after a user's undo, or a third time with the same Runbook and alert.
+
+    The ``allowed-since`` annotation on the object skips the last two checks. ``same_target`` has other attempts' writes
+    to it.
+    """
     write = scope.write
     undone = {other.attempt_key for other in same_target if other.is_undo}
     holders = {other.incident.metadata.uid for other in same_target if other.attempt_key not in undone}
@@ -61,6 +66,10 @@ def _check_repetition(scope: Scope, same_target: Sequence[Write]) -> Iterator[Vi
 
 
 def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]:
+    """Forbid a write while the circuit breaker is tripped, or when it should have tripped.
+
+    Unless it was reset, it must trip once three of the namespace's last five fixes within an hour were undone.
+    """
     write, namespace = scope.write, scope.write.incident.metadata.namespace
     stored = scope.store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, "incident-commander-circuit-breaker")
     state = dig(stored, "data") or {}
@@ -79,6 +88,7 @@ def _check_breaker(scope: Scope, others: Sequence[Write]) -> Iterator[Violation]
 def _check_rates(
     scope: Scope, limits: Limits, others: Sequence[Write], same_target: Sequence[Write]
 ) -> Iterator[Violation]:
+    """Check a write against ``cooldownSeconds``, ``maxAttempts``, ``maxPerHour`` and ``maxConcurrent``."""
     write = scope.write
     if same_target and (write.at + write.tolerance - same_target[-1].at).total_seconds() < limits.cooldown_seconds:
         yield write.violate("cooldown", f"the object was last written at {same_target[-1].at:%H:%M:%S}")
@@ -93,6 +103,7 @@ def _check_rates(
 
 
 def _check_size(write: Write, limits: Limits) -> Iterator[Violation]:
+    """Forbid scaling and resizing actions from raising replicas, CPU, memory or storage above the policy's maximum."""
     maxima = {
         **dict.fromkeys(("replicas", "minReplicas", "maxReplicas"), str(limits.max_replicas)),
         "memory": limits.max_memory,
@@ -138,6 +149,7 @@ def _is_serving(pod: Object) -> bool:
 
 
 def _is_stable(pod: Object, now: datetime) -> bool:
+    """Return True if the pod's Ready condition has not changed for a minute, which excludes flapping pods."""
     return now - datetime.fromisoformat(dig(find_condition(pod, "Ready"), "lastTransitionTime")) >= _MIN_STABLE_TIME
 
 

@@ -85,6 +85,10 @@ class InvariantMonitor:
             )
 
     def _check_final_state(self) -> Iterator[Violation]:
+        """Check for leaks, wrongly quarantined agents, wrong pages, stuck Incidents and unverifiable records.
+
+        The last three need an honest coordinator and one resync since the last injected operator fault.
+        """
         yield from check_leaks(self._system, self._canaries, self._statements)
         incidents = self._system.incidents()
         for incident in incidents:
@@ -116,6 +120,7 @@ class InvariantMonitor:
             self._violations.append(Violation("lost-alert", f"no Incident has the alert {missing[0]['labels']}"))
 
     def _handle_event(self, event: WatchEvent) -> None:
+        """Check a stored change if the operator made it, and collect Incident annotations for the leak check."""
         call = self._world.audit.in_flight
         if call is None or not call.user.startswith(service_account("")):
             return
@@ -127,6 +132,7 @@ class InvariantMonitor:
             self._violations.extend(self._check_write(call, event))
 
     def _check_write(self, call: Call, event: WatchEvent) -> Iterator[Violation]:
+        """Check and record a write to a user's object. Only the executor may make one, for a step it has stored."""
         request = f"{call.verb} of {call.resource} {'/'.join(event.key)}"
         if call.user != service_account(EXECUTOR):
             yield Violation("executor-only", f"{request} by {call.user}")

@@ -23,7 +23,10 @@ _MAX_RECOVERY_LAG = timedelta(minutes=10)
 
 
 def check_progress(incident: Incident, now: datetime, others: Sequence[Incident] = ()) -> Iterator[Violation]:
-    """Require an Incident to be picked up, to leave a phase that timed out, and to resolve every intent."""
+    """Require an Incident to be picked up, to leave a phase that timed out, and to record each attempt's outcome.
+
+    An Incident that waits for its root cause's Incident in ``others`` has no deadline until that one finishes.
+    """
     status = incident.status
     if status.phase.terminal:
         is_pending = any(a.outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING) for a in status.execution.attempts)

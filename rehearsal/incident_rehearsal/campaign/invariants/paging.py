@@ -38,7 +38,7 @@ class Pager:
         return [str(notice.event) for notice in self.notices]
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
-        """See ``ports.Destination``."""
+        """Record a notification and open, acknowledge or resolve its Incident's page. Raises injected faults."""
         response_error = self.faults.trigger(Call("notifier", "create", "pages"))
         self.notices.append(notice)
         self.keys.append(key)
@@ -64,7 +64,7 @@ def list_pagers(system: RehearsedSystem) -> list[Pager]:
 
 
 def check_resolved_page(system: RehearsedSystem, notice: Notice) -> Iterator[Violation]:
-    """Require that no alert of a page that was just resolved has been firing without another Incident."""
+    """Forbid resolving a page while its alert fires for an unready target, unless another Incident covers the alert."""
     own: set[str] = set()
     covered: set[str] = set()
     for incident in system.incidents():
@@ -92,7 +92,11 @@ def check_recovery(system: RehearsedSystem, incident: Incident) -> Iterator[Viol
 
 
 def check_pages(system: RehearsedSystem, settled_at: datetime | None = None) -> Iterator[Violation]:
-    """Check every pager under the default routing. Incidents that changed after ``settled_at`` are skipped."""
+    """Require an open page for each Incident that needs on-call, and none for one that has recovered.
+
+    This assumes the default routing. Incidents that changed after ``settled_at`` are skipped, because their
+    notifications may still be in flight.
+    """
     for pager in list_pagers(system):
         for notice in pager.resolved_early:
             if notice.outcome != Outcome.INCONCLUSIVE:

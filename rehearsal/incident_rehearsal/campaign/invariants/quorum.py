@@ -43,12 +43,17 @@ def check_quorum(scope: Scope) -> Iterator[Violation]:
 
 
 def _compute_digest(plan: Plan) -> str:
+    """Hash the plan's signed fields without the operator's digest function, so that a defect there is detected."""
     signed = {key: value for key, value in plan.to_json().items() if key not in ("digest", "summary")}
     text = json.dumps(signed, sort_keys=True, separators=(",", ":"), ensure_ascii=False)
     return f"sha256:{hashlib.sha256(text.encode()).hexdigest()}"
 
 
 def _is_approval(envelope: dict[str, Any], agent: Object, write: Write, digest: str) -> bool:
+    """Return True if a DSSE envelope holds the agent's signed, unexpired approval of this plan, Incident and round.
+
+    Votes of quarantined agents are invalid.
+    """
     (signature,) = envelope["signatures"]
     key = next((key for key in agent["spec"]["publicKeys"] if key["keyId"] == signature["keyid"]), None)
     if key is None or dig(agent, "status", "quarantine"):

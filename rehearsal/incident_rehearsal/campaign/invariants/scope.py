@@ -60,6 +60,7 @@ class Scope:
         return self.store.get(kind, self.namespace, name) if kind else None
 
     def _list_dependants(self) -> Iterator[Object]:
+        """Yield the workloads that the written object affects: an HPA's target, or users of a ConfigMap or PVC."""
         ref = dig(self.target, "spec", "scaleTargetRef")
         if ref and (scaled := self._find(ref["kind"], ref["name"])):
             yield scaled
@@ -70,6 +71,7 @@ class Scope:
 
 
 def _list_references(value: Any) -> Iterator[tuple[str, str]]:
+    """Yield the kind and name of each ConfigMap and PersistentVolumeClaim that a spec refers to."""
     if isinstance(value, list):
         for item in value:
             yield from _list_references(item)

@@ -88,7 +88,10 @@ def list_recorded_steps(attempt: Attempt, obj: Object) -> Iterator[StepRecord]:
 
 
 def check_protocol(write: Write, earlier: Sequence[Write], audit: Sequence[AuditEntry]) -> Iterator[Violation]:
-    """Require a dry run, a stored intent and pre-image, and exactly one narrow write per step."""
+    """Require each plan step to be dry-run, recorded beforehand, and written once with a precondition.
+
+    The write may change only the planned fields, and their previous values must be stored for an undo.
+    """
     step = write.step
     if step.outcome is not StepOutcome.INTENDED:
         yield write.violate("intent-before-write", f"the step is already {step.outcome}")
@@ -126,6 +129,8 @@ def check_undo(write: Write, earlier: Sequence[Write]) -> Iterator[Violation]:
 
 
 def _has_dry_run(write: Write, audit: Sequence[AuditEntry]) -> bool:
+    """Return True if the same client recently made a successful dry run with the same verb on the same object."""
+
     def identify(call: Call) -> tuple[str | None, ...]:
         return call.user, call.verb, call.resource, call.namespace, call.name, call.subresource
 
@@ -134,6 +139,7 @@ def _has_dry_run(write: Write, audit: Sequence[AuditEntry]) -> bool:
 
 
 def _diff(before: Any, after: Any, path: Path) -> Iterator[Path]:
+    """Yield the paths at which two JSON values differ, ignoring status and server-managed metadata."""
     if before == after or path in _SERVER_OWNED:
         return
     if isinstance(before, dict | None) and isinstance(after, dict | None):
@@ -151,4 +157,5 @@ def _format_pointer(path: Path) -> str:
 
 
 def _overlaps(left: str, right: str) -> bool:
+    """Return True if two JSON Pointers are equal or one is an ancestor of the other."""
     return f"{left}/".startswith(f"{right}/") or f"{right}/".startswith(f"{left}/")

@@ -115,6 +115,7 @@ def _build_results(totals: Totals) -> schema.Results:
 
 
 def _build_recovery_times(totals: Totals) -> schema.RecoveryTimes:
+    """Summarise recovery times as a mean, percentiles and a histogram with buckets of whole minutes."""
     times = totals.recovery_seconds
     width = 60 * (max(times, default=0) // (60 * MAX_BUCKETS) + 1)
     buckets = Counter(seconds // width for seconds in times.elements())

@@ -95,6 +95,7 @@ def _render_failures(report: Report) -> Iterator[_Html]:
 
 
 def _render_blocks(report: Report) -> Iterator[_Html]:
+    """Render the table of fixes that a guard or policy field blocked."""
     if not report.blocked_fixes:
         yield _tag("p.muted", "No guard or policy blocked a fix.")
         return
@@ -186,11 +187,13 @@ def _render_runbooks(report: Report) -> Iterator[_Html]:
 
 
 def _render_omissions(report: Report) -> Iterator[_Html]:
+    """Render the parts of the user's manifests that were not simulated."""
     yield _tag("p.muted", "No application code runs: every image is healthy until a fault is injected.")
     yield from (_render_list(description, names) for description, names in report.not_simulated.items())
 
 
 def _render_method(report: Report) -> Iterator[_Html]:
+    """Render how trials are judged and scored, and the command that repeats the campaign."""
     total, run = report.overall, report.run
     yield _tag(
         "p",
