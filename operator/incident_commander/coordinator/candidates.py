@@ -33,7 +33,10 @@ async def list_candidates(cluster: Cluster, incident: Incident, operator_namespa
 
 
 async def list_comparable_patterns(cluster: Cluster, incident: Incident, operator_namespace: str) -> list[Pattern]:
-    """Return the Incident's pattern and the imported patterns that share words with it. Raises ``ClusterError``."""
+    """Return a search summary of the Incident and the imported post-mortems that share words with it.
+
+    Raises ``ClusterError``.
+    """
     pattern = build_search_pattern(incident)
     return (
         select_embedding_candidates(pattern, await Imported(cluster, operator_namespace).read())

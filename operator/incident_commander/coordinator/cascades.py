@@ -109,7 +109,7 @@ def wait_for_root(view: View) -> Transition | None:
 
 
 def may_have_late_root(incident: Incident, transition: Transition) -> bool:
-    """Return True if the first diagnosis ends without a fix, so a root reported meanwhile should be looked for.
+    """Return True if the first diagnosis ends without a fix, so a newly opened Incident may be the cause.
 
     A caller and its dependency often alert within the same second, in either order.
     """
@@ -120,7 +120,7 @@ def may_have_late_root(incident: Incident, transition: Transition) -> bool:
 
 
 def stop_waiting(view: View, draft: Draft) -> None:
-    """Add a timeline entry if the Incident was waiting for a root and is now diagnosed independently."""
+    """Add a timeline entry if the Incident stops waiting for the Incident that was thought to cause it."""
     waiting = view.incident.status.cascade
     if waiting is not None:
         reason = "the wait timed out" if view.effect is not None else "it has finished or is no longer the cause"
@@ -128,7 +128,10 @@ def stop_waiting(view: View, draft: Draft) -> None:
 
 
 def _parse_open_member(obj: Object, now: datetime) -> Member | None:
-    """Return a cascade member for an open Incident. A recent escalation is included, to avoid a second page."""
+    """Summarise a raw Incident as a possible cause of others; None if it is finished or only predicts a failure.
+
+    A recently escalated Incident is included, to avoid a second page.
+    """
     try:
         incident = Incident.model_validate(obj)
     except ValidationError:
@@ -148,7 +151,11 @@ def has_only_early_warnings(incident: Incident) -> bool:
 
 
 def _build_member(incident: Incident) -> Member | None:
-    """Build a cascade member, or None without a target or a firing alert. Resolved alerts apply while Verifying."""
+    """Extract the target, start time and alert names used to detect cascading failures.
+
+    Returns None for an alert storm, or without a target or a firing alert. While the Incident is Verifying, its
+    resolved alerts are included.
+    """
     ref, verifying = incident.spec.target_ref, incident.status.phase is Phase.VERIFYING
     firing = [alert for alert in incident.spec.alerts if verifying or alert.status is AlertStatus.FIRING]
     if ref is None or not firing or incident.spec.storm:

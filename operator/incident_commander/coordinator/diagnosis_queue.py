@@ -114,7 +114,7 @@ class DiagnosisQueue:
 
 
 def wait_for_turn(view: View) -> Transition:
-    """Keep the Incident Pending and mark it Queued once, unless it is already waiting for a root."""
+    """Keep the Incident Pending and mark it Queued once, unless it already waits for another Incident."""
     incident, draft = view.incident, Draft(view.incident, view.now)
     created = incident.metadata.creation_timestamp
     queued = any(condition.reason == Reason.QUEUED for condition in incident.status.conditions)
@@ -130,6 +130,7 @@ def _get_key(incident: Incident) -> tuple[str, str]:
 
 
 def _get_priority(incident: Incident) -> _Priority:
+    """Return the queue's sort key: most severe first, then oldest."""
     created = incident.metadata.creation_timestamp
     return (
         _SEVERITY_RANK[incident.spec.severity],

@@ -138,6 +138,10 @@ class Explanations:
             self._retry_at[incident.metadata.uid, name] = now + MAX_INCIDENT_AGE
 
     async def _query_model(self, incident: Incident, inquiry: Inquiry[Any]) -> Explanation | None:
+        """Send one task's evidence to a language model and return the updated explanation; None without evidence.
+
+        If the model suggests a target workload, the suggestion is checked against that workload's live health.
+        """
         context = self._context
         if inquiry is CLASSIFICATION:
             context = replace(

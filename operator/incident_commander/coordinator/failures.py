@@ -127,6 +127,7 @@ class FailureIndex:
         return failures, undiagnosed, diagnosed
 
     def _build_failure(self, incident: Incident, top: Hypothesis) -> Failure | None:
+        """Summarise when and how a workload failed, for comparison with others; None if the start is unknown."""
         began = fields.parse_moment(top.facts.get("failingSince", ""))
         if began is None:
             return None

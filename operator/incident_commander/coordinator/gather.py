@@ -75,6 +75,10 @@ async def gather_view(context: CoordinatorContext, incident: Incident, earlier: 
 async def _gather_for_phase(
     context: CoordinatorContext, incident: Incident, earlier: Mapping[str, tuple[str, ...]]
 ) -> View:
+    """Read the target, policy, agent statements and health checks, skipping those that the phase does not use.
+
+    ``earlier`` holds each agent's previous votes in this round, to detect conflicting votes.
+    """
     phase, now = incident.status.phase, context.clock.now()
     view = View(now=now, incident=incident, settings=context.settings)
     target = incident.spec.target_ref
@@ -181,6 +185,7 @@ def _verify_statements(
 
 
 async def _read_target(cluster: Cluster, ref: TargetRef | None) -> tuple[Object | None, TargetState]:
+    """Fetch the target, and report whether it exists, was deleted or was recreated with another UID."""
     if ref is None:
         return None, TargetState.NONE
     kind = kinds.find_kind(ref.api_version, ref.kind)
@@ -258,6 +263,7 @@ async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None
 
 
 def _get_proposal_envelope(incident: Incident, statements: Mapping[str, Statement]) -> str:
+    """Return the signed annotation that holds the proposed plans, or an empty string."""
     name = next((n for n, s in statements.items() if isinstance(s.body, Proposal)), None)
     return incident.metadata.annotations.get(statement_annotation(name), "") if name is not None else ""
 
@@ -265,7 +271,10 @@ def _get_proposal_envelope(incident: Incident, statements: Mapping[str, Statemen
 async def _find_catalogue_violations(
     cluster: Cluster, incident: Incident, statements: Mapping[str, Statement], target: Object | None
 ) -> tuple[str, ...]:
-    """Return how the first proposed plan differs from the catalogue's output for unchanged objects."""
+    """Recompute the top proposed plan from live objects, and describe each write that its action would not produce.
+
+    Such a write gets the proposing agent quarantined, so a step whose object has since changed is not reported.
+    """
     if incident.status.phase not in (Phase.DIAGNOSING, Phase.PLANNING):
         return ()
     proposal = next((s.body for s in statements.values() if isinstance(s.body, Proposal)), None)
@@ -305,6 +314,7 @@ async def _read_cited_objects(cluster: Cluster, incident: Incident, agents: Sequ
 
 
 async def _read_cited_object(cluster: Cluster, reference: str) -> Object | None:
+    """Fetch ``Kind/[namespace/]name``. Return None for a Secret, a malformed reference or a failed read."""
     parts = reference.split("/")
     kind = kinds.find_kind_by_name(parts[0])
     if kind is None or kind is kinds.SECRET or len(parts) != (3 if kind.namespaced else 2):

@@ -74,6 +74,7 @@ class MemorySearcher:
         return RETRY_INTERVAL.total_seconds() if result.failed else None
 
     async def _search(self, query: Pattern) -> MemorySearch:
+        """Query the store for similar past incidents that this namespace may see. An error yields a failed result."""
         try:
             nearest = await self._find_nearest(redact(query.text), MAX_STORE_CANDIDATES)
         except StoreError as error:

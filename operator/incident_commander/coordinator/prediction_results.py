@@ -16,7 +16,10 @@ from incident_commander.ports.cluster import iter_pages
 
 
 async def review_predictions(cluster: Cluster, clock: Clock) -> Counter[str]:
-    """Record new links, and count the retained predictions as Outage, Prevented, Passed or Open."""
+    """Link predicted Incidents to the outages that followed, and store each one's ``status.hitRate``.
+
+    Returns the number of retained predictions by result: Outage, Prevented, Passed or Open.
+    """
     records: defaultdict[tuple[str, str], Counter[str]] = defaultdict(Counter)
     unrated = []
     async for page in iter_pages(cluster, INCIDENT, names.LABEL_PREDICTED_TARGET):
@@ -47,6 +50,7 @@ async def find_early_warning(cluster: Cluster, incident: Incident) -> str:
 
 
 async def _link_outage(cluster: Cluster, prediction: Object) -> bool:
+    """Set ``status.outage`` to the first later Incident that an alert opened for the target; False if there is none."""
     namespace = fields.namespace(prediction)
     target = fields.text(prediction, "metadata", "labels", names.LABEL_PREDICTED_TARGET)
     outages = [

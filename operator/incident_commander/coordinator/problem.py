@@ -65,7 +65,11 @@ def reset_on_recurrence(problem: Problem, incident: Incident, now: datetime) -> 
 
 
 def apply_silences(problem: Problem, incident: Incident, states: Mapping[str, bool] | None, now: datetime) -> Problem:
-    """Record whether all firing alerts are silenced. Without ``states`` none is, so paging fails open."""
+    """Record whether all of the Incident's firing alerts are silenced in Alertmanager.
+
+    ``states`` maps each fingerprint to whether it is silenced. If it is None, no alert is treated as silenced, so
+    paging continues.
+    """
     firing = [alert.fingerprint for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING]
     silenced = [states[key] for key in firing if key in states] if states is not None else [False]
     if not silenced or all(silenced) == (problem.silenced_since is not None):
@@ -75,7 +79,10 @@ def apply_silences(problem: Problem, incident: Incident, states: Mapping[str, bo
 
 
 def is_still_firing(problem: Problem, incident: Incident, states: Mapping[str, bool] | None, now: datetime) -> bool:
-    """Return True if Alertmanager's state makes it unnecessary to query Prometheus and the target."""
+    """Return True if an alert can be assumed to be firing without querying Prometheus or the target.
+
+    That holds while Alertmanager lists it in ``states``, or while a webhook is still expected to report its end.
+    """
     firing = {alert.fingerprint for alert in incident.spec.alerts if alert.status is AlertStatus.FIRING}
     if states is None or not firing:
         return False

@@ -135,7 +135,11 @@ class ProblemMonitor:
     async def _check_target(
         self, incident: Incident, target: TargetRef, alerts: CheckResult | None, since: datetime | None
     ) -> Recovery | None:
-        """Check the target by name, because recreating it is a valid fix."""
+        """Return evidence of recovery if the target is healthy or deleted, otherwise None.
+
+        ``alerts`` is the result of the AlertResolved check. The UID is ignored, because recreating the target is a
+        valid fix.
+        """
         target = TargetRef.model_validate({key: value for key, value in target.to_json().items() if key != "uid"})
         namespace = target.namespace or incident.metadata.namespace or ""
         evidence = await gather(

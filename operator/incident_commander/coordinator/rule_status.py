@@ -43,6 +43,7 @@ async def review_rules(cluster: Cluster, clock: Clock) -> None:
 
 
 def _build_status(body: Object, now: datetime) -> Object:
+    """Compile a DiagnosisRule and return a status whose Accepted condition reports the result."""
     try:
         compile_rule(parse_resource(body))
         verdict = True, PolicyReason.ACCEPTED, "the rule is valid"

@@ -24,7 +24,10 @@ from incident_commander.ports.cluster import iter_pages
 
 
 async def apply_shared_fix(context: CoordinatorContext, view: View, transition: Transition) -> Transition:
-    """Return the transition, adjusted if another Incident is fixing the same cause. A failed read delays no page."""
+    """Return the transition, adjusted if another Incident is fixing the same cause.
+
+    If the lookup of other fixes fails, the transition is returned unchanged, so that an escalation is not delayed.
+    """
     incident, target = view.incident, view.incident.spec.target_ref
     if target is None or not target.namespace or not may_share_fix(incident, transition):
         return transition

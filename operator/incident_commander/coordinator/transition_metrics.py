@@ -35,6 +35,7 @@ def count(telemetry: Telemetry, incident: Incident, transition: Transition, view
 
 
 def _count_round(telemetry: Telemetry, ended: feed.RoundDecided, silent: Sequence[str]) -> None:
+    """Record a voting round's result and duration, and the agent roles that dissented or did not vote."""
     telemetry.round_decided(ended.decision.value, ended.seconds)
     decided = _DECIDED.get(ended.decision)
     for vote in ended.votes:
@@ -67,6 +68,7 @@ def _count_event(telemetry: Telemetry, event: feed.Event, severity: str) -> None
 
 
 def _count_refusals(telemetry: Telemetry, transition: Transition, roles: Mapping[str, str]) -> None:
+    """Count the invalid statements and missing votes, by agent role."""
     for suspicion in transition.suspicions:
         telemetry.statement_refused(roles.get(suspicion.agent, "unknown"), suspicion.offence.value)
     for agent in transition.silent:

@@ -62,10 +62,11 @@ class Clearance:
 
         Returns the plan, a new execution attempt and the checked steps.
 
-        Raises ``HeldUp``, ``Denied``, ``Refusal`` (InvalidCertificate, PlanStale, ...) or ``ClusterError``.
+        Raises ``GuardDeferred``, ``Denied``, ``Refusal`` (InvalidCertificate, PlanStale, ...) or ``ClusterError``.
         """
 
         async def read() -> tuple[Plan, list[Reading]]:
+            """Verify the plan's quorum certificate and recompute each step from live objects."""
             snapshot, unverified = cache_reads(self._cluster), incident.status.plan
             if unverified is not None:
                 # Prefetch concurrently. No result is used until the certificate has been verified.
@@ -100,7 +101,7 @@ class Clearance:
         return plan, attempt, cleared
 
     async def clear_step(self, incident: Incident, plan: Plan, step: Step) -> Cleared:
-        """Re-check the guards and dry-run one step of a running attempt. Raises the same errors as ``of_plan``."""
+        """Re-check the guards and dry-run one step of a running attempt. Raises the same errors as ``clear_plan``."""
 
         async def read() -> Reading:
             return await self._read_step(cache_reads(self._cluster), incident, plan, step)
@@ -114,6 +115,7 @@ class Clearance:
         return self._clock.now() - cleared.at > MAX_READ_AGE
 
     async def _read_step(self, snapshot: Cluster, incident: Incident, plan: Plan, step: Step) -> Reading:
+        """Recompute a step from live objects, including ConfigMaps if the RevertChange action is enabled."""
         with_config = ActionName.REVERT_CHANGE not in self._disabled
         return await read_step(
             snapshot, incident, plan, step, self._operator_namespace, self._history, with_config=with_config

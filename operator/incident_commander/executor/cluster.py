@@ -18,7 +18,7 @@ _READS = frozenset({"get", "list", "offers"})
 def restrict_writes_to_leader(
     cluster: Cluster, is_leader: Callable[[], bool], note: Callable[[Object], None]
 ) -> Cluster:
-    """Wrap a cluster to reject writes unless the Lease is ``is_leader``.
+    """Wrap a cluster client to reject writes unless ``is_leader()`` confirms that this process holds the Lease.
 
     ``note`` receives each Incident read or written.
     """

@@ -49,6 +49,10 @@ async def release_fields(cluster: Cluster, step: Step | StepRecord, current: Obj
 
 
 def _build_request(step: Step | StepRecord, current: Object) -> Write | None:
+    """Build the patch that gives up the executor's ``managedFields`` ownership, or return None if none is needed.
+
+    It applies to an object that the step patched, or one without a controller that was recreated to undo a deletion.
+    """
     patched = step.verb is Verb.PATCH and not step.subresource and is_target(step, current)
     recreated = (
         step.verb is Verb.DELETE

@@ -113,6 +113,10 @@ class Executor:
         return LEDGER_SAVE_SECONDS
 
     async def _ensure_ledger_loaded(self) -> None:
+        """Load the attempt history once per leadership term, since another leader may have added to it.
+
+        Raises ``Unavailable`` if this process does not hold the Lease.
+        """
         async with self._load_lock:
             term = self._term()
             if not term:

@@ -42,6 +42,7 @@ def new_attempt(incident: Incident, plan: Plan, now: datetime) -> Attempt:
 
 
 def _build_intent(step: Step, now: datetime) -> StepRecord:
+    """Build the record stored before a step is written, with the data needed to resume or undo it after a crash."""
     return StepRecord(
         name=step.name,
         action=step.action,

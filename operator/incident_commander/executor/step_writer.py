@@ -78,6 +78,7 @@ class StepWriter:
         await self._conclude(incident, attempt)
 
     async def _conclude(self, incident: Incident, attempt: Attempt) -> None:
+        """Count the step outcomes in the metrics, and store the attempt's overall outcome."""
         for done in attempt.steps:
             self._telemetry.step_finished(done.action.value, done.outcome.value)
         await self._store(incident, record.conclude(attempt, self._clock.now()))

@@ -33,6 +33,7 @@ class Resource:
         return self._build_query("limit", self.limit, namespace) if isinstance(self.limit, str) else None
 
     def _build_query(self, part: str, template: str, namespace: str | None) -> Query:
+        """Fill in the namespace matcher, and aggregate with ``max by`` to merge duplicate scrapes and restarts."""
         scope = f"namespace={json.dumps(namespace)}" if namespace else 'namespace=~".*"'
         promql = template.strip().replace("$scope", scope)
         if self.labels:

@@ -104,7 +104,7 @@ def decide(
     out.
 
     New alerts join the open Incident. A terminal Incident accepts repeats and resolutions of its own alerts (same
-    fingerprint and ``startsAt``), but no firing alert once it has recovered. While escalated (``handed_over``)
+    fingerprint and ``startsAt``), but no firing alert once it has recovered. While escalated
     with a known cause, it also accepts alerts that started within ``AFTERMATH`` of its end and are no more severe. A
     recurrence within ``RECURRENCE_WINDOW`` reopens an Incident with no fix in effect. A terminal Incident
     accepts no new firing once its target runs another revision.
@@ -253,9 +253,10 @@ def _assign_to_terminal(alert: Alert, draft: Draft, known: StoredIncident, revis
 def _assign_alert(
     alert: Alert, into: Draft, drafts: Sequence[Draft], ended: Sequence[Draft], revision: str
 ) -> tuple[Fate, Draft | None]:
-    """Assign the alert to a draft and return the outcome.
+    """Apply an alert to the Incident that it belongs to, and return the outcome and that Incident's pending changes.
 
-    ``drafts`` starts with ``into``, which receives new alerts. ``ended`` are the escalated Incidents.
+    ``drafts`` starts with ``into``, which receives new alerts. ``ended`` are the finished Incidents that may still
+    accept it. ``revision`` is the digest of the target's current pod template.
     """
     if (repeat := _assign_repeat(alert, drafts, revision)) is not None:
         return repeat

@@ -112,6 +112,7 @@ class Draft:
             self.resolved[alert.fingerprint] = alert
 
     def _raise_severity(self, alert: Alert) -> None:
+        """Raise the Incident's severity to that of a firing alert, unless the Incident has finished."""
         if alert.status is AlertStatus.FIRING and (self.base is None or self.base.open):
             self.severity = get_highest_severity((self.severity, get_severity(alert.labels)))
 
@@ -193,6 +194,7 @@ def build_incident(draft: Draft, lane: Lane, name: str, group_key: str) -> Objec
 
 
 def _build_description(alerts: list[Alert], lane: Lane) -> str:
+    """Build ``spec.description`` from the first alert text, with notes on missing data and corrected timestamps."""
     if lane.storm:
         return f"Alert storm in namespace {lane.namespace}: this Incident collects all alerts above the limit."
     descriptions = (alert.annotations.get(key) for alert in alerts for key in _DESCRIPTION_KEYS)

@@ -36,7 +36,10 @@ _SERIES_LABELS = ("pod", "container", "instance", "datname", "queue", "topic", "
 
 
 def parse_early_warning(alert: Alert, namespace: str) -> PredictedSeries | None:
-    """Return the alert's series, confined to the Incident's namespace, or None for any other kind of alert."""
+    """Return the series that a ``predict_linear`` or expiry alert forecasts, or None for any other alert.
+
+    The PromQL comes from the alert's generatorURL, and is confined to the Incident's namespace.
+    """
     if "predict_linear" not in alert.generator_url and "time" not in alert.generator_url:
         return None
     expression = get_expression(alert.generator_url)
@@ -51,6 +54,11 @@ def parse_early_warning(alert: Alert, namespace: str) -> PredictedSeries | None:
 
 
 def _build_series(match: re.Match[str], alert: Alert, namespace: str) -> PredictedSeries | None:
+    """Convert a matched trend or expiry expression to a series to forecast, or return None if it is unsupported.
+
+    A known metric maps to a built-in resource. Any other needs the alert to be in ``namespace``, to which its queries
+    are confined, and a trend also needs an upper bound.
+    """
     horizon = int(min(_multiply(match["horizon"]) * float(match.groupdict().get("unit") or 1), _MAX_HORIZON_SECONDS))
     resource = next((entry for entry in load_catalogue() if entry.name == _RESOURCES.get(match["metric"])), None)
     if resource is not None and resource.labels[0] in alert.labels:
@@ -69,4 +77,5 @@ def _build_series(match: re.Match[str], alert: Alert, namespace: str) -> Predict
 
 
 def _multiply(product: str) -> float:
+    """Evaluate a PromQL product of numbers, such as ``4 * 3600``."""
     return math.prod(map(float, product.split("*")))

@@ -187,6 +187,7 @@ def _has_same_target(status: Mapping[str, Any]) -> bool:
 
 
 def _is_escalated_and_firing(obj: Object, alerts: Sequence[Any]) -> bool:
+    """Return True if the Incident was escalated or closed unfixed, and an alert still fires for the same object."""
     status = fields.mapping(obj, "status")
     phase, outcome = status.get("phase"), status.get("outcome")
     if not _has_same_target(status):
@@ -216,6 +217,7 @@ def find_primary_incident(incidents: Sequence[StoredIncident], lane: str) -> Sto
 
 
 def _parse_alerts(listed: Sequence[Any]) -> dict[str, StoredAlert]:
+    """Index the entries of ``spec.alerts`` by fingerprint, skipping malformed ones."""
     alerts: dict[str, StoredAlert] = {}
     for index, item in enumerate(listed):
         entry = fields.mapping(item)

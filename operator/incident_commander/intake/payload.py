@@ -153,6 +153,7 @@ def _to_string(value: Any) -> str:
 
 
 def _parse_count(value: object) -> int:
+    """Parse ``truncatedAlerts`` to a bounded, non-negative number. An invalid value is 0."""
     try:
         count = int(value) if isinstance(value, (int, float, str)) else 0
     except (ValueError, OverflowError):

@@ -33,12 +33,15 @@ def find_risk_end(incident: Object) -> datetime | None:
 
 
 def is_current(incident: Object, now: datetime) -> bool:
-    """Return True if the Incident still stands for its resource."""
+    """Return True if a predicted Incident's risk is ongoing or ended within the cooldown."""
     return now - (find_risk_end(incident) or now) < _COOLDOWN
 
 
 def classify_prediction(incident: Object) -> str:
-    """Return Outage, Prevented, Open or Passed, or an empty string if the Incident does not test a forecast."""
+    """Return how a forecast turned out: Outage, Prevented, Passed (no outage followed) or Open.
+
+    Returns an empty string if the Incident is not a prediction or its result cannot be determined.
+    """
     spec, status = fields.mapping(incident, "spec"), fields.mapping(incident, "status")
     if not spec.get("prediction") or (spec.get("alerts") and status.get("cause") != Cause.EXHAUSTION_PREDICTED):
         return ""
@@ -73,7 +76,10 @@ def hash_resource(series: PredictedSeries, lane: Lane) -> str:
 
 
 def build_predicted_incident(series: PredictedSeries, lane: Lane, others: Sequence[Object], now: datetime) -> Object:
-    """Build an Incident. ``lane`` is that of the target's alerts; ``others`` are the namespace's predictions."""
+    """Build the Incident for a resource that is forecast to run out, muted if the daily notification limit is reached.
+
+    ``lane`` is the correlation key of the target's alerts. ``others`` are the namespace's predicted Incidents.
+    """
     key, taken = hash_resource(series, lane), {fields.name(other) for other in others}
     # Replicas choose the same name, so only one of them creates the Incident.
     candidates = incident_names(

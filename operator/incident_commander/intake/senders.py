@@ -74,6 +74,10 @@ def _convert_azure(data: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _convert_legacy_grafana(document: Mapping[str, Any]) -> dict[str, Any]:
+    """Convert a legacy Grafana notification to Alertmanager's format, with one alert per matched series.
+
+    Raises ``InvalidPayload`` if it is not resolved and its tags identify no Kubernetes object.
+    """
     common = {"alertname": document.get("ruleName")} | fields.mapping(document, "tags")
     label_sets = [common | fields.mapping(match, "tags") for match in fields.items(document, "evalMatches")] or [common]
     resolved = document.get("state") == "ok"

@@ -49,6 +49,7 @@ def _parse_value(value: object) -> datetime | None:
 
 
 def _parse_text(text: str) -> datetime | None:
+    """Parse an ISO 8601, Unix, Go or HTTP timestamp, or return None."""
     text = text.replace("/", "-") if text[4:5] == "/" else text
     try:
         return datetime.fromisoformat(text.upper())
@@ -65,6 +66,7 @@ def _parse_text(text: str) -> datetime | None:
 
 
 def _parse_unix_time(number: float) -> datetime | None:
+    """Convert a Unix time, inferring its unit (seconds to nanoseconds) from its magnitude."""
     for power, threshold in zip((9, 6, 3), _UNIT_THRESHOLDS, strict=True):
         if number >= threshold:
             number /= 10**power

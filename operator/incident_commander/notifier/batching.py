@@ -44,7 +44,7 @@ class DigestBatcher:
         return max(self._until - now, timedelta())
 
     def take(self) -> list[Key]:
-        """Return the batched Incidents and start a new batch. They remain in flight until ``done`` is called."""
+        """Return the batched Incidents and start a new batch. They remain in flight until ``release``."""
         batch, self._until = sorted(self._waiting), None
         self._in_flight.update(batch)
         self._waiting.clear()

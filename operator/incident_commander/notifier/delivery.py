@@ -131,7 +131,10 @@ class Delivery:
         return None
 
     def _can_digest(self, incident: Incident) -> bool:
-        """Return False if the Incident has its own page or thread, which only its own messages can update."""
+        """Return True if the Incident's notification may be batched with others.
+
+        An Incident with its own page or thread is excluded, because only its own messages can update those.
+        """
         state = self._ledger.mark(incident).status
         has_page = state.page.is_open and state.page is not PageState.DIGESTED if state.page else state.at is not None
         return not state.thread and not has_page

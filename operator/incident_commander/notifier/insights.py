@@ -97,7 +97,10 @@ class InsightDelivery:
         return None
 
     def _is_subscribed(self, incident: Incident, now: datetime) -> bool:
-        """Default to the destinations that receive reports: a webhook may treat any message as a page."""
+        """Return True if a matching NotificationPolicy outside its quiet hours sends insights to this destination.
+
+        By default only destinations that accept files get them, because a webhook may treat any message as a page.
+        """
         rules = self._rules()
         return rules is not None and any(
             isinstance(self._destination, TakesFiles) if route.insights is None else route.insights
@@ -109,6 +112,7 @@ class InsightDelivery:
 
 
 def _build_notice(incident: Incident, now: datetime) -> Notice:
+    """Build a follow-up that lists model output and similar incidents, without the plan or decision buttons."""
     insights = redact_for_audience(list_insights(incident), incident)
     return replace(
         build_notice(incident, last_serial(incident.status.timeline), INSIGHTS, now),

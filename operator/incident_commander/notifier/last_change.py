@@ -54,6 +54,7 @@ def describe_last_edits(changes: Sequence[ObjectChange], ref: str, started_at: d
 
 
 def _describe_edit(edit: ObjectChange, started_at: datetime) -> str:
+    """Describe what an edit changed, which client made it, and when relative to the first alert."""
     by = f"{edit.attribution} " if edit.version.by not in _ANONYMOUS_MANAGERS else ""
     before = started_at - edit.version.at
     when = (

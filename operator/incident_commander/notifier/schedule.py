@@ -135,7 +135,10 @@ def record_delivery(
 
 
 def wants_follow_up(rules: Rules, incident: Incident, destination: str) -> bool:
-    """Return False only if the destination opted out. A page outlives the route that triggered it."""
+    """Return True unless the destination opted out of the messages that acknowledge or resolve its page.
+
+    A destination that no policy routes to any more still gets them, so that its page is not left open.
+    """
     routes = [
         n for policy in rules.select_policies(incident) for n in policy.spec.notify if n.destination == destination
     ]
@@ -143,14 +146,14 @@ def wants_follow_up(rules: Rules, incident: Incident, destination: str) -> bool:
 
 
 def digest_to_leave(incident: Incident, destination: str) -> str | None:
-    """Return the ID of the digest whose page this Incident no longer needs to keep open."""
+    """Return the ID of the batched notification that paged for this Incident, once the Incident needs no page."""
     desired = pages.desired_page(incident)
     resolved = desired is not None and desired.state is PageState.RESOLVED
     return incident.status.told.get(destination, DestinationStatus()).digest if resolved else None
 
 
 def get_delivery_time(call: ScheduledNotification, now: datetime) -> datetime:
-    """Return the delivery time to store: rounded up to a millisecond, and never before the call was due.
+    """Return the delivery time to store: rounded up to a millisecond, and never before the notification was due.
 
     This prevents a resend loop if the clock steps backwards.
     """
@@ -220,6 +223,10 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
 
 
 def _is_quiet_prediction(incident: Incident) -> bool:
+    """Return True for a forecast-only Incident, unless it was escalated after a preventive change began.
+
+    Such an Incident is routed only by NotificationPolicies that set ``match.predicted``.
+    """
     if not incident.spec.is_forecast_only:
         return False
     timeline = incident.status.timeline

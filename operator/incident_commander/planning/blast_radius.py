@@ -169,6 +169,7 @@ def _record_dependant(dependant: Dependant, plan: Plan) -> AffectedWorkload:
 
 
 def _merge_names(groups: Iterable[Sequence[str]]) -> list[str] | None:
+    """Return the sorted, distinct names within a plan's size limits, or None if there are none."""
     return sorted({name[:256] for group in groups for name in group})[:MAX_NAMES] or None
 
 
@@ -202,11 +203,13 @@ def _removes_pods(step: Step, target: Object) -> bool:
 
 
 def _count_scaled_down(step: Step, target: Object) -> int:
+    """Return the number of replicas that the step removes by lowering ``spec.replicas``."""
     wanted = next((op.value for op in step.operations if op.path == "/spec/replicas"), None)
     return max(0, rollouts.desired_pods(target) - int(wanted)) if wanted and wanted.isdigit() else 0
 
 
 def _find_replaced_pods(step: Step, situation: Situation) -> list[Object]:
+    """Return the pods that the step may replace. A rollback keeps those that already run the restored revision."""
     if step.target.kind == "Pod":
         return [] if step.subresource == "resize" else [situation.target]
     running, restored = _running_pods(situation), _find_restored_revision(step, situation)
@@ -215,6 +218,7 @@ def _find_replaced_pods(step: Step, situation: Situation) -> list[Object]:
 
 
 def _find_restored_revision(step: Step, situation: Situation) -> Revision | None:
+    """Return the revision that a RollbackRollout step restores; None for other steps or an impossible rollback."""
     if step.action is ActionName.ROLLBACK_ROLLOUT:
         number = step.parameters.get("toRevision", "")
         # A rollback that is no longer possible is refused elsewhere.
@@ -224,6 +228,7 @@ def _find_restored_revision(step: Step, situation: Situation) -> Revision | None
 
 
 def _running_pods(situation: Situation) -> list[Object]:
+    """Return the target's related pods that are neither finished nor terminating, including Pending ones."""
     target_pods = situation.related.get(kinds.POD.resource, ())
     return [pod for pod in target_pods if not pods.is_finished(pod) and not pods.is_terminating(pod)]
 
@@ -248,13 +253,16 @@ def _find_data_folder(obj: Object, owner: Object) -> str:
 
 
 def _find_remaining_edit(config_map: Object, situation: Situation, *, is_reverted: bool) -> datetime | None:
-    """Return the time of the newest edit that the plan keeps. A revert removes only the last one."""
+    """Return the time of the newest ConfigMap edit that remains after the plan. A revert removes only the last one."""
     times = list_edit_times(config_map, situation.target, situation.config_versions.get(fields.name(config_map), ()))
     return max(times[1:] if is_reverted else times, default=None)
 
 
 def _is_config_edit_pending(source: Source, at: datetime, replaced: Sequence[Object], situation: Situation) -> bool:
-    """Return True if a replaced pod predates an edit that the workload's owner has not rolled out."""
+    """Return True if replacing the pods would activate the ConfigMap or Secret edit made at ``at``.
+
+    That is the case if a replaced pod predates the edit and nothing shows that the edit was rolled out or reloaded.
+    """
     stale = [pod for pod in replaced if pods.phase(pod) == "Running" and not has_started_since(pod, at)]
     newest = next(iter(list_revisions(situation.target, situation.related)), None)
     if newest is not None and newest.since is not None and newest.since >= at:

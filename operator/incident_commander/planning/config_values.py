@@ -109,6 +109,7 @@ def read_container_settings(container: Object) -> dict[str, str]:
 
 
 def _mask_amounts(text: str) -> str:
+    """Replace each number, size and duration with 0, so that texts that differ only in those compare equal."""
     return _TOKEN.sub(lambda token: "0" if _AMOUNT.fullmatch(token[0]) else token[0], text)
 
 

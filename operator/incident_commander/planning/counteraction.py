@@ -32,7 +32,7 @@ _UNLIMITED = Decimal("Infinity")
 
 
 def find_counteracted_edit(step: Step, situation: Situation, now: datetime) -> str | None:
-    """Name the edit that the step works against, or return None."""
+    """Describe the user edit that the step would reverse, such as a cordon or a lowered limit, or return None."""
     if step.action is ActionName.UNCORDON_NODE:
         return None if cordoned_by_us(situation.target) else "a cordon"
     if step.action is ActionName.SET_ENV and "value" in step.parameters:
@@ -83,6 +83,7 @@ def _list_earlier_states(situation: Situation, path: str) -> Iterator[Object]:
 
 
 def _parse_amount(value: object) -> Decimal | None:
+    """Convert an integer, boolean or Kubernetes quantity to a number. Return None for anything else."""
     if isinstance(value, int):
         return Decimal(value)
     try:
@@ -102,7 +103,10 @@ def _find_edited_variable(name: str, situation: Situation) -> str | None:
 
 
 def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
-    """Yield the valid settings that a rollback would discard. A revision with a new image or command is a release."""
+    """Describe each possibly deliberate setting that a rollback would discard, such as a lower limit or new endpoint.
+
+    Yields nothing if the image or command changed too: that revision is treated as a release, not a user's edit.
+    """
     known = list_revisions(situation.target, situation.related)
     chosen = [revision for revision in known if str(revision.number) == step.parameters.get("toRevision")]
     restored = next(iter(chosen or merge_restart_revisions(known)[1:]), None)
@@ -155,6 +159,7 @@ def _diff_switched_config(old_spec: Object, new_spec: Object, situation: Situati
 
 
 def _read_limit(container: Object, resource: str) -> Decimal:
+    """Return the container's limit for a resource, or infinity if it has none."""
     return fields.quantity(container, "resources", "limits", resource) or _UNLIMITED
 
 

@@ -33,6 +33,7 @@ def unknown_facts(runbook: Runbook, known: FactNames) -> list[str]:
 
 
 def _list_fact_references(runbook: Runbook) -> Iterator[tuple[str, str]]:
+    """Yield the field path and fact name of each ``${facts.NAME}`` in the Runbook's step parameters."""
     for index, step in enumerate(runbook.spec.steps):
         for key, text in step.parameters.items():
             for reference in list_references(text):
@@ -42,6 +43,7 @@ def _list_fact_references(runbook: Runbook) -> Iterator[tuple[str, str]]:
 
 
 def _suggest_fact(name: str, available: frozenset[str], known: FactNames) -> str:
+    """Return a hint for an unknown fact: similar names, else the causes that provide it, else all valid names."""
     close_matches = get_close_matches(name, sorted(available), n=3)
     if close_matches:
         return f"nearest: {', '.join(close_matches)}"

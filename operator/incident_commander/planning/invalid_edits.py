@@ -26,7 +26,11 @@ _KILLED_EXIT_CODES = (137, 143)
 
 
 def may_be_invalid(step: Step, situation: Situation) -> bool:
-    """Return False if the objects alone show that the edit cannot be treated as invalid."""
+    """Return True if the live objects allow that the edit being reverted is a mistake. Otherwise it needs approval.
+
+    A Service must route to no pod. A ConfigMap's pods must have crashed or be unready, without an OOM kill. A CronJob's
+    edit must not involve ``activeDeadlineSeconds``.
+    """
     match step.target.kind:
         case "Service":
             return _routes_nowhere(step, situation)
@@ -79,6 +83,7 @@ def was_oom_killed(workload_pods: Sequence[Object]) -> bool:
 
 
 def _has_crashed(reader_pods: Sequence[Object]) -> bool:
+    """Return True if a container last exited with an error code other than those of SIGKILL and SIGTERM."""
     codes = (fields.integer(state, "exitCode") for state in _list_terminations(reader_pods))
     return any(code and code not in _KILLED_EXIT_CODES for code in codes)
 
@@ -97,6 +102,7 @@ def _find_reader(step: Step, situation: Situation) -> Object:
 
 
 def _changed_fields(step: Step) -> set[str]:
+    """Return the last path segment of each of the step's JSON Patch operations."""
     return {operation.path.rpartition("/")[2] for operation in step.operations}
 
 

@@ -289,6 +289,11 @@ def _build_step(
     policy: RemediationPolicy | None,
     now: datetime,
 ) -> Step:
+    """Turn a Runbook step into a plan step, with its parameters expanded and its write computed.
+
+    If a GitOps tool or other controller would revert the write, the step becomes a GitOpsProposal unless the policy
+    allows patching. Raises ``Refusal`` if the step cannot be planned.
+    """
     escalate = runbook_step.action is ActionName.ESCALATE
     expand = template.expand_for_display if escalate else template.expand
     parameters = {name: expand(text, values) for name, text in runbook_step.parameters.items()}
@@ -410,5 +415,6 @@ def incident_ref(incident: Incident) -> TargetRef:
 
 
 def _as_object(incident: Incident) -> Object:
+    """Return a minimal Incident manifest, as the target of an Escalate step that has no other object."""
     meta = incident.metadata
     return INCIDENT.body(metadata={"namespace": meta.namespace, "name": meta.name, "uid": meta.uid})

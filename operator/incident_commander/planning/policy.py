@@ -142,6 +142,7 @@ def get_bounds(policy: RemediationPolicy | None) -> Bounds:
 
 
 def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> RemediationPolicySpec:
+    """Merge two policies to the stricter value of each field, except ``match`` and the freeze windows."""
     return RemediationPolicySpec(
         mode=min(left.mode, right.mode, key=_STRICTEST_FIRST.index),
         prevention=min(left.prevention, right.prevention, key=_STRICTEST_FIRST.index),
@@ -177,6 +178,7 @@ def _merge_freeze_windows(policies: Sequence[RemediationPolicy]) -> list[FreezeW
 
 
 def _merge_limits(left: Limits, right: Limits) -> Limits:
+    """Return the stricter value of each limit. ``maxVolume`` is set only if both policies set it."""
     return Limits(
         max_attempts=min(left.max_attempts, right.max_attempts),
         cooldown_seconds=max(left.cooldown_seconds, right.cooldown_seconds),
@@ -212,6 +214,7 @@ def _merge_verification(left: VerificationPolicy, right: VerificationPolicy) -> 
 
 
 def _merge_consensus(left: ConsensusPolicy, right: ConsensusPolicy) -> ConsensusPolicy:
+    """Merge voting settings to the higher quorum, all required roles, and the fewer and shorter rounds."""
     return ConsensusPolicy(
         min_quorum=_max_optional(left.min_quorum, right.min_quorum),
         required_roles=[*left.required_roles, *(r for r in right.required_roles if r not in left.required_roles)],

@@ -85,11 +85,13 @@ def _require_config_read_at_start(hypothesis: Hypothesis, situation: Situation) 
 
 
 def _require_same_release(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require that the diagnosis found a Helm upgrade that also changed one of the workload's ConfigMaps."""
     if "upgradedRelease" not in hypothesis.facts:
         raise Refusal("ConfigUnchanged", f"no Helm upgrade changed a ConfigMap of {reference(situation.target)}")
 
 
 def _require_config_changed(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require that the diagnosis found configuration that changed after the pods started."""
     if "changedSinceStart" not in hypothesis.facts:
         raise Refusal(
             "ConfigUnchanged",
@@ -135,6 +137,7 @@ def _require_process_limit(hypothesis: Hypothesis, situation: Situation) -> None
 
 
 def _require_old_revision_pod(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require that the diagnosis found the rollout blocked by a pod of an old revision."""
     if hypothesis.facts.get("reason") != Precondition.POD_OF_OLD_REVISION:
         raise Refusal("NoPodOfOldRevision", f"{reference(situation.target)} is not blocked by a pod of an old revision")
 

@@ -33,7 +33,10 @@ _MIN_WINDOW_SECONDS = 240
 
 
 def size_prevention(runway: Runway) -> dict[str, str]:
-    """Return the facts that a preventive Runbook needs, or ``obstacle``."""
+    """Return the parameters of a preventive change, such as a volume's growth or an HPA's new ``maxReplicas``.
+
+    The result is empty for a restart, which needs none. If no change is justified, ``obstacle`` holds the reason.
+    """
     series = runway.at_risk
     if not runway.measures_target or runway.resource not in ("memory", "volume", "hpa", "served-certificate"):
         return {OBSTACLE: "there is no preventive action for this resource"}
@@ -73,6 +76,10 @@ def _is_sustained(samples: Sequence[float], threshold: float) -> bool:
 
 
 def _size_volume(series: SeriesRunway, size: float, growth: float, claim_bytes: float) -> dict[str, str]:
+    """Choose the smallest PVC expansion that lasts a day, at most 100%, or return ``obstacle`` with a reason not to.
+
+    ``size`` is the filesystem's capacity in bytes, and ``growth`` is in bytes per second.
+    """
     if size > claim_bytes * _MAX_FILESYSTEM_TO_CLAIM:
         return {OBSTACLE: "the filesystem is larger than the claim, so it is probably shared"}
     if series.resized:

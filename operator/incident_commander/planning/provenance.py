@@ -110,7 +110,10 @@ def _pair_parameters(incident: Incident, plan: Plan, expected: RunbookStep, step
 
 
 def _require_facts(incident: Incident, plan: Plan, pairs: Sequence[tuple[str, str]]) -> None:
-    """Match all templates together, so that a fact used in several of them has a single value."""
+    """Raise ``Refusal`` unless each value in the plan is a possible expansion of its Runbook template.
+
+    The templates are also matched together, so that a ``${facts.x}`` used in several of them has a single value.
+    """
     known = template.build_base_values(incident, plan.object)
     seen: dict[str, str] = {}
     for text, value in pairs:

@@ -147,6 +147,7 @@ def _check_steps(runbook: Runbook, source: str) -> None:
 
 
 def _reject_unknown_fields(raw: object, parsed: object, path: str) -> None:
+    """Raise ``InvalidPayload`` for a field at any depth that parsing dropped, such as a misspelled one."""
     if isinstance(raw, dict) and isinstance(parsed, dict):
         for key, value in raw.items():
             if value is not None and key not in parsed:

@@ -26,6 +26,7 @@ def list_final_rounds(history: Sequence[PastRound]) -> list[PastRound]:
     expired_rounds = Counter(past.runbook for past in history if past.decision is RoundDecision.EXPIRED)
 
     def final(past: PastRound) -> bool:
+        """Return True if this round rules out its plan. An expired round does so only after repeated expiries."""
         if past.decision is RoundDecision.EXPIRED:
             return expired_rounds[past.runbook] >= MAX_EXPIRED_ROUNDS
         return past.decision not in (RoundDecision.STALE, RoundDecision.OUTDATED)

@@ -111,6 +111,7 @@ def _reject_unknown_fields(path: str, given: Mapping[str, Any], parsed: Mapping[
 
 
 def _parse_signature(name: str, entry: dict[str, Any]) -> Rule:
+    """Convert a built-in known-error TOML entry to a Rule, consuming ``entry``. Leftover keys become ``hints``."""
     return Rule(
         name=name,
         patterns=entry.pop("phrases", ()),

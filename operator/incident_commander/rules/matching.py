@@ -90,6 +90,7 @@ class Messages:
         yield from filter(None, chain.from_iterable(zip_longest(*tails)))
 
     def _find_subject(self, kind: str, namespace: str, name: str) -> Object:
+        """Return the named object from the evidence, or a placeholder without labels if it was not collected."""
         placeholder = {"kind": kind, "metadata": {"namespace": namespace, "name": name}}
         return self._objects.get(reference(placeholder), placeholder)
 

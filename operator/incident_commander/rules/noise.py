@@ -23,6 +23,7 @@ def remove_noise(rules: Sequence[CompiledRule], evidence: Evidence) -> tuple[Evi
     messages, samples = Messages(evidence), dict[int, Message]()
 
     def is_signal(message: Message) -> bool:
+        """Return True if no ignore rule matches the message; otherwise store it as that rule's sample."""
         index = next((n for n, compiled in enumerate(noise_rules) if message.matches(compiled)), None)
         if index is not None:
             samples[index] = message
@@ -33,6 +34,7 @@ def remove_noise(rules: Sequence[CompiledRule], evidence: Evidence) -> tuple[Evi
         return replace(log, lines=tuple(compress(log.lines, mask)), numbers=tuple(compress(log.numbers, mask)))
 
     def filter_conditions(obj: Object) -> Object:
+        """Blank the status conditions that an ignore rule matches, except a pod's or node's Ready condition."""
         before = fields.items(obj, "status", "conditions")
         # Blanks preserve the indices in citations. Without Ready, a pod or node would look unready.
         protected = "Ready" if obj.get("kind") in ("Pod", "Node") else None

@@ -30,6 +30,7 @@ class CustomSeries(Model):
     @field_validator("limit", mode="before")
     @classmethod
     def _parse_limit(cls, limit: object) -> object:
+        """Convert a Kubernetes quantity such as ``10Gi`` to a number. Other text is kept as PromQL."""
         try:
             return float(parse_quantity(limit)) if isinstance(limit, str) else limit
         except ValueError:
@@ -54,6 +55,10 @@ class ScannerConfig(Model):
 
     @model_validator(mode="after")
     def _check_resources(self) -> Self:
+        """Reject unknown exclusions, duplicate names, and a query budget too small to sample and forecast.
+
+        Sampling takes up to two queries per resource, and forecasting one batch takes two more.
+        """
         builtin = [resource.name for resource in load_catalogue()]
         if unknown := sorted({*self.exclude} - {*builtin}):
             raise ValueError(f"exclude names {', '.join(unknown)}; resources are {', '.join(builtin)}")

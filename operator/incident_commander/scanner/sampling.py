@@ -34,7 +34,11 @@ class TrackedSeries:
     is_reported: bool = False
 
     def compute_urgency(self, now: float) -> float:
-        """Return the age of the forecast in sampling intervals. At 1 the series is due."""
+        """Return the forecast's age divided by its refresh interval. At 1 or more, a new forecast is due.
+
+        The interval shrinks as usage nears the limit, and is fixed once the series is reported or full. A series
+        without a forecast is always due.
+        """
         elapsed, headroom = now - self.checked_at, self.limit - self.current
         growth = self.current - self.baseline
         earliest = self.exhaustion.earliest if self.exhaustion else math.inf
@@ -76,4 +80,5 @@ def build_batch_query(batch: Sequence[TrackedSeries]) -> Query:
 
 
 def _build_pattern(values: Sequence[str]) -> str:
+    """Build a PromQL regex that matches any of the values. Special characters become ``.`` to avoid escaping."""
     return "|".join(re.sub(r"[^A-Za-z0-9_-]", ".", value) for value in values)

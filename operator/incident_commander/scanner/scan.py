@@ -57,7 +57,7 @@ class Scanner:
         self._tracked: dict[str, dict[_SeriesKey, TrackedSeries]] = {}
 
     async def scan(self) -> ScanReport:
-        """Spend at most one minute's query budget."""
+        """Sample all resources, forecast the most urgent series within the query budget, and submit warnings."""
         report = ScanReport()
         sampled: list[TrackedSeries] = []
         for resource in self._config.list_resources():
@@ -88,6 +88,10 @@ class Scanner:
         return report
 
     async def _sample(self, resource: Resource, report: ScanReport) -> dict[_SeriesKey, TrackedSeries]:
+        """Query a resource's current usage and limits, keeping the forecast state of series seen before.
+
+        Series outside the selected namespaces, or with neither a limit nor an expiry time, are dropped.
+        """
         now, limits = self._clock.now(), {}
         report.queries += 1
         usages = await self._metrics.query(resource.build_usage_query(None), now)
@@ -112,6 +116,7 @@ class Scanner:
         return any(fnmatchcase(labels.get("namespace", ""), glob) for glob in self._config.namespaces or ["*"])
 
     def _check_deadline(self, series: TrackedSeries) -> None:
+        """Update the status of a series whose value is an expiry time, and periodically allow it to be resubmitted."""
         now = self._clock.now().timestamp()
         horizon = max(self._config.horizon_seconds, series.resource.min_horizon_seconds)
         prediction = forecast_deadline(series.current, now=now, horizon_seconds=horizon)
@@ -120,6 +125,7 @@ class Scanner:
             series.checked_at, series.is_reported = now, False
 
     async def _forecast(self, batch: Sequence[TrackedSeries], report: ScanReport) -> None:
+        """Update each series' status and exhaustion time from a long, coarse range query and a short, fine one."""
         now = self._clock.now().timestamp()
         for series in batch:
             # A failing batch also goes to the back of the queue, so that it cannot use up the budget.
@@ -138,6 +144,7 @@ class Scanner:
     async def _query_range(
         self, batch: Sequence[TrackedSeries], now: float, step: int, samples: int
     ) -> list[Usage | None]:
+        """Fetch the batch's usage history in one query. The result is in batch order, with None for missing data."""
         resource, end = batch[0].resource, datetime.fromtimestamp(now - now % step, UTC)
         start = end - timedelta(seconds=step * samples)
         results = await self._metrics.query_range(build_batch_query(batch), start, end, step)
@@ -150,6 +157,10 @@ class Scanner:
         return usages
 
     async def _report_warning(self, series: TrackedSeries, report: ScanReport) -> None:
+        """Submit a predicted exhaustion to the gateway, recording any failure in ``report``.
+
+        A user-defined resource includes its PromQL, since only the scanner's configuration defines it.
+        """
         resource = series.resource
         is_custom, limit_query = resource not in load_catalogue(), resource.build_limit_query(None)
         limit = limit_query.promql if limit_query else str(resource.limit)
@@ -170,4 +181,5 @@ class Scanner:
 
 
 def _identify(resource: Resource, labels: Mapping[str, str]) -> _SeriesKey:
+    """Return the values of the labels that identify one series of the resource."""
     return tuple(labels.get(label, "") for label in resource.labels)

@@ -53,10 +53,12 @@ def build_decision_tree(incident: Incident) -> list[DecisionNode]:
 
 
 def _get_tone(result: str | None) -> Tone:
+    """Return whether a vote, step or check result is displayed as good, neutral or (by default) bad."""
     return _TONES.get(result, Tone.BAD)
 
 
 def _iter_planning(incident: Incident) -> Iterator[_Option]:
+    """Yield the tree nodes for the alert, the hypotheses, and the chosen and rejected plans."""
     status, plan = incident.status, incident.status.plan
     yield _Option("alert", status.alert or "Incident opened", status.target)
     causes = [hypothesis.cause for hypothesis in status.hypotheses]
@@ -71,6 +73,7 @@ def _iter_planning(incident: Incident) -> Iterator[_Option]:
 
 
 def _iter_consent(incident: Incident) -> Iterator[_Option]:
+    """Yield the tree nodes for the agents' voting rounds and the user's approval."""
     status, consensus, approval = incident.status, incident.status.consensus, incident.spec.approval
     for past in consensus.history:
         if past.round != consensus.round:
@@ -87,6 +90,7 @@ def _iter_consent(incident: Incident) -> Iterator[_Option]:
 
 
 def _iter_execution(incident: Incident) -> Iterator[_Option]:
+    """Yield the tree nodes for the guards, execution attempts, verification and final result."""
     status = incident.status
     guards, attempts = status.execution.guards, status.execution.attempts
     # An attempt of an earlier round must not appear as the result of the current plan.

@@ -133,6 +133,7 @@ def build_agent_view(agent: Agent, lease: Object | None, now: datetime) -> Agent
 
 
 def _classify_agent(agent: Agent, lease: Object | None, now: datetime) -> tuple[AgentHealth, Tone, str]:
+    """Return an agent's health, display tone and explanation, from its quarantine, signing keys and Lease."""
     if agent.status.quarantine is not None:
         # The quarantine's message and proof describe an Incident that the caller may have no access to.
         return "Quarantined", Tone.BAD, f"Its votes are ignored ({agent.status.quarantine.offence})"

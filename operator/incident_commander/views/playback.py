@@ -105,6 +105,10 @@ def list_timeline_gaps(incident: Incident) -> list[str]:
 
 
 def _iter_frames(incident: Incident) -> Iterator[Frame]:
+    """Replay the Incident's events, yielding the phase, agent states and approval count after each.
+
+    A quarantine is permanent, and a later statement does not replace a vote. The last frame has the current phase.
+    """
     members, events = list_members(incident), _list_events(incident)
     offenders = {event.agent for event in events if event.activity == "quarantined"}
     states: dict[str, Activity] = {
@@ -180,6 +184,7 @@ def _find_last(events: list[_Event], *reasons: str) -> int | None:
 
 
 def _list_workloads(incident: Incident) -> list[WorkloadNode]:
+    """List the target, the diagnosed cause, the changed objects and same-namespace dependants, each once."""
     status, plan = incident.status, incident.status.plan
     refs = [(incident.spec.target_ref, "Target"), *((top.object, "Cause") for top in status.hypotheses[:1])]
     refs += [(step.target, "Changed") for attempt in status.execution.attempts for step in attempt.steps]

@@ -48,6 +48,7 @@ def list_sources(incident: Incident, explanation: Explanation | None, headline: 
 
 
 def _iter_rule_sentences(incident: Incident, headline: str) -> _Sentences:
+    """Yield the text, author and evidence of each sentence that the operator wrote without a language model."""
     status = incident.status
     if headline:
         actors = (entry.actor for entry in reversed(status.timeline) if entry.message == status.message)
@@ -65,6 +66,7 @@ def _iter_rule_sentences(incident: Incident, headline: str) -> _Sentences:
 
 
 def _iter_user_sentences(incident: Incident) -> _Sentences:
+    """Yield the text and author of each user input: a manual report, claim, approval or undo request."""
     spec = incident.spec
     if spec.description and not spec.alerts:
         yield spec.description.split("\n", 1)[0], "the reporter", ()
@@ -81,6 +83,7 @@ def _format_reason(reason: str) -> str:
 
 
 def _iter_model_sentences(incident: Incident, explanation: Explanation) -> _Sentences:
+    """Yield each sentence that a language model wrote, with the model, its prompt and the cited evidence."""
     for claim in explanation.claims:
         yield claim.text, _describe_model(explanation, EXPLAIN.name), claim.evidence
     for hypothesis in explanation.hypotheses:

@@ -129,6 +129,7 @@ def _build_totals(month: str, records: Sequence[Record]) -> MonthTotals:
 
 
 def _build_cost(currency: str, total: float, records: Sequence[Record]) -> CostTotal:
+    """Build one currency's total outage cost, with a range only if every record in that currency has one."""
     priced = [record for record in records if record.currency == currency]
     has_bounds = all(record.money_low and record.money_high for record in priced)
     return CostTotal(

@@ -19,7 +19,10 @@ _REOPENED_MESSAGE = "the alert is firing again; checking whether the cause is th
 
 
 def has_recurred(incident: Incident) -> bool:
-    """Return True if an alert started after the Incident finished and is not an after-effect of earlier alerts."""
+    """Return True if a new alert should reopen an Incident that ended with no fix in effect.
+
+    Alerts that start soon after the end are ignored if they may be after-effects of the same outage or of an undo.
+    """
     status, spec = incident.status, incident.spec
     reopenable = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
     if not reopenable or status.finished_at is None or spec.storm:

@@ -30,7 +30,7 @@ from incident_commander.planning.stakes import MIN_ACTION_CONFIDENCE
 
 
 def begin(view: View) -> Transition:
-    """Move from Pending to Diagnosing, unless the Incident is queued or waiting for its root."""
+    """Move from Pending to Diagnosing, unless the Incident is queued or waits for the Incident that caused it."""
     if view.waits_seconds:
         return wait_for_turn(view)
     if (waits := wait_for_root(view)) is not None:
@@ -150,7 +150,10 @@ def _get_planning_seconds_left(view: View) -> float:
 
 
 def _is_deadline_final(view: View) -> bool:
-    """Return True if the deadline was already extended, or the agent is running but its statement is invalid."""
+    """Return True if the diagnosis deadline must not be extended to let the diagnosis agent start.
+
+    It is extended only once, and not after an invalid statement, which shows that the agent is running.
+    """
     began, deadline = view.incident.status.started_at, view.incident.status.deadline
     timeout = timedelta(seconds=view.settings.diagnosis_seconds)
     extended = began is None or deadline is None or deadline > began + timeout
@@ -231,6 +234,7 @@ def _record_rejected_plans(draft: Draft, message: str) -> None:
 
 
 def _explain_missing_statement(view: View, role: Role) -> str:
+    """Return a suffix for a timeout message: why the agent's statement was invalid, or that it sent none."""
     reasons = [f"{agent}: {message}" for agent, _, message in view.invalid if agent == role.value]
     if reasons:
         return f" ({'; '.join(reasons)})"

@@ -60,7 +60,11 @@ def follow_forecast(view: View, draft: Draft) -> Transition | None:
 
 
 def _compute_poll_seconds(view: View, forecast: Forecast) -> float:
-    """Return a fraction of the time left. A noisy or missing sample must not postpone a preventive change."""
+    """Return the delay until the next forecast, as a fraction of the time until the resource runs out.
+
+    While a preventive change is possible, the earliest estimate is used, or else the stored one, so that a noisy or
+    missing sample does not postpone the change.
+    """
     if not _may_plan_again(view):
         seconds = (forecast.exhaustion_seconds or math.inf) / _POLLS_PER_RUNWAY
         return min(max(seconds, _MIN_POLL_SECONDS), _MAX_POLL_SECONDS)
@@ -73,6 +77,10 @@ def _compute_poll_seconds(view: View, forecast: Forecast) -> float:
 
 
 def _may_plan_again(view: View) -> bool:
+    """Return True if an Incident that was escalated too early for a preventive change may be reopened for one.
+
+    The policy must allow prevention, no user may have claimed the Incident, and the number of retries is limited.
+    """
     status = view.incident.status
     was_premature = any(OBSTACLE in top.facts or top.cause is Cause.UNKNOWN for top in status.hypotheses[:1])
     return (

@@ -221,5 +221,5 @@ def _find_follow_up_diagnosis(view: View, attempt_id: str) -> Diagnosis | None:
 
 
 def _has_escalation(plan: Plan) -> bool:
-    """Return True if the plan only contains the problem and ends with an escalation."""
+    """Return True if the plan includes an Escalate step, so it only mitigates the problem."""
     return any(step.action is ActionName.ESCALATE for step in plan.steps)

@@ -217,6 +217,7 @@ def _recommend(view: View, draft: Draft, plan: Plan) -> Transition:
 
 
 def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], result: Tally) -> Transition:
+    """Record a vote that did not approve the plan as Stale, Rejected or Expired, then replan or escalate."""
     consensus = view.incident.status.consensus
     rejected = result.decision is RoundDecision.REJECTED
     against = [f"{v.role} ({v.reason})" for v in votes if v.decision is not Decision.APPROVE]
