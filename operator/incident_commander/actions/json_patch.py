@@ -38,7 +38,7 @@ def json_patch(step: Step, current: Object) -> JSONPatch:
                 "is needed",
             )
     paths = [field.path for field in step.pre_image]
-    return [*_build_tests(current, paths), *map(_serialize_operation, step.operations)]
+    return [*_build_tests(step, current, paths), *map(_serialize_operation, step.operations)]
 
 
 def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
@@ -69,7 +69,7 @@ def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
                 " may now refer to a different list item, so they are not reverted",
             )
     present = [p for p in (*(f.path for f in pins), *sorted(operations)) if read(current, p) is not ABSENT]
-    return [*_build_tests(current, present), *map(_serialize_operation, record.undo_operations)]
+    return [*_build_tests(record, current, present), *map(_serialize_operation, record.undo_operations)]
 
 
 def already_applied(step: Step | StepRecord, current: Object) -> bool:
@@ -114,10 +114,14 @@ def require_target(step: Step | StepRecord, current: Object) -> None:
         raise Refusal(Reason.TARGET_REPLACED, f"{step.target} was recreated (UID {uid}, was {step.target.uid})")
 
 
-def _build_tests(current: Object, paths: Sequence[str]) -> JSONPatch:
+def _build_tests(step: Step | StepRecord, current: Object, paths: Sequence[str]) -> JSONPatch:
     meta = current.get("metadata", {})
     if not meta.get("uid") or not meta.get("resourceVersion"):
-        raise Refusal("TargetUnreadable", "the object carries no UID or no resourceVersion for the precondition")
+        raise Refusal(
+            "TargetUnreadable",
+            f"{step.target} was read without a UID or resourceVersion, so it cannot be patched safely; "
+            "check its metadata with kubectl get -o yaml",
+        )
     values = [(path, read(current, path)) for path in ["/metadata/uid", "/metadata/resourceVersion", *paths]]
     return [{"op": "test", "path": path, "value": value} for path, value in values if value is not ABSENT]
 

@@ -121,7 +121,11 @@ def _require_facts(incident: Incident, plan: Plan, pairs: Sequence[tuple[str, st
             raise _build_refusal(plan, f"the Runbook specifies {text!r}, but the plan has {value!r}")
     pattern = re.escape(_SEPARATOR).join(_build_pattern(text, known, seen) for text, _ in pairs)
     if not re.fullmatch(pattern, _SEPARATOR.join(value for _, value in pairs)):
-        raise _build_refusal(plan, "the plan's parameters use conflicting values for the same fact")
+        raise _build_refusal(
+            plan,
+            f"parameters for {plan.object} refer to the same ${{facts.NAME}} but have conflicting values; a new plan "
+            "is needed. If the Runbook was not edited, check the resolution agent's log",
+        )
 
 
 def _build_pattern(text: str, known: Mapping[str, str], seen: dict[str, str]) -> str:

@@ -22,6 +22,8 @@ _FAILURE_MARKERS = ("404", "500", "502", "503", "504", "no mapping", "error")
 _FAILURE = re.compile(r"(?<![\w.,:/-])(?:404|50[0234])(?![\w.])|no mapping|\berror\b")
 _ROUTE_PATH = re.compile(r"(?<![\w/:])(?:/[\w-]+)+")
 _MIN_BYSTANDER_AGE = timedelta(days=1)
+_MAX_SUBJECT_LENGTH = 170
+"""Keeps a message that names an object within the 256 characters that a check allows."""
 
 
 def check_symptom(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Outcome:
@@ -48,7 +50,10 @@ def check_symptom(case: Case, finding: Finding, rivals: Sequence[Finding]) -> Ou
         return False, "the unhealthy workloads do not depend on this setting"
     is_entry_point = finding.object is not None and finding.object.kind in ("Service", "Ingress")
     if finding.cause is Cause.TARGET_GONE or (is_entry_point and finding.confidence >= CONFIDENCE_THRESHOLD):
-        return True, "the objects themselves show that requests cannot be served"
+        subject = str(finding.object or "the target")[:_MAX_SUBJECT_LENGTH]
+        if finding.cause is Cause.TARGET_GONE:
+            return True, f"{subject} is missing or was replaced; check whether that was intended"
+        return True, f"{subject} cannot serve requests as configured; check the fields cited in the evidence"
     return None
 
 
