@@ -10,13 +10,13 @@ import yaml
 from generators.reference import ROOT
 from generators.reference.markdown import prose
 from generators.reference.refusals import Refused, refusals
-from incident_commander.actions import fields, steps
+from incident_commander.actions import fields, steps, withheld, withholding
 from incident_commander.actions.action import Action
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api.kinds import ALL
 
 _PACKAGE = "incident_commander.actions"
-_SHARED = frozenset({steps.__name__, fields.__name__})
+_SHARED = frozenset({steps.__name__, fields.__name__, withheld.__name__, withholding.__name__})
 """Modules whose refusals apply to every action."""
 _PERMISSIONS_FILE = ROOT / "charts" / "incident-commander" / "files" / "actions.yaml"
 _HEAD = """\
@@ -24,11 +24,16 @@ _HEAD = """\
 
 <!-- Made by `make generate` from operator/incident_commander/actions; change that. -->
 
-This page lists every action. A [policy](../policies.md) allows actions in `actions`, the chart value
-`actions` enables them for the installation, and a step of a [Runbook](../runbooks.md) names one with its parameters.
+An action is one kind of change that the operator can make. Use this page to decide which actions to allow, or to
+write a Runbook step. An action runs only if the chart value `actions` enables it, a
+[RemediationPolicy](../policies.md) (the *policy*) lists it in `spec.actions`, and a [Runbook](../runbooks.md) uses it.
 
-Parameters in **bold** are required, as is at least one of those in *italics*. An undo restores the previous values
-unless stated otherwise.
+- Parameters in **bold** are required, as is at least one of those in *italics*.
+- *Required permissions* are the RBAC permissions of the executor, the component that applies changes.
+- An *undo* restores the previous values, unless stated otherwise.
+- *Risk* is shown in the plan. It ranges from Low (local and reversible) to High (disruptive or irreversible).
+
+The [glossary](../glossary.md) defines plan, target and change journal.
 
 | action | acts on | parameters |
 |---|---|---|
@@ -36,7 +41,8 @@ unless stated otherwise.
 _REFUSED = """
 ## Common refusal reasons
 
-A refused action changes nothing. The Incident shows the reason with this message, where … stands for names and numbers.
+An action is refused if it is unsafe or impossible for the target, and then changes nothing. The Incident shows the
+reason and a message; below, … replaces names and numbers. These reasons come from checks that the actions share.
 
 """
 
@@ -75,13 +81,13 @@ def _describe_action(action: Action) -> str:
 
 
 def _format_kinds(action: Action) -> str:
-    return "anything" if action.kinds == {kind.kind for kind in ALL} else ", ".join(sorted(action.kinds))
+    return "any kind" if action.kinds == {kind.kind for kind in ALL} else ", ".join(sorted(action.kinds))
 
 
 def _format_parameters(action: Action) -> str:
     takes = action.takes
     required = [*(f"**`{name}`**" for name in takes.needed), *(f"*`{name}`*" for name in takes.at_least_one)]
-    return ", ".join([*required, *(f"`{name}`" for name in takes.optional)])
+    return ", ".join([*required, *(f"`{name}`" for name in takes.optional)]) or "no parameters"
 
 
 def _format_permissions(rules: Iterable[dict[str, list[str]]]) -> str:

@@ -17,25 +17,35 @@ _HEAD = """\
 
 <!-- Made by `make generate` from runbooks/; change that. -->
 
-If several Runbooks match a cause, the one with the highest priority is tried first.
-[How to change one](../runbooks.md#changing-a-built-in-runbook).
+A [Runbook](../runbooks.md) maps a diagnosed [cause](causes.md) to [actions](actions.md). This page lists the Runbooks
+that ship with the chart, so you can see what the operator would propose for a failure. You can
+[change any of them](../runbooks.md#changing-a-built-in-runbook).
 
 ## Remediation Runbooks
 
-| Runbook | causes | on | actions | priority | when |
-|---|---|---|---|---|---|
+These Runbooks change the cluster, if a [RemediationPolicy](../policies.md) (the *policy*) allows their actions. If
+several match, the one with the highest priority is tried first. The last column lists the required
+[preconditions](../runbooks.md#preconditions) and *confidence*, which is the diagnosis's score from 0 to 100.
+The [change journals](../changes.md) are the operator's history of edits to objects.
+
+| Runbook | causes | object kinds | actions | priority | description | requires |
+|---|---|---|---|---|---|---|
 """
 _THRESHOLDS_HEAD = """
 ## Confidence thresholds
 
-Every fix requires at least the confidence below. A Runbook (`minConfidence` of its `match`) and a
-[policy](../policies.md) (`minConfidence`) may require more. The first matching row applies.
+The more harm a wrong fix can do, the more confidence it requires. The first matching row applies. A Runbook
+(`spec.match.minConfidence`) or a policy (`spec.minConfidence`) can raise a threshold, but cannot lower it.
 
-| action | cost of a wrong diagnosis | cost of waiting | confidence |
+| type of change | cost of a wrong diagnosis | cost of waiting | confidence |
 |---|---|---|---|
 """
 _ESCALATION_HEAD = """
 ## Escalation Runbooks
+
+These Runbooks change nothing. If no fix applies or helps, they escalate the Incident to on-call with the message below.
+`${object.…}` is filled in from the object at fault, `${facts.…}` from the diagnosis's [facts](causes.md), and
+`${incident.…}` from the Incident.
 
 | Runbook | causes | message |
 |---|---|---|
@@ -74,10 +84,11 @@ def _format_remediation_row(book: Runbook) -> str:
     columns = (
         f"[{book.metadata.name}](../../runbooks/{book.metadata.name}.yaml)",
         ", ".join(spec.match.causes),
-        ", ".join(spec.match.kinds) or "anything",
+        ", ".join(spec.match.kinds) or "any kind",
         ", then ".join(_list_actions(book)),
         str(spec.priority),
-        f"{cell(spec.description)} Needs {', '.join(conditions)}.",
+        cell(spec.description),
+        ", ".join(conditions),
     )
     return _format_row(columns)
 

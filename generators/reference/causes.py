@@ -12,9 +12,16 @@ _HEAD = """\
 
 <!-- Made by `make generate` from operator/incident_commander/api/causes; change that. -->
 
-A diagnosis names one of these causes, the object to act on, and facts. A [Runbook](../runbooks.md) matches on causes
-and refers to facts as `${facts.NAME}`. A fact that could not be observed is absent.
-Quantities are Kubernetes quantities.
+A *cause* is a category of failure. Use this page to look up the cause that a diagnosis reports, or to write a
+[Runbook](../runbooks.md) that matches it.
+
+- The *object* is the resource at fault, which a fix acts on. A *top controller* is the workload at the top of a pod's
+  owner references, such as a Deployment. The *target* is the object that the Incident is about. A *caller* is a
+  workload that sends requests to a dependency.
+- *Facts* are named values that the diagnosis observed, [defined below](#fact-values). A Runbook reads one as
+  `${facts.NAME}`. A fact that could not be observed is absent. Sizes use Kubernetes notation, such as `512Mi`.
+
+## Causes
 
 | cause | meaning | object | facts |
 |---|---|---|---|
@@ -25,7 +32,7 @@ def page() -> str:
     """Render the page."""
     rows = [
         f"| {cause} | {record.meaning} | {record.object} | "
-        f"{' '.join(f'`{fact}`' for fact in record.facts.split()) or 'none'} |\n"
+        f"{' '.join(f'`{fact}`' for fact in record.facts.split()) or 'common facts only'} |\n"
         for cause, record in ((cause, cause.record) for cause in Cause)
     ]
     values = [
@@ -35,9 +42,10 @@ def page() -> str:
         [
             _HEAD,
             *rows,
-            "\n## Common workload facts\n\nA cause of a workload or its pods may also have:\n\n",
+            "\n## Common workload facts\n\nAny diagnosis of a workload or its pods may also have these facts.\n\n",
             _format_table(COMMON),
-            "\n## Fact values\n\nThe policy's limits apply to everything that is suggested.\n\n",
+            "\n## Fact values\n\nThe facts from the table of causes. Cause-specific meanings come last. "
+            "A `suggested…` value is still subject to the limits of the [RemediationPolicy](../policies.md).\n\n",
             _format_table(SHARED_FACTS),
             *values,
         ]

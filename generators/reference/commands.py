@@ -15,15 +15,25 @@ _HEAD = """# Commands
 
 <!-- Made by `make generate` from operator/incident_commander/cli; change that. -->
 
-The package has two executables: `incident-commander` has all commands, and `kubectl incident` (kubectl runs
-`kubectl-incident` from PATH) those that are about Incidents and the installation:
-PLUGIN.
+This page has the `--help` text of every command. The [glossary](../glossary.md) defines the terms that it uses.
 
-Exit codes: 0 success; 1 negative result, such as a failed check; 2 invalid arguments or configuration;
-3 not found; 4 forbidden; 5 the API server is unavailable or rejected the object; 6 (`verify`) no decision yet;
-7 (`notify --dry-run`) a NotificationPolicy is invalid, for example names a destination that does not exist.
+`incident-commander` runs all commands. The kubectl plugin, `kubectl incident`, needs `kubectl-incident` on your PATH
+and runs these: PLUGIN.
 
-| command | |
+| exit code | meaning |
+|---|---|
+| 0 | Success. |
+| 1 | A negative result, such as a failed check. |
+| 2 | Invalid arguments or configuration. |
+| 3 | Not found. |
+| 4 | Permission denied. |
+| 5 | The API server is unavailable or rejected the object. |
+| 6 | `verify`: the agents have not reached a decision yet. |
+| 7 | `notify --dry-run`: a NotificationPolicy is invalid, for example because it names an unknown destination. |
+
+In usage lines, `{name}` is a required argument and `[name]` is an optional one.
+
+| command | purpose |
 |---|---|
 """
 

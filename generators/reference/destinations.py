@@ -14,27 +14,33 @@ _HEAD = """\
 
 <!-- Made by `make generate` from operator/incident_commander/adapters/destinations; change that. -->
 
-Options for each type in `notifications.destinations`. [Destinations](../destinations.md) has examples, and what to
-create in each product.
+A destination is a chat channel, pager, mailbox or webhook that receives notifications about Incidents. Each entry in
+the chart value `notifications.destinations` has a `type` and takes that type's options below.
+[Destinations](../destinations.md) describes the types and how to set up each service.
 """
 _SINKS = """\
 # Audit sink options
 
 <!-- Made by `make generate` from operator/incident_commander/adapters/event_sinks; change that. -->
 
-Options for each type in `audit.sinks`. [The audit record](../audit.md) has examples.
+An audit sink is external storage for the events of every Incident, so that the audit trail outlives the Incident.
+Each entry in the chart value `audit.sinks` has a `type` and takes that type's options below. See the
+[audit guide](../audit.md) for examples.
 """
 _MODELS = """\
 # Language model options
 
 <!-- Made by `make generate` from operator/incident_commander/adapters/llm; change that. -->
 
-Options for each type in `languageModels.models`. [Language models](../language-models.md) has examples.
+Language models are optional. They add explanations and summaries to Incidents, and never decide on a change. Each entry
+in the chart value `languageModels.models` has a `type`, which selects the provider's API, and takes that type's
+options below. The operator uses the prices to report costs and enforce spending caps.
+[Language models](../language-models.md) describes the types, with examples.
 """
 _GUARDRAIL = """
 ## Guardrail options
 
-Options for `languageModels.guardrail`.
+A guardrail is a content filter that can block a model request. Set it in the chart value `languageModels.guardrail`.
 """
 
 

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import sys
-
 from generators.reference.markdown import cell, prose
 from generators.reference.refusals import refusals
 from incident_commander.guards.chain import CHAIN
-from incident_commander.guards.guard import Guard
 
 _PACKAGE = "incident_commander.guards"
 _HEAD = """\
@@ -15,10 +12,19 @@ _HEAD = """\
 
 <!-- Made by `make generate` from operator/incident_commander/guards; change that. -->
 
-Every guard must pass immediately before each write. The executor evaluates them in this order and records results in
-`status.execution.guards`, omitting plain passes. Agents evaluate the same guards before they propose a
-plan and before they vote. See [troubleshooting](../troubleshooting.md#guards) for each reason. A
-reason marked *temporary* clears with time, and the plan is deferred until then.
+A guard is a safety check that can block a fix. Use this page to find out why a plan was refused or is waiting;
+[troubleshooting](../troubleshooting.md#guards) explains the refusal reasons.
+
+The executor, the component that applies changes, evaluates the guards in this order immediately before each write.
+All must pass. Results appear in the Incident's `status.execution.guards`, except passes without a message. The agents
+evaluate the same guards before they propose a plan and before they vote on it.
+
+- A *plan* is a proposed fix. Each of its *steps* writes one object, the *target*. An *attempt* is one run of a plan.
+- The *policy* is the [RemediationPolicy](remediationpolicies.md) that applies. The `spec` fields below are the
+  policy's, except `spec.claim` and `spec.approval`, which are the Incident's.
+- A *dependant* is a workload that uses an object that the plan changes. It is part of the plan's
+  [blast radius](../blast-radius.md).
+- A *temporary* reason defers the plan until the condition clears.
 
 | guard | check | refusal reasons |
 |---|---|---|
@@ -32,10 +38,5 @@ def page() -> str:
         reasons = [
             f"`{refusal.reason}`{' (*temporary*)' if refusal.passes else ''}" for refusal in refusals([guard], _PACKAGE)
         ]
-        rows.append(f"| `{name}` | {cell(_describe_guard(guard))} | {', '.join(reasons)} |\n")
+        rows.append(f"| `{name}` | {cell(prose(guard.__doc__))} | {', '.join(reasons)} |\n")
     return "".join([_HEAD, *rows])
-
-
-def _describe_guard(guard: Guard) -> str:
-    """Join the guard's module and function docstrings."""
-    return f"{prose(sys.modules[guard.__module__].__doc__)} {prose(guard.__doc__)}"

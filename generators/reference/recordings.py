@@ -10,19 +10,50 @@ from incident_commander.ports import Series
 _HEAD = """\
 # Metrics used in diagnosis
 
-Made by `make generate`; do not edit. Each row comes from the code that reads [recordings](../bundles.md). Each
-metric, in its exporter's standard format, yields the measures in the last column, for the workload or the
-node that its labels identify.
+<!-- Made by `make generate` from agents/incident_agents/diagnosis/metrics; change that. -->
 
-A recording may contain any scraped metrics, under any file name. A histogram is read from its
-`_bucket`, or preferably its `_sum` and `_count`. Any other request metric with these series, or with the label
-`quantile`, is read the same way.
+This page lists the Prometheus metrics that diagnosis can interpret. Use it to check whether your exporters are
+supported, or to choose the metrics for a [bundle](../bundles.md), a snapshot of cluster data for offline diagnosis.
+A bundle may contain any metrics, under any file name. For the operator's own metrics, see [Metrics](metrics.md).
+
+Diagnosis converts each metric into one or more [measures](#measures), such as latency, and attributes them to the
+workload or node that the [labels](#identifying-labels) identify. Units are in parentheses; a ratio is from 0 to 1.
+
+## Request histograms
+
+Latency comes from `_sum` and `_count` if they are present, and otherwise from `_bucket`. Request histograms and
+summaries that are not listed here are read the same way.
+
 """
+_MEASURES = {
+    Measure.LATENCY: ("latency", "Time taken to serve a request."),
+    Measure.REQUESTS: ("request rate", "Requests served per second."),
+    Measure.ERRORS: ("errors", "Requests that failed."),
+    Measure.SUCCESS: ("success rate", "Requests that succeeded."),
+    Measure.CPU: ("CPU", "CPU usage: cores for a workload, percent for a node."),
+    Measure.THROTTLING: ("CPU throttling", "Fraction of CFS periods in which a container reached its CPU limit."),
+    Measure.MEMORY: ("memory", "Memory in use."),
+    Measure.COLLECTING: ("garbage collection", "Fraction of time spent in garbage collection."),
+    Measure.DISK: ("disk utilisation", "Fraction of time that a disk is busy, or that tasks wait for I/O."),
+    Measure.DISK_TRAFFIC: (
+        "disk bytes or operations",
+        "Any byte or operation count of a disk or volume, including used space. It is treated as disk activity.",
+    ),
+    Measure.PACKETS: ("network traffic", "Bytes or packets sent and received."),
+    Measure.ROUND_TRIP: ("round-trip time", "Network delay, excluding the application's processing time."),
+    Measure.RETRANSMISSIONS: ("TCP retransmissions", "TCP segments that had to be sent again."),
+    Measure.LOSS: ("packet loss", "Dropped packets and network interface errors."),
+    Measure.BACKLOG: ("backlog", "Queue depth or consumer group lag, in messages."),
+    Measure.REPLICATION_LAG: ("replication lag", "Seconds by which a database replica is behind its primary."),
+    Measure.EVICTIONS: ("cache evictions", "Keys evicted from a cache per second."),
+}
+"""The display name and definition of each measure."""
 _BY_NAME = """
 ## Metrics recognised by name
 
 Any other metric is treated as a gauge and compared with its own history, if its name indicates what it
-measures. Limits, resource requests, capacities, quotas and remaining amounts are ignored. Examples:
+measures. Limits, resource requests, capacities, quotas and remaining amounts are ignored. In these examples,
+*not compared* means that the name is ignored or matches no measure.
 
 | metric | measure |
 |---|---|
@@ -30,8 +61,8 @@ measures. Limits, resource requests, capacities, quotas and remaining amounts ar
 _LABELS = """
 ## Identifying labels
 
-The first of these labels that matches an object in the recording is used. Its value may name a workload, a pod or a
-Service.
+Labels are tried in this order, and the first whose value names a known object is used. A workload label may name the
+workload, one of its pods or its Service.
 
 | object | labels |
 |---|---|
@@ -94,7 +125,7 @@ _SAMPLE_LABELS = {"le": "+Inf", "mode": "user", "cpu": "0", "code": "500", "pod"
 
 def page() -> str:
     """Render the page."""
-    parts = [_HEAD, "\n## Histograms of requests\n\n", _format_table(_HISTOGRAMS, histogram=True)]
+    parts = [_HEAD, _format_table(_HISTOGRAMS, histogram=True)]
     parts += ["\n## Counters\n\n", _format_table(_COUNTERS, histogram=False), _BY_NAME]
     parts += [f"| `{name}` | {_format_measure(measure_of(name))} |\n" for name in _GAUGE_EXAMPLES]
     parts.append(_LABELS)
@@ -104,6 +135,8 @@ def page() -> str:
         ("the namespace", NAMESPACE_LABELS),
     ):
         parts.append(f"| {subject} | {', '.join(f'`{label}`' for label in labels)} |\n")
+    parts.append("\n## Measures\n\n| measure | meaning |\n|---|---|\n")
+    parts += [f"| {name} | {meaning} |\n" for name, meaning in _MEASURES.values()]
     return "".join(parts)
 
 
@@ -132,5 +165,4 @@ def _derive_measures(metric: str, *, histogram: bool) -> str:
 
 
 def _format_measure(measure: Measure | None) -> str:
-    labels = {Measure.REPLICATION_LAG: "replication lag", Measure.CPU: "CPU"}
-    return "none" if measure is None else labels.get(measure, measure.value.lower())
+    return "not compared" if measure is None else _MEASURES[measure][0]

@@ -14,7 +14,12 @@ _HEAD = f"""# {KIND}
 
 <!-- Made by `make generate` from agents/incident_agents/diagnosis/report/document.py; change that. -->
 
-`incident-commander diagnose -o json` prints one ASCII JSON object. For usage, see [diagnose](../diagnose.md).
+This page describes the output of [`incident-commander diagnose -o json`](../diagnose.md), for use in scripts. The
+output is one ASCII JSON object. Read `verdict` first, then `hypotheses[0]` for the most likely cause.
+
+A *hypothesis* is a possible [cause](causes.md) with its evidence. An *analyser* looks for one kind of failure, and
+the [checks](../diagnosis.md#refutation) try to disprove its result. A [bundle](../bundles.md) is a snapshot of cluster
+data. In field paths, `[]` marks the items of a list.
 
 `apiVersion` is `{API_VERSION}` and `kind` is `{KIND}`; a [JSON Schema]({SCHEMA}) is available. Within a
 version fields may be added; none is renamed, removed or given another meaning. Optional fields are

@@ -12,6 +12,23 @@ import yaml
 
 Schema = Mapping[str, Any]
 
+_GUIDES = {
+    "Agent": "Agents are the [six processes](../architecture.md#agents) that diagnose Incidents and vote on fixes. "
+    "[Consensus](../consensus.md#quarantine) explains suspicion, quarantine and each offence.",
+    "DiagnosisRule": "See [diagnosis rules](../diagnosis-rules.md) for examples.",
+    "Incident": "Other pages explain the [phases](../architecture.md#phases), [outcomes](../architecture.md#outcomes), "
+    "[causes](causes.md), [actions](actions.md), [hypothesis checks](../diagnosis.md#refutation), "
+    "[votes](../consensus.md) and [reasons](../troubleshooting.md).",
+    "NotificationPolicy": "See [notifications](../notifications.md) for examples and events, and the list of "
+    "[outcomes](../architecture.md#outcomes).",
+    "RemediationPolicy": "See [policies](../policies.md) for examples, and the list of [actions](actions.md). In the "
+    "[quorum](../consensus.md#rounds-and-quorums) formula, n is the number of agents and f how many may be faulty.",
+    "Runbook": "See [Runbooks](../runbooks.md) for an example, and the lists of [causes](causes.md), "
+    "[actions](actions.md) and [preconditions](../runbooks.md#preconditions).",
+    "ServiceProfile": "The estimates appear in [reports](../reports.md).",
+}
+"""Links to the pages that explain each kind's usage and enum values."""
+
 
 @dataclass(frozen=True, slots=True)
 class Field:
@@ -72,8 +89,12 @@ def page(crd: Path) -> str:
         "",
         schema["description"],
         "",
-        f"`{spec['group']}/{version['name']}`, {spec['scope'].lower().replace('cluster', 'cluster-scoped')}, "
-        f"`kubectl get {names['plural']}` or `{'`, `'.join(names['shortNames'])}`.",
+        f"This page lists the fields of the `{names['kind']}` custom resource. {_GUIDES[names['kind']]} "
+        "The [glossary](../glossary.md) defines the project's terms.",
+        "",
+        f"- API version: `{spec['group']}/{version['name']}`",
+        f"- Scope: {spec['scope']}",
+        f"- List with: `kubectl get {names['plural']}` (short name: `{'`, `'.join(names['shortNames'])}`)",
         "",
         *_format_columns(version.get("additionalPrinterColumns", [])),
     ]
@@ -85,7 +106,7 @@ def page(crd: Path) -> str:
 
 
 def _format_columns(columns: list[Schema]) -> list[str]:
-    lines = ["## Columns", "", "| column | shown | description |", "|---|---|---|"]
+    lines = ["## Columns of kubectl get", "", "| column | shown | description |", "|---|---|---|"]
     for column in columns:
         shown = "with `-o wide`" if column.get("priority") else "always"
         description = column.get("description") or ("Time since creation." if column["name"] == "Age" else "")
@@ -94,7 +115,8 @@ def _format_columns(columns: list[Schema]) -> list[str]:
 
 
 def _format_section(name: str, schema: Schema, required: bool) -> list[str]:
-    lines = [f"## {name}", "", "Fields in **bold** are required.", ""] if name == "spec" else [f"## {name}", ""]
+    legend = "Fields in **bold** are required if their parent is set. `[]` marks the items of a list."
+    lines = [f"## {name}", "", legend, ""] if name == "spec" else [f"## {name}", ""]
     return [*lines, *table(name, schema, required), ""]
 
 
@@ -111,15 +133,15 @@ def _format_rules(cel_rules: list[Rule]) -> list[str]:
     if not cel_rules:
         return []
     lines = [
-        "## Rules",
+        "## Validation rules",
         "",
         "The API server rejects an object with the given message if the CEL expression is false.",
         "",
     ]
     lines += ["| field | message | expression |", "|---|---|---|"]
-    lines += [
-        f"| `{rule.path}` | {_escape_cell(rule.message)} | `{_escape_cell(rule.expression)}` |" for rule in cel_rules
-    ]
+    for rule in cel_rules:
+        path = f"`{rule.path}`" if rule.path else "the whole object"
+        lines.append(f"| {path} | {_escape_cell(rule.message)} | `{_escape_cell(rule.expression)}` |")
     return [*lines, ""]
 
 

@@ -19,22 +19,25 @@ _DEFAULTS = {
     "GATEWAY_AUTHENTICATION": "`TokenReview`",
     "IDENTITY": "the hostname",
     "AGENT_NAME": "the role",
-    "CLUSTER_LABELS": "none",
-    "NOTIFY_LINKS": "none",
-    "PROMETHEUS_HEADERS": "none",
+    "CLUSTER_LABELS": "unset",
+    "NOTIFY_LINKS": "unset",
+    "PROMETHEUS_HEADERS": "unset",
     "PROMETHEUS_SHARED": "`true`",
+    "CHANGES": "`true`",
 }
 _HEAD = """# Settings
 
 <!-- Made by `make generate` from operator/incident_commander/settings.py and the commands' options; change those. -->
 
-Each process reads its settings from environment variables prefixed with `INCIDENT_COMMANDER_`. Command-line options
-take precedence. On an invalid value, the process exits with code 2 and reports the setting, its value
-and the valid values. Use `extraEnv` for settings that have no chart value
-([values](../../charts/incident-commander/README.md#values)).
+This page lists the environment variables of the operator's [components](../architecture.md#components). Add the prefix
+`INCIDENT_COMMANDER_` to each name, as in `INCIDENT_COMMANDER_LOG_LEVEL=debug`. With Helm, use the
+[chart values](../../charts/incident-commander/README.md#values), or `extraEnv` for a setting that has none.
+
+The last column names the flag that overrides a variable, and the [commands](commands.md) that accept it. On an invalid
+value, the process reports the setting and its valid values, and exits with code 2.
 The console also has [login settings](../console-access.md#settings).
 
-| setting | default | meaning | option |
+| setting | default | meaning | flag (commands) |
 |---|---|---|---|
 """
 
@@ -79,12 +82,12 @@ def page() -> str:
     overriding = options()
     lines = []
     for setting in declared():
-        flags = [f"`{option}` of {', '.join(commands)}" for option, commands in overriding[setting.name].items()]
+        flags = [f"`{option}` ({', '.join(commands)})" for option, commands in overriding[setting.name].items()]
         lines.append(f"| `{setting.name}` | {setting.default} | {setting.meaning} | {'; '.join(flags)} |")
     return _HEAD + "\n".join(lines) + "\n"
 
 
 def _format_default(value: object) -> str:
-    if value is None or value == "":
-        return "none"
+    if value in (None, "", (), frozenset()):
+        return "unset"
     return f"`{value.host}:{value.port}`" if isinstance(value, Address) else f"`{value}`"

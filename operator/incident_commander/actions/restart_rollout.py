@@ -1,4 +1,4 @@
-"""RestartRollout: new pods of the same template, as ``kubectl rollout restart`` does."""
+"""RestartRollout: replace a workload's pods, like ``kubectl rollout restart``."""
 
 from __future__ import annotations
 

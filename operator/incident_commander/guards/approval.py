@@ -10,7 +10,7 @@ from incident_commander.planning.intent import find_step_conflict
 
 
 def check_approval(inputs: GuardInput) -> GuardVerdict:
-    """Require a valid approval if the policy or the plan calls for one.
+    """Require a user's unexpired approval of this exact plan, if the policy or the plan calls for one.
 
     Admission control guarantees that ``spec.approval.approver`` is the user who made the request.
     """

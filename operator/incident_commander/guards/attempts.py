@@ -8,7 +8,7 @@ from incident_commander.guards.past_attempts import list_incident_attempts
 
 
 def check_max_attempts(inputs: GuardInput) -> GuardVerdict:
-    """Enforce ``spec.limits.maxAttempts``, counting no-op, refused and inconclusive attempts too."""
+    """Allow ``spec.limits.maxAttempts`` attempts per Incident, including no-op, refused and inconclusive ones."""
     limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_attempts
     made = len(list_incident_attempts(inputs))
     if made < limit:

@@ -16,7 +16,7 @@ from incident_commander.planning.policy import get_mode
 def check_blast_radius(inputs: GuardInput) -> GuardVerdict:
     """Deny a step whose blast radius has grown, loses data or includes a workload with a stricter policy.
 
-    A reader or a pending edit that appears after the vote or the approval requires a new plan.
+    A dependant or a pending edit that appears after the vote or the approval requires a new plan.
     """
     recorded = inputs.plan.blast_radius
     if recorded is not None and (added := find_unrecorded(recorded, summarize_impacts(inputs.plan, [inputs.impact]))):

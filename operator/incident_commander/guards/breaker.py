@@ -11,7 +11,10 @@ from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, a
 
 
 def check_breaker(inputs: GuardInput) -> GuardVerdict:
-    """Deny the step if a circuit breaker is tripped. There is no retry time, because resets are manual."""
+    """Deny the step if failed fixes have tripped the cluster's or the namespace's circuit breaker.
+
+    A breaker stays tripped until a user runs ``kubectl incident breaker reset``.
+    """
     if inputs.breaker.tripped:
         # The Incidents that tripped it belong to other namespaces, so their names are dropped.
         reason = strip_incident_names(inputs.breaker.reason) or "no reason was recorded"

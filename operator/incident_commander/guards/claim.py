@@ -17,7 +17,7 @@ _RETRY_INTERVAL = timedelta(minutes=1)
 
 
 def check_claims(inputs: GuardInput) -> GuardVerdict:
-    """Deny the step while a user has claimed this Incident or one about an affected object.
+    """Deny the step while a user has taken over (claimed) this Incident or one about an affected object.
 
     Admission control guarantees that ``spec.claim.by`` is the user who made the request.
     """

@@ -14,7 +14,7 @@ RETRY_INTERVAL = timedelta(seconds=30)
 
 
 def check_concurrency(inputs: GuardInput) -> GuardVerdict:
-    """Enforce ``spec.limits.maxConcurrent`` across all Incidents, regardless of their policy.
+    """Allow at most ``spec.limits.maxConcurrent`` concurrent attempts in the cluster, regardless of their policy.
 
     An attempt under verification uses no slot. It only locks its own target (guard ``target-lock``).
     """

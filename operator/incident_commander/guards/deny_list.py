@@ -45,7 +45,10 @@ _NODE_ACTIONS = frozenset({ActionName.CORDON_NODE, ActionName.UNCORDON_NODE, Act
 
 
 def check_deny_list(inputs: GuardInput) -> GuardVerdict:
-    """Check both the live object and the step's declared target against the deny list."""
+    """Deny changes to protected objects, such as Secrets, RBAC objects and the operator's own, whatever RBAC allows.
+
+    Both the live object and the step's declared target are checked.
+    """
     claimed, target = inputs.step.target, inputs.target
     for api_version, kind in ((claimed.api_version, claimed.kind), _get_target_type(inputs)):
         group = api_version.split("/", 1)[0] if "/" in api_version else ""

@@ -10,7 +10,10 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 
 def check_action_enabled(inputs: GuardInput) -> GuardVerdict:
-    """Deny a disabled action. Undoing a change made while the action was enabled is still allowed."""
+    """Deny an action that the chart value ``actions`` disables, because the executor has no RBAC permissions for it.
+
+    Undoing a change made while the action was enabled is still allowed.
+    """
     problem = "" if inputs.undoing else explain_disabled_action(inputs.step, inputs.disabled_actions)
     return deny(Reason.ACTION_DISABLED, problem) if problem else allow("ActionEnabled")
 

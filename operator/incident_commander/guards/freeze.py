@@ -23,7 +23,10 @@ class Frozen:
 
 
 def check_freeze_windows(inputs: GuardInput) -> GuardVerdict:
-    """Deny the step during a freeze window. An invalid window also denies it, to fail safe."""
+    """Deny the step if a change freeze (``spec.freezeWindows``) covers the target or a direct dependant.
+
+    An invalid window also denies it, to fail safe.
+    """
     policies = [inputs.policy, *(inputs.policy_for(entry.workload) for entry in inputs.impact.direct_dependants)]
     windows = [window for policy in policies if policy is not None for window in policy.spec.freeze_windows]
     try:

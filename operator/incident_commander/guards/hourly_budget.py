@@ -13,7 +13,7 @@ HOUR = timedelta(hours=1)
 
 
 def check_hourly_budget(inputs: GuardInput) -> GuardVerdict:
-    """Allow at most ``spec.limits.maxPerHour`` attempts with writes in any sliding hour."""
+    """Allow at most ``spec.limits.maxPerHour`` attempts with writes in any sliding hour, across the cluster."""
     limit = (inputs.policy.spec.limits if inputs.policy is not None else Limits()).max_per_hour
     since = inputs.now - HOUR
     times = sorted(

@@ -7,7 +7,7 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 
 def check_policy(inputs: GuardInput) -> GuardVerdict:
-    """Require a policy that allows the action. No policy means Observe, and an empty action list allows nothing."""
+    """Require a policy in Approve or Auto mode that lists the action. Without a policy, fixes are only recommended."""
     policy, action = inputs.policy, inputs.step.action
     if inputs.undoing:
         return allow("Undoing", "an undo is allowed under any policy")

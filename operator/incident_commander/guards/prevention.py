@@ -9,7 +9,10 @@ from incident_commander.planning.prevention import allows_prevention, is_prevent
 
 
 def check_prevention_enabled(inputs: GuardInput) -> GuardVerdict:
-    """Deny a preventive step without ``spec.prevention``, or one that would skip the approval that it requires."""
+    """Deny a step that acts on a forecast, unless ``spec.prevention`` allows it for every affected workload.
+
+    Also deny one that would skip the approval that this setting requires.
+    """
     if not is_preventive(inputs.incident, inputs.plan):
         return allow("NotPreventive")
     dependants = (inputs.policy_for(dependant.workload) for dependant in inputs.impact.direct_dependants)

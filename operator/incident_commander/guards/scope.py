@@ -10,7 +10,10 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 
 def check_scope(inputs: GuardInput) -> GuardVerdict:
-    """Check the target's identity and namespace. Only Incidents in the operator's namespace may act outside it."""
+    """Require the target to have the planned kind, name and UID, and to be in the Incident's namespace.
+
+    Only Incidents in the operator's namespace may act outside it.
+    """
     step, target, incident_namespace = inputs.step, inputs.target, inputs.incident.metadata.namespace
     action = CATALOGUE.get(step.action)
     if action is None or fields.text(target, "kind") not in action.kinds:

@@ -32,7 +32,7 @@ def check_user_undo(inputs: GuardInput) -> GuardVerdict:
     """Deny changes to an object whose earlier fix a user undid or reverted manually.
 
     This still applies after the Incident is deleted or the object is recreated. The annotation
-    ``incidentcommander.io/allowed-since``, which no catalogue action can write, lifts the block.
+    ``incidentcommander.io/allowed-since``, which no action can write, lifts the block.
     """
     refs = [r for r in (inputs.step.target, inputs.plan.object, inputs.incident.spec.target_ref) if r is not None]
     names, uids = {ref.name for ref in refs}, {ref.uid for ref in refs}

@@ -88,10 +88,10 @@ class TestMetricsThatAreUnderstood:
     def test_every_histogram_and_counter_that_is_listed_is_understood(self) -> None:
         rows = [line for line in recordings.page().splitlines() if line.count("|") == 4 and "`" in line]
         assert len(rows) > 20
-        assert not [row for row in rows if row.endswith("| none |")]
+        assert not [row for row in rows if row.endswith("| not compared |")]
 
     def test_a_metric_is_listed_with_what_the_code_makes_of_it(self) -> None:
         page = recordings.page()
         assert "| node_exporter | `node_cpu_seconds_total` | CPU (percent) |" in page
         assert "| `kafka_consumergroup_lag` | backlog |" in page
-        assert "| `node_memory_MemAvailable_bytes` | none |" in page
+        assert "| `node_memory_MemAvailable_bytes` | not compared |" in page

@@ -37,7 +37,7 @@ class Record:
     facts: str = ""
     """Names of the cause's facts, in addition to the common ones in ``facts.py``."""
     values: Mapping[str, str] = field(default_factory=dict)
-    """Descriptions of facts whose names are not self-explanatory."""
+    """Fact descriptions that are specific to this cause."""
     explains: str = ""
     """Causes that are symptoms of this one when found on the same objects."""
     brought_by: str = ""
@@ -218,7 +218,7 @@ class Cause(enum.StrEnum):
         "Creating the object would exceed a ResourceQuota.",
         object="the ResourceQuota, or the top controller",
         facts="quota resource requested used hard remedy",
-        values={"resource": "as in the quota: limits.cpu, pods, count/services, ..."},
+        values={"resource": "the resource name in the quota, such as `limits.cpu`, `pods` or `count/services`"},
         explains=f"{_WORKLOAD_SYMPTOMS} UnschedulableVolume DependencyDown DNSResolutionFailure DependencyAddressWrong",
         startup_only=True,
         brought_by="any",
@@ -323,8 +323,8 @@ class Cause(enum.StrEnum):
         "Node selector, node affinity, pod (anti-)affinity or spread constraints leave no node.",
         facts="constraint reason remedy",
         values={
-            "constraint": "nodeSelector, nodeAffinity, podAffinity, podAntiAffinity, "
-            "topologySpreadConstraints, hostPort"
+            "constraint": "the pod field that excludes the nodes: `nodeSelector`, `nodeAffinity`, "
+            "`podAffinity`, `podAntiAffinity`, `topologySpreadConstraints` or `hostPort`"
         },
         explains=_WORKLOAD_SYMPTOMS,
         startup_only=True,
@@ -358,12 +358,14 @@ class Cause(enum.StrEnum):
     VOLUME_CLAIM_PENDING = Record(
         "VolumeClaimPending",
         "A PersistentVolumeClaim cannot be bound to a volume.",
-        object="the claim",
+        object="the PersistentVolumeClaim",
         facts="claim storageClass reason volume dependent remedy",
         values={
-            "reason": "SelectorMismatch, StorageClassMismatch, AccessModeMismatch, CapacityMismatch, "
-            "VolumeModeMismatch, VolumeOccupied, VolumeReleased, StorageClassMissing, NoDefaultClass, VolumeMissing, "
-            "or the event's own reason"
+            "reason": "`SelectorMismatch`, `StorageClassMismatch`, `AccessModeMismatch`, `CapacityMismatch`"
+            " or `VolumeModeMismatch` (the volume does not match the claim in that field); "
+            "`VolumeOccupied` (bound to another claim), `VolumeReleased` (its previous claim was "
+            "deleted), `VolumeMissing`, `StorageClassMissing`, `NoDefaultClass` (no default "
+            "StorageClass), or the Event's reason"
         },
         explains="UnschedulableVolume",
         advice=Advice(
@@ -421,7 +423,7 @@ class Cause(enum.StrEnum):
         "ImageRegistryUnreachable",
         "The node cannot reach the registry, or is rate-limited.",
         facts="image previousImage problem reason remedy",
-        values={"problem": "DNS, TLS, RateLimit, Network"},
+        values={"problem": "why the pull fails: `DNS`, `TLS`, `RateLimit` or `Network`"},
         explains=_WORKLOAD_SYMPTOMS,
         startup_only=True,
         brought_by="any",
@@ -538,9 +540,10 @@ class Cause(enum.StrEnum):
         object="top controller",
         facts="reason remedy",
         values={
-            "reason": "PodOfOldRevision (of a StatefulSet, which waits for it until it is deleted), Paused, "
-            "ReplacedByHand (OnDelete, or a partition), ProgressDeadlineExceeded, ReadinessGatesNotReady (all but the "
-            "gate is ready)"
+            "reason": "`PodOfOldRevision` (a StatefulSet is blocked until a pod of an old revision is "
+            "deleted), `Paused`, `ReplacedByHand` (the OnDelete strategy or a partition prevents "
+            "pod replacement), `ProgressDeadlineExceeded`, or `ReadinessGatesNotReady` (the "
+            "containers are ready, but a readiness gate is not)"
         },
         explains=_REVISION_SYMPTOMS,
         brought_by="any",
@@ -609,7 +612,10 @@ class Cause(enum.StrEnum):
         "ProbeMisconfigured",
         "The probe has the wrong endpoint or timing; the application itself works.",
         facts="probe port problem remedy",
-        values={"problem": "Port, Timing, Protocol (HTTP to gRPC, HTTP to HTTPS), Path"},
+        values={
+            "problem": "the probe setting that is wrong: `Port`, `Path`, `Timing` or `Protocol` (an HTTP "
+            "probe on a gRPC or HTTPS port)"
+        },
         explains="CrashLoop CrashAfterRollout AppNotAnswering",
         startup_only=True,
         next_steps=("Correct the ${facts.probe} probe of container ${facts.container}.",),
@@ -650,7 +656,7 @@ class Cause(enum.StrEnum):
     APPLICATION_ERROR = Record(
         "ApplicationError",
         "The application is running but logs an error that prevents it from working.",
-        object="top controller or Pod, or the custom resource that disturbs it",
+        object="top controller or Pod, or the custom resource that causes the error",
         facts="remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} DependencyDown DependencySlow MessageQueueBacklog",
         brought_by="command args env config",
@@ -681,7 +687,7 @@ class Cause(enum.StrEnum):
     )
     VOLUME_PERMISSION_DENIED = Record(
         "VolumePermissionDenied",
-        "The process may not read or write a volume that is mounted, or its root file system, which is read-only.",
+        "The process lacks permissions on a volume, or writes to a read-only root file system.",
         facts="path claim remedy",
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout BadCommand DatabaseReadOnly",
         startup_only=True,
@@ -694,7 +700,7 @@ class Cause(enum.StrEnum):
     VOLUME_FULL = Record(
         "VolumeFull",
         "A volume has no space or no inodes left.",
-        object="the claim",
+        object="the PersistentVolumeClaim",
         facts="claim usedBy usedPercent capacity storageClass expandable remedy",
         # A database with a full disk rejects writes.
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout DependencyDown DependencySlow DatabaseReadOnly",
@@ -720,8 +726,9 @@ class Cause(enum.StrEnum):
         object="top controller or Pod, the Node, or the Ingress",
         facts="resource limit remedy damagedFiles",
         values={
-            "resource": "openFiles, fileWatches, memoryMaps, connections, threads, ephemeralStorage, emptyDir, "
-            "headerLength, bodySize, answerTime, requestRate, idleTime"
+            "resource": "the limit that was reached: `openFiles`, `fileWatches`, `memoryMaps`, `connections`,"
+            " `threads`, `ephemeralStorage`, `emptyDir`, `headerLength`, `bodySize`, "
+            "`requestRate` or `answerTime` (a proxy's response timeout)"
         },
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout DependencyDown DependencySlow NetworkLatency",
         without_alert="covered by the alerts on failing and evicted pods",
@@ -868,8 +875,10 @@ class Cause(enum.StrEnum):
         object="the caller's top controller or Pod",
         facts="variable address expected problem protocol linkedPort remedy",
         values={
-            "problem": "Host, Port, Service (another one than the variable is named after)",
-            "linkedPort": "the number that `variable` is to hold, where Kubernetes sets it for a new Service",
+            "problem": "the part of the address that is wrong: `Host`, `Port` or `Service` (it points to a "
+            "different Service than the variable's name suggests)",
+            "linkedPort": "the port number that `variable` should contain, if Kubernetes injects a service link"
+            " (`tcp://IP:PORT`) of the same name",
         },
         explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} CrashAfterRollout ServiceWrongPort DatabaseReadOnly",
         next_steps=(
@@ -899,7 +908,7 @@ class Cause(enum.StrEnum):
     DNS_RESOLUTION_FAILURE = Record(
         "DNSResolutionFailure",
         "A hostname that the application uses does not resolve.",
-        object="the caller's top controller or Pod, or that of the cluster's DNS, else its Service",
+        object="the caller's top controller or Pod, or the cluster DNS workload or Service",
         facts="host reason remedy",
         blocks_connections=True,
         explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} CrashAfterRollout",
@@ -909,10 +918,13 @@ class Cause(enum.StrEnum):
     )
     TLS_CERTIFICATE_INVALID = Record(
         "TLSCertificateInvalid",
-        "A certificate has expired, is not valid yet, is for another name, or of an authority that is not trusted.",
+        "A certificate is expired, not yet valid, for another hostname or from an untrusted CA.",
         object="top controller or Pod, or the Ingress",
         facts="host problem remedy",
-        values={"problem": "Expired, Name, Authority, Missing (its Secret)"},
+        values={
+            "problem": "`Expired`, `Name` (hostname mismatch), `Authority` (untrusted CA) or `Missing` (the "
+            "certificate's Secret does not exist)"
+        },
         explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} NetworkLatency PacketLoss",
         next_steps=("Renew or replace the certificate of ${facts.host}, or correct the clients' trusted CAs.",),
         brought_by="command args env config volumes",
@@ -936,11 +948,12 @@ class Cause(enum.StrEnum):
     DEPENDENCY_DOWN = Record(
         "DependencyDown",
         "A dependency of the workload is unavailable.",
-        object="the dependency: its workload, else its Service; else none",
+        object="the dependency's workload or Service; absent if neither is known",
         facts="dependency dependent reason remedy",
         values={
-            "reason": "TimedOut, RateLimited, CircuitBreakerOpen, ServerErrors, NotReached, NameNotResolved;"
-            " set for external hosts and circuit breaker errors"
+            "reason": "how calls fail: `TimedOut`, `RateLimited`, `CircuitBreakerOpen`, `ServerErrors`, "
+            "`NotReached` (no connection) or `NameNotResolved` (DNS); set for external hosts and "
+            "circuit breaker errors"
         },
         explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout CPUThrottled NetworkLatency",
         in_chains=True,
@@ -971,8 +984,8 @@ class Cause(enum.StrEnum):
         "DatabaseConnectionsExhausted",
         "All connections of a database, or of a caller's pool, are in use.",
         object=(
-            "the database's workload, else the caller's; or the client that enlarged its pool or holds the most "
-            "connections"
+            "the database's workload if known, otherwise the caller's; or the client that enlarged its pool or "
+            "holds the most connections"
         ),
         facts="dependency dependent leaks ownPool remedy",
         values={
@@ -1009,7 +1022,7 @@ class Cause(enum.StrEnum):
     DATABASE_READ_ONLY = Record(
         "DatabaseReadOnly",
         "The database refuses writes.",
-        object="the database's workload, else the caller's",
+        object="the database's workload if known, otherwise the caller's",
         facts="dependency dependent remedy",
         explains=_DATABASE_SYMPTOMS,
         next_steps=("Write to the primary. If this is the primary, check for a full disk or an unfinished failover.",),
@@ -1018,8 +1031,8 @@ class Cause(enum.StrEnum):
     )
     DATABASE_LOCK_CONTENTION = Record(
         "DatabaseLockContention",
-        "Statements wait for locks that others hold.",
-        object="the database's workload, else the caller's",
+        "Queries are blocked by locks that other sessions hold.",
+        object="the database's workload if known, otherwise the caller's",
         facts="dependency dependent remedy",
         # Clients retry requests that time out.
         explains=f"{_DATABASE_SYMPTOMS} DependencySlow NetworkLatency TrafficSurge",
@@ -1033,7 +1046,7 @@ class Cause(enum.StrEnum):
     REPLICATION_LAG = Record(
         "ReplicationLag",
         "A replica is far behind its primary.",
-        object="the database's workload, else the caller's",
+        object="the database's workload if known, otherwise the caller's",
         facts="dependency dependent",
         explains="DependencySlow NetworkLatency",
         next_steps=(
@@ -1045,7 +1058,7 @@ class Cause(enum.StrEnum):
     CACHE_MEMORY_EXHAUSTED = Record(
         "CacheMemoryExhausted",
         "The cache has reached its memory limit, and refuses writes or evicts what is needed.",
-        object="the cache's workload, else the caller's",
+        object="the cache's workload if known, otherwise the caller's",
         facts="dependency dependent remedy",
         explains=f"{_DATABASE_SYMPTOMS} NetworkLatency PacketLoss CPUSaturated CPUThrottled",
         next_steps=(
@@ -1057,7 +1070,7 @@ class Cause(enum.StrEnum):
     MESSAGE_QUEUE_BACKLOG = Record(
         "MessageQueueBacklog",
         "Messages are published faster than they are consumed.",
-        object="the broker's workload, else the consumer's",
+        object="the broker's workload if known, otherwise the consumer's",
         facts="dependency dependent remedy",
         explains="NetworkLatency PacketLoss DependencySlow",
         used_up=True,
@@ -1073,8 +1086,8 @@ class Cause(enum.StrEnum):
         object="top controller or Pod, or the VerticalPodAutoscaler that sets its limit",
         facts="cpuLimit suggestedCPULimit throttledRatio replicas suggestedReplicas remedy",
         values={
-            "suggestedCPULimit": "1.5 times the limit; twice where more than half of the periods were "
-            "throttled, three times beyond 80 %",
+            "suggestedCPULimit": "the current limit times 1.5; times 2 if over 50% of CFS periods were throttled, or "
+            "times 3 if over 80%",
             "suggestedReplicas": (
                 "the replica count times the same factor; only for a Deployment without an autoscaler whose "
                 "replicas are all ready and throttled"
@@ -1144,7 +1157,7 @@ class Cause(enum.StrEnum):
         facts="rate baseline client clientNamespace clientLabel",
         values={
             "client": "the workload that causes the surge, if the access log identifies it clearly",
-            "clientLabel": "a label that all of its pods have and no others have",
+            "clientLabel": "a label that selects all of the client's pods and no others",
         },
         explains=f"{_PROBE_SYMPTOMS} DependencySlow CPUSaturated CPUThrottled HPAAtMaximum NetworkLatency "
         f"MessageQueueBacklog",
@@ -1157,7 +1170,7 @@ class Cause(enum.StrEnum):
     DEPENDENCY_SLOW = Record(
         "DependencySlow",
         "A dependency of the workload has high latency.",
-        object="the dependency: its workload, else its Service; else none",
+        object="the dependency's workload or Service; absent if neither is known",
         facts="dependency dependent latency baseline reason remedy",
         values={"reason": "the same values as for DependencyDown, or SlowQueries for a database"},
         explains="NetworkLatency AppNotAnswering",
@@ -1169,10 +1182,13 @@ class Cause(enum.StrEnum):
     )
     HPA_AT_MAXIMUM = Record(
         "HPAAtMaximum",
-        "The autoscaler wants more replicas than its maximum allows.",
+        "The autoscaler needs more replicas than its maxReplicas allows.",
         object="the HPA",
         facts="hpa currentReplicas maxReplicas suggestedMaxReplicas remedy",
-        values={"suggestedMaxReplicas": "one more than its metrics ask for; where these are not known, a tenth more"},
+        values={
+            "suggestedMaxReplicas": "one replica more than the autoscaler's metrics require, or a 10% increase if they "
+            "are unavailable"
+        },
         explains=f"{_PROBE_SYMPTOMS} DependencySlow CPUThrottled",
         next_steps=(
             Instruction(
@@ -1397,7 +1413,7 @@ class Cause(enum.StrEnum):
         object="the target",
         facts="resource forecast nextStep obstacle suggestedPercent suggestedMaxReplicas",
         values={
-            "forecast": "the series, the time left and its interval",
+            "forecast": "the metric, the estimated time until exhaustion, and the range of that estimate",
             "obstacle": "why no preventive change is appropriate now",
         },
         without_alert="found by forecasting",

@@ -25,8 +25,12 @@ _HEAD = """# Metrics
 
 <!-- Made by `make generate` from operator/incident_commander/adapters/telemetry/instruments; change that. -->
 
+This page lists the Prometheus metrics that the operator exports, for your dashboards and alerts. Each entry gives the
+metric's type, the [component](../architecture.md#components) that exports it, and its labels with their values. The
+[glossary](../glossary.md) defines the terms. The metrics that diagnosis reads are [listed separately](recordings.md).
+
 Every process serves `GET /metrics`: the gateway on its own port (8080), the others on 8081. All names begin with
-`incident_commander_`, all units are base units (seconds, bytes). Each process also exports `process_*` and
+`incident_commander_`, and all units are base units (seconds, bytes). Each process also exports `process_*` and
 `python_*` metrics. Labels never contain object names, except those of Agents (at most 64), so
 the number of series does not grow with workloads, namespaces or Incidents.
 
