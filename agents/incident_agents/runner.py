@@ -40,7 +40,7 @@ REQUEUE_SECONDS = 10.0
 NO_KEY_SECONDS = 30.0
 STANDBY_REQUEUE_SECONDS = 5.0
 _EARLY_BALLOT_DELAY = timedelta(seconds=4)
-"""The delay before a ballot marked ``early`` is evaluated again."""
+"""The delay before a ballot marked ``deferred`` is evaluated again."""
 MAX_CACHED_VOTES = 256
 
 _log = structlog.get_logger("incident_agents.runtime")

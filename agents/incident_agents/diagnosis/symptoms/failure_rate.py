@@ -36,7 +36,7 @@ _MIN_FAILURES, _MIN_CONSECUTIVE, _MIN_FAILURE_RATIO = 10, 5, 0.1
 _MAX_PAUSE_FACTOR = 10
 _PAUSE = timedelta(seconds=10)
 _MIN_RECENCY = 0.95
-"""Stricter than ``NOW``, because a healthy gateway keeps reporting a past backend outage for minutes."""
+"""Stricter than ``RECENCY_CURRENT``, because a healthy gateway keeps reporting a past backend outage."""
 
 
 @dataclass(frozen=True, slots=True)
