@@ -45,6 +45,7 @@ SERIES = [
     ("go_sql_in_use_connections", POD + ',db_name="main"', 2),
     ("go_sql_max_open_connections", POD + ',db_name="main"', 10),
     ("certmanager_certificate_expiration_timestamp_seconds", f'exported_{SHOP}namespace="pki",name="tls"', NOW + 86400),
+    ("probe_ssl_earliest_cert_expiry", 'namespace="edge",pod="proxy-0"', NOW + 60 * 86400),
     ("slo:period_error_budget_remaining:ratio", SHOP + 'sloth_service="web",sloth_slo="up"', lambda m: 0.5 - m / 9000),
 ]
 

@@ -121,6 +121,10 @@ async def test_panels_of_an_installation_that_does_not_exist_show_nothing(worked
 
 async def test_panels_about_what_is_not_here_ask_what_prometheus_understands(worked: str) -> None:
     asked = [query for query in queries() if query not in queries(without=NOT_HERE)]
+    # The coordinator counts the scanner's Incidents even when no scanner runs. A hit rate of no Incidents is empty.
+    counts = [query for query in asked if f"{FROM_SCANNER}predictions" in query.expr]
+    assert len(await ask(worked, counts, VIEWER)) == len(counts) - 1
+    asked = [query for query in asked if query not in counts]
     empty = await ask(worked, asked, VIEWER)
     assert asked
     assert len(empty) == len(asked)
