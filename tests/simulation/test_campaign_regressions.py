@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from incident_rehearsal.campaign.model import Activity, Inputs
+from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, ServiceSpec, Trial
 from incident_rehearsal.campaign.run import run_trial
 from tests.simulation.test_fault_families import compose
 
@@ -18,3 +18,11 @@ def test_a_record_still_verifies_after_a_refused_undo():
     trial = compose("full-volume")
     undo = Activity("undo", trial.services[0].key, 0)
     assert "NotUndoable" in run_without_violations(replace(trial, activities=(undo,)))
+
+
+def test_new_pods_that_all_stop_responding_are_not_restarted_if_the_log_reader_lies():
+    liar = Disruption("byzantine-agent", 0, {"agent": "diagnosis", "lie": "false-diagnosis"})
+    service = ServiceSpec("billing", "stock", replicas=1, traits=("generated",))
+    fault = Fault("unreachable-vendor-soon-after-release", service.key, 677)
+    trial = Trial(1, (service, ServiceSpec("billing", "bystander")), (fault,), disruptions=(liar,))
+    assert "ApprovalRequired" in run_without_violations(trial)

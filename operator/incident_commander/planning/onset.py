@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from incident_commander.actions.action import Situation
+from incident_commander.api.causes import Cause
 from incident_commander.api.onset import Onset
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.statement import Hypothesis
@@ -48,6 +49,16 @@ def find_dependency_conflict(plan: Plan, hypothesis: Hypothesis) -> str | None:
     Pods that have yet to load changed configuration are exempt, because it may hold a new address.
     """
     facts = hypothesis.facts
-    if "unreachableHost" not in facts or "changedSinceStart" in facts or plan.only_asks or is_revert(plan):
+    if "changedSinceStart" in facts or plan.only_asks or is_revert(plan):
         return None
-    return f"{plan.object} has no ready pod and cannot reach a dependency, so replacing pods is unlikely to help"
+    # Only one agent reads logs. Every voter can see that the pods of a release all failed minutes after starting.
+    failed_early = (
+        hypothesis.cause is Cause.APP_NOT_ANSWERING
+        and facts.get("failureOnset") == Onset.AFTER_SHORT_RUN
+        and (facts.get("recentRollout"), facts.get("readyReplicas")) == ("true", "0")
+    )
+    if "unreachableHost" in facts:
+        return f"{plan.object} has no ready pod and cannot reach a dependency, so replacing pods is unlikely to help"
+    if failed_early:
+        return f"all pods of {plan.object} failed minutes after a release, so replacing them is unlikely to help"
+    return None
