@@ -27,6 +27,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.role import Role
 from incident_commander.consensus.keys import SigningKey
+from incident_commander.coordinator.problem import problem_interest
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.coordinator.reconciler import Coordinator
 from incident_commander.executor.reconciler import Executor, ExecutorSettings
@@ -97,7 +98,7 @@ class RehearsedSystem:
         self.engine.add(COORDINATOR, self._build_coordinator, interest=coordinator_interest)
         self.engine.add(EXECUTOR, self._build_executor, interest=executor_interest)
         if destinations:
-            self.engine.add("problem-monitor", self._build_problem_monitor)
+            self.engine.add("problem-monitor", self._build_problem_monitor, interest=problem_interest)
         for name in destinations:
             self.engine.add(f"{NOTIFIER}-{name}", partial(self._build_delivery, name))
         for role in roles:
