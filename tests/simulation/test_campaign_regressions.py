@@ -2,8 +2,10 @@
 
 from dataclasses import replace
 
+from incident_commander.api import kinds
+from incident_commander.api.policy import Mode
 from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, ServiceSpec, Trial
-from incident_rehearsal.campaign.run import run_trial
+from incident_rehearsal.campaign.run import Simulation, run_trial
 from tests.simulation.test_fault_families import compose
 
 
@@ -26,3 +28,18 @@ def test_new_pods_that_all_stop_responding_are_not_restarted_if_the_log_reader_l
     fault = Fault("unreachable-vendor-soon-after-release", service.key, 677)
     trial = Trial(1, (service, ServiceSpec("billing", "bystander")), (fault,), disruptions=(liar,))
     assert "ApprovalRequired" in run_without_violations(trial)
+
+
+async def test_a_cron_job_recovers_although_no_job_finishes_between_two_polls():
+    service = ServiceSpec("billing", "checkout", kind="CronJob", replicas=1)
+    trial = Trial(1, (service,), (Fault("cron-job-typo", service.key, 669),), mode=Mode.OBSERVE)
+    simulation = Simulation(trial, Inputs())
+    system, world = simulation.system, simulation.site.world
+    spec = world.api.get(kinds.CRON_JOB, "billing", "checkout")["spec"]
+    await system.engine.run(seconds=1500, until=system.settled)
+    world.edit(kinds.CRON_JOB, "billing", "checkout", spec=spec | {"schedule": "*/10 * * * *"})
+    for job in list(world.api.store.scan(kinds.JOB)):
+        await world.cluster().delete(kinds.JOB, "billing", job["metadata"]["name"], propagation="Background")
+    await system.engine.run(seconds=2100)
+    (incident,) = system.incidents()
+    assert incident.status.problem.recovered_at is not None

@@ -150,6 +150,9 @@ class ProblemMonitor:
             namespace=namespace,
             scope=build_polling_scope(target),
         )
+        if target.kind == kinds.CRON_JOB.kind:
+            # Jobs rarely finish between two polls, so any Job scheduled since the Incident began is evidence.
+            since = incident.status.started_at
         health = assess_workload_health(target, evidence.objects, since=since)
         if health.reason == "KindNotJudged":
             return _ALERTS_ONLY if alerts is CheckResult.PASS else None
