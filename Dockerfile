@@ -20,12 +20,13 @@ COPY release/ release/
 COPY console/ console/
 RUN PATH=/tools/bin:${PATH} NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt python -m release.pages
 COPY . .
-# Precompile bytecode, except for the Kubernetes client's models, which are never imported. The SBOM (CycloneDX) lists the
+# Precompile bytecode, except for large packages of which few modules are ever imported. The SBOM (CycloneDX) lists the
 # installed Python packages and the npm packages in the pages.
 RUN INCIDENT_COMMANDER_REQUIRE_PAGES=1 /tools/bin/python -m pip wheel --quiet --no-deps --no-build-isolation --wheel-dir /wheels . \
     && /tools/bin/python -m pip --python /app/bin/python install --quiet --no-compile --no-deps --no-index /wheels/*.whl \
     && find /app -type d -name tests -prune -exec rm -r {} + \
-    && /app/bin/python -m compileall -q -x '/kubernetes/(aio/)?client/(api|models)/[a-z]' /app/lib \
+    && /tools/bin/python -m release.prune /app/lib/python3*/site-packages \
+    && /app/bin/python -m compileall -q -x '/(kubernetes/client/models|pygments/lexers|numpy/f2py)/[_a-z][a-z0-9]' /app/lib \
     && /tools/bin/cyclonedx-py environment --pyproject pyproject.toml --output-reproducible --output-file /app/sbom.cdx.json /app/bin/python \
     && /tools/bin/python -m release.npm_sbom /app/sbom.cdx.json console/package-lock.json
 
