@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
 
@@ -17,12 +17,21 @@ from incident_agents.remote_calls import add_shared_health
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident, IncidentSpec
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.api.statement import Diagnosis, Hypothesis
+from incident_commander.api.plan import ActionName
+from incident_commander.api.statement import MIN_CONFIDENCE, Diagnosis, Hypothesis
 from incident_commander.errors import Unavailable
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.gatherer import gather
+from incident_commander.evidence.narrowing import (
+    Precondition,
+    is_degraded,
+    is_rollout_failing,
+    is_settled,
+    logs_mention_omitted,
+)
 from incident_commander.evidence.runway import read_runway
 from incident_commander.evidence.scope import FULL, Scope
+from incident_commander.planning.provenance import same_object
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.ports.cache import TTLCache
 from incident_commander.ports.freshness import may_reuse, stamp_read
@@ -97,6 +106,19 @@ class EvidenceSource:
         async with self._slots:
             return (await self._get_snapshot(incident, self._full_scope, changes=self._changes)).evidence
 
+    async def collect_after_change(self, incident: Incident) -> Evidence:
+        """Return the evidence for verifying a fix, narrowed if a rollback of the target has settled."""
+        target, steps = incident.spec.target_ref, incident.status.plan.steps if incident.status.plan else ()
+        is_rollback = target is not None and all(
+            step.action is ActionName.ROLLBACK_ROLLOUT and same_object(step.target, target)
+            for step in steps
+            if step.action is not ActionName.ESCALATE
+        )
+        if not is_rollback:
+            return await self.evidence(incident)
+        async with self._slots:
+            return (await self._get_narrowed_snapshot(incident, is_settled, changes=self._changes)).evidence
+
     async def certain(self, incident: Incident, cause: Cause) -> tuple[Evidence, list[Hypothesis]] | None:
         """Confirm a cause from partial evidence, and return that evidence with the matching top hypotheses.
 
@@ -109,26 +131,41 @@ class EvidenceSource:
         ):
             return None
         kinds = tuple(kind for kind in self._full_scope.kinds if kind in needed_kinds)
-        snapshot = await self._get_snapshot(incident, Scope(kinds, logs=False, metrics=False, related_only=True))
+        snapshot = await self._get_snapshot(incident, Scope(kinds, logs=False, metrics=False, narrow_if=is_degraded))
         key = (cause, incident.metadata.generation)
         if key not in snapshot.confirmed:
             snapshot.confirmed[key] = confirm_cause(snapshot.evidence, incident, self._clock.now(), cause)
         return (snapshot.evidence, snapshot.confirmed[key]) if snapshot.confirmed[key] else None
 
     async def diagnosis(self, incident: Incident, *, changes: bool = False) -> tuple[Evidence, Diagnosis]:
-        """Return the full evidence and its diagnosis, computed once per snapshot.
+        """Return the evidence and its diagnosis, computed once per snapshot.
 
-        ``changes`` includes change history even if this source omits it by default.
+        A failing rollout is diagnosed from narrowed evidence first, and again from all evidence unless the cause is
+        clearly in the target. ``changes`` includes change history even if this source omits it by default.
         """
+        changes = changes or self._changes
         async with self._slots:
-            return await self._diagnose(incident, changes=changes or self._changes)
+            snapshot = await self._get_narrowed_snapshot(incident, is_rollout_failing, changes=changes)
+            evidence, diagnosis = await self._diagnose(incident, snapshot)
+            if not evidence.omitted_hosts or _is_conclusive(evidence, diagnosis):
+                return evidence, diagnosis
+            return await self._diagnose(incident, await self._get_snapshot(incident, self._full_scope, changes=changes))
 
-    async def _diagnose(self, incident: Incident, *, changes: bool) -> tuple[Evidence, Diagnosis]:
+    async def _get_narrowed_snapshot(self, incident: Incident, narrow_if: Precondition, *, changes: bool) -> _Snapshot:
+        """Return a snapshot of every kind, without unrelated objects unless a log names one."""
+        if self._allow_partial:
+            snapshot = await self._get_snapshot(
+                incident, replace(self._full_scope, narrow_if=narrow_if), changes=changes
+            )
+            if not logs_mention_omitted(snapshot.evidence):
+                return snapshot
+        return await self._get_snapshot(incident, self._full_scope, changes=changes)
+
+    async def _diagnose(self, incident: Incident, snapshot: _Snapshot) -> tuple[Evidence, Diagnosis]:
         """Return the evidence and its diagnosis, recomputed if the snapshot or the Incident's spec has changed.
 
         The diagnosis also uses the alert's series, the health of Services in other namespaces, and any usage forecast.
         """
-        snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes)
         if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
             series = AlertSeries(self._cluster, self._metrics, self._clock, incident, self._operator_namespace)
             evidence = await add_shared_health(self._cluster, self._clock, await series.infer_target(snapshot.evidence))
@@ -157,14 +194,15 @@ class EvidenceSource:
             if (
                 snapshot is None
                 or not may_reuse(snapshot.stamp)
-                or not (snapshot.scope is self._full_scope or snapshot.scope.covers(scope))
+                or not (snapshot.scope == self._full_scope or snapshot.scope.covers(scope))
                 or (changes and not snapshot.changes)
             ):
                 stamp = stamp_read()
                 with self.pacer.track_collection():
                     evidence = await self._gather(incident, scope, self._history if changes else None)
                 self._raise_if_retryable(evidence)
-                snapshot = _Snapshot(scope, evidence, changes, stamp)
+                collected = scope if evidence.omitted_hosts else replace(scope, narrow_if=None)
+                snapshot = _Snapshot(collected, evidence, changes, stamp)
                 # A vote that was slow to collect its evidence must not collect it again.
                 since = self._clock.now() if stamp else evidence.captured_at
                 self._snapshots.put(uid, snapshot, since + _SNAPSHOT_TTL)
@@ -197,3 +235,13 @@ class EvidenceSource:
         recent = [r for r in evidence.unanswered if now - self._outages[r][0] < _OUTAGE_GRACE_PERIOD]
         if recent:
             raise Unavailable(f"could not read {', '.join(recent)}; retrying before evaluating the evidence")
+
+
+def _is_conclusive(evidence: Evidence, diagnosis: Diagnosis) -> bool:
+    """Return True if narrowed evidence shows a cause in the target, and no hypothesis concerns an omitted object."""
+    top = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
+    if top is None or top.object is None or evidence.target is None or top.cause is Cause.UNKNOWN:
+        return False
+    names = (hypothesis.object.name for hypothesis in diagnosis.hypotheses if hypothesis.object is not None)
+    is_in_target = top.confidence >= MIN_CONFIDENCE and same_object(top.object, evidence.target)
+    return is_in_target and evidence.omitted_hosts.isdisjoint(names)

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from datetime import datetime
 
 from incident_commander.api.kinds import Kind
 from incident_commander.ports import ChangeHistory, Version
+from incident_commander.ports.change_history import ObjectName, read_versions_except
 
 
 class SerialHistory:
@@ -26,6 +27,13 @@ class SerialHistory:
         """See ``ports.ChangeHistory``."""
         async with self._lock:
             return await self._history.since(namespace, moment)
+
+    async def read_except(
+        self, namespace: str | None, moment: datetime, skipped: Collection[ObjectName]
+    ) -> Sequence[Version]:
+        """See ``SelectiveHistory``."""
+        async with self._lock:
+            return await read_versions_except(self._history, namespace, moment, skipped)
 
     async def findings(self, moment: datetime) -> Sequence[str]:
         """See ``ports.ChangeHistory``."""

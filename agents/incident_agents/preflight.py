@@ -19,7 +19,7 @@ from typing import Any, TypeVar
 import structlog
 
 from incident_commander.actions.action import Situation
-from incident_commander.api.incident import Incident
+from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import CONFIG_MAP, NAMESPACE
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Plan, Verb
@@ -205,13 +205,17 @@ class RulebookReader:
         if not with_config:
             refs = {name: ref for name, ref in refs.items() if ref.kind != CONFIG_MAP.kind}
         namespace_names = {ref.namespace or "" for ref in refs.values()} - {""}
+        # The proposer and the executor read every pod, and the executor refuses a blast radius that omits a caller.
+        plan = incident.status.plan
+        is_vote = incident.status.phase is Phase.VOTING and plan is not None and plan.blast_radius is not None
+        read_target = partial(
+            read_situation, cluster, changes=self._changes, with_config=with_config, trust_templates=is_vote
+        )
         policies, situations, namespaces = await asyncio.gather(
             self._read_once(incident, "policies", partial(read_policies, cluster)),
             _gather_existing(
                 {
-                    n: self._read_once(
-                        incident, n, partial(_try_read_situation, cluster, ref, self._changes, with_config)
-                    )
+                    n: self._read_once(incident, n, partial(_try_read_situation, read_target, ref))
                     for n, ref in refs.items()
                 }
             ),
@@ -297,12 +301,10 @@ async def _gather_existing(reads: Mapping[str, Awaitable[T | None]]) -> dict[str
     return {name: result for name, result in zip(reads, results, strict=True) if result is not None}
 
 
-async def _try_read_situation(
-    cluster: Cluster, ref: TargetRef, changes: ChangeHistory | None, with_config: bool
-) -> Situation | None:
+async def _try_read_situation(read: Callable[[TargetRef], Awaitable[Situation]], ref: TargetRef) -> Situation | None:
     """Read a target, or return None if it is missing or forbidden, so that other targets can still be planned."""
     try:
-        return await read_situation(cluster, ref, changes, with_config=with_config)
+        return await read(ref)
     except NotFound:
         return None
     except Forbidden as error:

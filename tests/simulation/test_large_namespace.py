@@ -1,4 +1,4 @@
-"""What voters read and analyse among many healthy workloads."""
+"""What agents read and analyse among many healthy workloads."""
 
 import asyncio
 
@@ -6,24 +6,35 @@ import pytest
 
 from incident_agents.history import SerialHistory
 from incident_commander.api import kinds
+from incident_commander.api.incident import Outcome
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.evidence import fields
+from incident_commander.evidence import fields, narrowing
 from incident_commander.evidence.gatherer import gather
-from incident_commander.evidence.scope import VOTER_SCOPE, Scope, build_polling_scope
+from incident_commander.evidence.scope import VOTER_SCOPE, Limits, Scope, build_polling_scope
+from incident_commander.evidence.situation import read_situation
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports.freshness import require_fresh_reads
-from tests.simulation.test_blast_radius import CRASHING, Shop
+from incident_rehearsal.behaviour import Behaviour, Exit
+from tests.simulation.test_blast_radius import CRASHING, HEALTHY, Shop, crashes_in_release_2
 
 WEB = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name="web")
-RELATED = Scope(VOTER_SCOPE.kinds, logs=False, metrics=False, related_only=True)
+RELATED = Scope(VOTER_SCOPE.kinds, logs=False, metrics=False, narrow_if=narrowing.is_degraded)
 
 
 @pytest.fixture
-def shop():
+def crowded(monkeypatch):
+    """Seven unrelated Deployments, of which the last two are not needed as peers."""
+    monkeypatch.setattr(narrowing, "MIN_OMITTED", 4)
     shop = Shop()
     for index in range(7):
         shop.deploy(f"app-{index}")
+    return shop
+
+
+@pytest.fixture
+def shop(crowded):
+    shop = crowded
     shop.deploy("web", lambda _: CRASHING, env={"CART_URL": "http://cart"})
     shop.deploy("cart", env={"DB_HOST": "db"})
     shop.deploy("db")
@@ -32,11 +43,11 @@ def shop():
     return shop
 
 
-async def collect(shop, scope):
+async def collect(shop, scope, **options):
     world = shop.world
     world.clock.advance(40)
     return await gather(
-        WEB, cluster=world.cluster("admin"), metrics=None, clock=world.clock, namespace="shop", scope=scope
+        WEB, cluster=world.cluster("admin"), metrics=None, clock=world.clock, namespace="shop", scope=scope, **options
     )
 
 
@@ -47,6 +58,96 @@ async def test_narrowing_retains_callers_dependencies_failing_workloads_and_peer
         assert set(map(fields.name, evidence.list_objects(kind))) == expected
     assert {"pods", "services", "deployments.apps"} <= set(evidence.partial)
     assert not RELATED.covers(Scope((kinds.POD,), logs=False, metrics=False))
+
+
+def list_apps(pods):
+    return {fields.name(pod).rsplit("-", 2)[0] for pod in pods}
+
+
+class RecordingCluster:
+    def __init__(self, cluster):
+        self.get, self._cluster, self.downloaded = cluster.get, cluster, []
+
+    async def list(self, kind, *args, **selectors):
+        objects = await self._cluster.list(kind, *args, **selectors)
+        self.downloaded += objects if kind in (kinds.POD, kinds.NODE) else []
+        return objects
+
+
+async def test_omitted_pods_and_nodes_are_not_downloaded(shop):
+    shop.world.clock.advance(40)
+    cluster = RecordingCluster(shop.world.cluster("admin"))
+    evidence = await gather(WEB, cluster=cluster, metrics=None, clock=shop.world.clock, namespace="shop", scope=RELATED)
+    assert len(cluster.downloaded) == len(evidence.list_objects(kinds.POD)) == 20
+    assert evidence.find(kinds.NODE, None, "node")
+    assert "nodes" in evidence.partial
+
+
+async def test_a_small_namespace_is_read_in_full(shop, monkeypatch):
+    monkeypatch.setattr(narrowing, "MIN_OMITTED", 5)
+    evidence = await collect(shop, RELATED)
+    assert (len(evidence.list_objects(kinds.POD)), evidence.partial) == (24, ())
+
+
+@pytest.mark.parametrize("sign", ["release", "warning", None])
+async def test_a_recent_release_or_a_warning_retains_a_healthy_deployment(shop, sign):
+    suspect = shop.deploy("suspect")
+    shop.world.clock.advance(40)
+    if sign == "release":
+        suspect.roll_out(tag="2")
+    if sign == "warning":
+        pod = {"kind": "Pod", "namespace": "shop", "name": fields.name(suspect.stage(None, "").pods()[0])}
+        shop.world.apply(kinds.EVENT, "shop", {"metadata": {"name": "e"}, "type": "Warning", "involvedObject": pod})
+    shop.world.clock.advance(120)
+    apps = list_apps((await collect(shop, RELATED)).list_objects(kinds.POD))
+    assert apps & {"suspect", "app-6"} == ({"suspect"} if sign else set())
+
+
+async def test_a_voter_finds_the_same_callers_without_downloading_other_pods(shop):
+    shop.world.set_config("shop", "routes", {"UPSTREAM": "http://web:8080"})
+    shop.deploy("proxy", config="routes")
+    shop.world.clock.advance(40)
+    cluster = RecordingCluster(shop.world.cluster("admin"))
+    narrowed = await read_situation(cluster, WEB, with_config=True, trust_templates=True)
+    assert list_apps(cluster.downloaded) == {"web", "front", "proxy"}
+    assert [fields.name(caller.workload) for caller in narrowed.callers] == ["front", "proxy"]
+    assert narrowed.callers == (await read_situation(cluster, WEB, with_config=True)).callers
+
+
+async def release_web(shop, program):
+    web = shop.deploy("web", program)
+    await shop.wait()
+    web.roll_out(tag="2")
+    status = await shop.result()
+    return status, any("unrelated to the target" in gap for gap in status.gaps)
+
+
+async def test_a_failing_rollout_is_rolled_back_from_narrowed_evidence(crowded):
+    crowded.deploy("front", env={"WEB_URL": "http://web"})
+    status, was_narrowed = await release_web(crowded, crashes_in_release_2)
+    assert (status.outcome, was_narrowed) == (Outcome.REMEDIATED, True)
+    assert [entry.name for entry in status.plan.blast_radius.dependants] == ["front"]
+
+
+async def test_a_log_that_names_an_omitted_service_widens_the_diagnosis(crowded):
+    crash = Behaviour(exit_after=1.0, exit=Exit(1, ("loaded the schema from app-6:8080", "KeyError: 'region'")))
+    status, was_narrowed = await release_web(crowded, lambda context: HEALTHY if context.tag == "1" else crash)
+    assert (status.outcome, was_narrowed) == (Outcome.REMEDIATED, False)
+
+
+async def test_changing_nodes_do_not_displace_a_config_edit_from_the_evidence():
+    shop = Shop()
+    shop.deploy("web", config="settings")
+    await shop.wait(60)
+    shop.set_timeout("6")
+    await shop.wait(60)
+    for index in range(20):
+        shop.world.add_node(f"new-{index}")
+    await shop.wait(60)
+    history = Memory(shop.world.cluster("admin"), shop.world.clock.now, OPERATOR_NAMESPACE)
+    evidence = await collect(shop, VOTER_SCOPE, history=history, limits=Limits(versions=12))
+    assert len(evidence.versions) == 12
+    assert [v.content["data"]["TIMEOUT"] for v in evidence.versions if v.name == "settings"] == ["6", "5"]
 
 
 async def test_nothing_is_omitted_while_a_pod_cannot_be_scheduled(shop):

@@ -21,6 +21,7 @@ from incident_commander.errors import ClusterError
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.health import assess_workload_health
+from incident_commander.evidence.listing import format_selector
 from incident_commander.evidence.scope import Scope, build_polling_scope
 from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Cluster, Object
@@ -102,11 +103,8 @@ class PredictionAgent:
         if kind is None:
             return []
         workload = await self._cluster.get(kind, fields.namespace(hpa), fields.text(ref, "name"))
-        labels = fields.strings(workload, "spec", "selector", "matchLabels")
-        if not labels:
-            return []
-        selector = ",".join(f"{key}={value}" for key, value in sorted(labels.items()))
-        return await self._cluster.list(kinds.POD, fields.namespace(hpa), labels=selector)
+        selector = format_selector(workload)
+        return await self._cluster.list(kinds.POD, fields.namespace(hpa), labels=selector) if selector else []
 
     async def _count_other_schedulable_nodes(self, node: str) -> int:
         nodes = await self._cluster.list(kinds.NODE)

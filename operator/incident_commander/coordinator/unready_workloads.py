@@ -10,6 +10,7 @@ from incident_commander.api import kinds
 from incident_commander.api.onset import MIN_HEALTHY_RUN
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.listing import format_selector
 from incident_commander.ports import Cluster, Object
 from incident_commander.ports.cluster import iter_pages
 
@@ -32,8 +33,7 @@ async def read_unready_workloads(
         if fields.namespace(workload) != own_namespace and reference(workload) not in excluded
     ]
     for workload in candidates[:_MAX_POD_LISTS]:
-        labels = fields.strings(workload, "spec", "selector", "matchLabels")
-        if selector := ",".join(f"{key}={value}" for key, value in labels.items()):
+        if selector := format_selector(workload):
             members = await cluster.list(kinds.POD, fields.namespace(workload), labels=selector)
             if (lost_at := _find_readiness_loss(members)) is not None:
                 yield reference(workload), lost_at

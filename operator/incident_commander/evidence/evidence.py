@@ -96,6 +96,8 @@ class Evidence:
     """For a dump, the only namespaces in which each resource was listed."""
     shared_health: Mapping[tuple[str, str], SharedHealth] = field(default_factory=dict)
     """The health of called Services in other namespaces, by namespace and name."""
+    omitted_hosts: frozenset[str] = frozenset()
+    """The names and IPs of the objects that ``narrowing`` left out. Empty if the evidence was not narrowed."""
 
     def list_objects(self, kind: Kind) -> Sequence[Object]:
         """Return the objects of a kind; empty if there are none or they could not be read."""

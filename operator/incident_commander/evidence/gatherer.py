@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Mapping, Sequence
+from collections.abc import Awaitable, Collection, Mapping, Sequence
 from dataclasses import replace
 from datetime import timedelta
+from functools import partial
 
 from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
@@ -13,7 +14,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.errors import NotFound, NotRecorded, Throttled, Unavailable
-from incident_commander.evidence import fields, ingress_controllers
+from incident_commander.evidence import fields, ingress_controllers, narrowing
 from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.evidence import Evidence, Log, Note, QueryResult
 from incident_commander.evidence.gaps import NOT_IN_BUNDLE, Gaps
@@ -32,13 +33,14 @@ from incident_commander.evidence.log_reader import live_logs, recorded_logs
 from incident_commander.evidence.log_selection import find_called_pods, select_logs
 from incident_commander.evidence.log_summaries import summarised_logs
 from incident_commander.evidence.namespace_queries import build_namespace_queries
-from incident_commander.evidence.narrowing import find_unrelated, get_subject
 from incident_commander.evidence.owners import custom_owner, list_pods
 from incident_commander.evidence.platform import waits_for_platform
 from incident_commander.evidence.query_selection import find_other_recent_rollouts, select_queries
 from incident_commander.evidence.request_budget import RequestBudget
 from incident_commander.evidence.scope import DEFAULT_LIMITS, FULL, Limits, Scope
+from incident_commander.evidence.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.evidence.trim import estimate_size, is_well_formed, sort_by_relevance, trim
+from incident_commander.evidence.versions import limit_versions
 from incident_commander.evidence.webhooks import find_webhook_namespaces
 from incident_commander.ports import (
     ChangeHistory,
@@ -52,6 +54,7 @@ from incident_commander.ports import (
     Series,
     Version,
 )
+from incident_commander.ports.change_history import ObjectName, read_versions_except
 
 _JOURNAL_LOOKBACK = timedelta(hours=24)
 
@@ -59,6 +62,9 @@ _MAX_OWNER_KINDS = 4
 """Limit on custom owner levels, and on kinds per level. Knative has three levels above a Deployment."""
 _WEBHOOK_BACKEND_KINDS = (kinds.SERVICE, kinds.DEPLOYMENT, kinds.REPLICA_SET, kinds.POD, kinds.EVENT)
 """Kinds needed to identify and diagnose an admission webhook's backend."""
+_NARROWED_KINDS = (kinds.POD, kinds.NODE)
+"""Kinds that a narrowed collection requests last, once the controllers show which objects it needs."""
+_MAX_NODE_REQUESTS = 8
 _CUSTOM_LIST_CONCURRENCY = 4
 """Concurrent custom resource lists: half of the normal request concurrency."""
 
@@ -101,6 +107,10 @@ async def gather(
     return gathering.evidence()
 
 
+def _index_by_resource(by_kind: Mapping[Kind, list[Object] | None]) -> dict[str, list[Object]]:
+    return {kind.resource: objects or [] for kind, objects in by_kind.items()}
+
+
 class _Gathering:
     """The results and remaining budget of one collection run."""
 
@@ -123,6 +133,8 @@ class _Gathering:
         self._unanswered: list[Kind] = []
         self._unmeasured: list[str] = []
         self._partial: list[Kind] = []
+        self._omitted_hosts: set[str] = set()
+        self._omitted: set[ObjectName] = set()
         self._never_recorded: set[Kind] = set()
         self._objects: dict[str, list[Object]] = {}
         self._logs: list[Log] = []
@@ -146,10 +158,11 @@ class _Gathering:
             series=self._series or {name: m.series for name, m in self._measured.items() if name in self._ranged},
             notes=tuple(self._notes),
             alerts=self._alerts,
-            versions=tuple(self._versions[: self._limits.versions]),
+            versions=limit_versions(self._versions, self._limits.versions),
             gaps=tuple(self._gaps.format_messages(self._limits.gaps)),
             unanswered=tuple(dict.fromkeys([*(kind.resource for kind in self._unanswered), *self._unmeasured])),
             partial=tuple(dict.fromkeys(kind.resource for kind in self._partial)),
+            omitted_hosts=frozenset(self._omitted_hosts),
         )
 
     def take(self, recording: Recording) -> None:
@@ -173,9 +186,11 @@ class _Gathering:
         if target_kind is not None and target_kind != kinds.SECRET:
             wanted.setdefault(target_kind)
         by_kind = await self._list_own_objects(target_kind, scope) if scope.target_only else {}
-        remaining = [kind for kind in wanted if kind not in by_kind]
-        responses = await asyncio.gather(*(self._list(kind, scope) for kind in remaining))
-        by_kind |= zip(remaining, responses, strict=True)
+        if scope.narrow_if is not None and target_kind is not None and target_kind in LONG_RUNNING_KINDS:
+            by_kind = await self._list_kinds([kind for kind in wanted if kind not in _NARROWED_KINDS], scope)
+            by_kind |= await self._list_related(target_kind, by_kind, scope)
+        by_kind |= await self._list_kinds([kind for kind in wanted if kind not in by_kind], scope)
+        by_kind = {kind: by_kind[kind] for kind in wanted}  # the size limit drops the last kinds first
         if scope.cluster_context and (listed := by_kind.get(kinds.POD)):
             node_pods = await asyncio.gather(
                 *(self._list_within_budget(listing) for listing in build_node_requests(listed, self._namespace))
@@ -185,24 +200,61 @@ class _Gathering:
             by_kind |= await self._list_and_merge(by_kind, self._plan_extra_listings(by_kind, scope))
             by_kind |= await self._read_custom_owners(by_kind, scope)
         services = frozenset(fields.name(s) for s in by_kind.get(kinds.SERVICE) or ())
-        if scope.related_only and self._target is not None:
-            by_kind |= self._omit_unrelated(self._target, by_kind)
         for kind, objects in by_kind.items():
             if objects is not None:
                 self._store_objects(kind, objects, services)
 
-    def _omit_unrelated(
-        self, target: TargetRef, by_kind: Mapping[Kind, list[Object] | None]
-    ) -> dict[Kind, list[Object]]:
-        """Return the lists that narrowing shortens, and mark them as partial."""
-        unrelated = find_unrelated(target, {kind.resource: objects or () for kind, objects in by_kind.items()})
-        narrowed = {}
-        for kind, objects in by_kind.items() if unrelated else ():
-            retained = [obj for obj in objects or () if get_subject(obj) not in unrelated]
+    async def _list_kinds(self, wanted: Sequence[Kind], scope: Scope) -> dict[Kind, list[Object] | None]:
+        return dict(zip(wanted, await asyncio.gather(*(self._list(kind, scope) for kind in wanted)), strict=True))
+
+    async def _list_related(
+        self, target_kind: Kind, by_kind: Mapping[Kind, list[Object] | None], scope: Scope
+    ) -> dict[Kind, list[Object] | None]:
+        """Add pods and nodes, and omit what is unrelated to the target. Kinds left out must be listed in full."""
+        objects = _index_by_resource(by_kind)
+        topology = Topology(objects)
+        workload = self._target and topology.find(target_kind, self._namespace, self._target.name)
+        is_informed = all(by_kind.get(kind) is not None for kind in (kinds.EVENT, kinds.SERVICE, *LONG_RUNNING_KINDS))
+        if not (is_informed and workload and scope.narrow_if and scope.narrow_if(workload, topology)):
+            return {}
+        skipped = narrowing.select_unrelated(workload, objects, topology)
+        if not skipped:
+            lists = {**by_kind, **await self._list_kinds(_NARROWED_KINDS, scope)}
+            listed = lists[kinds.POD]
+            return lists if listed is None or narrowing.has_unscheduled_pod(listed) else self._omit([], lists)
+        listed = await self._list(kinds.POD, scope, narrowing.format_exclusion(skipped))
+        if listed is None or narrowing.has_unscheduled_pod(listed):
+            return {}
+        self._partial.append(kinds.POD)
+        names = narrowing.list_needed_nodes(workload, {**objects, kinds.POD.resource: listed})
+        return self._omit(skipped, {**by_kind, kinds.POD: listed, kinds.NODE: await self._read_nodes(names, scope)})
+
+    async def _read_nodes(self, names: Collection[str], scope: Scope) -> list[Object] | None:
+        """Read the named nodes, or all if there are many, a request fails or the scope includes the cluster's state."""
+        if not scope.cluster_context and len(names) <= _MAX_NODE_REQUESTS:
+            requests = (partial(self._cluster.get, kinds.NODE, None, name) for name in sorted(names))
+            nodes = await asyncio.gather(*(self._calls.run(kinds.NODE.resource, request) for request in requests))
+            if all(nodes):
+                self._partial.append(kinds.NODE)
+                return [kinds.NODE.body(**node) for node in nodes if node]
+        return await self._list(kinds.NODE, scope)
+
+    def _omit(
+        self, skipped: Sequence[Object], by_kind: Mapping[Kind, list[Object] | None]
+    ) -> dict[Kind, list[Object] | None]:
+        """Remove idle nodes and the objects of the ``skipped`` ReplicaSets, and mark the shortened lists as partial."""
+        omitted = narrowing.find_omitted(skipped, _index_by_resource(by_kind))
+        self._omitted_hosts = {host for obj in omitted for host in narrowing.list_hosts(obj)}
+        narrowed, omitted_ids = dict(by_kind), set(map(id, omitted))
+        for kind, objects in by_kind.items():
+            retained = [obj for obj in objects or () if id(obj) not in omitted_ids]
             if len(retained) < len(objects or ()):
                 narrowed[kind] = retained
+                removed = (obj for obj in objects or () if id(obj) in omitted_ids)
+                self._omitted |= {(kind.resource, fields.namespace(obj) or None, fields.name(obj)) for obj in removed}
                 self._partial.append(kind)
-                self._gaps.add("healthy objects unrelated to the target were not analysed", kind.resource)
+        if omitted:
+            self._gaps.add("healthy Deployments and nodes that are unrelated to the target were not analysed")
         return narrowed
 
     async def _list_own_objects(self, target_kind: Kind | None, scope: Scope) -> dict[Kind, list[Object] | None]:
@@ -259,9 +311,10 @@ class _Gathering:
             children = [obj for objects in responses for obj in objects or ()]
         return {kind: objects for kind, objects in read.items() if objects}
 
-    async def _list(self, kind: Kind, scope: Scope) -> list[Object] | None:
+    async def _list(self, kind: Kind, scope: Scope, labels: str | None = None) -> list[Object] | None:
         """List the objects of a kind. Return None if the list for the requested namespace failed."""
         wanted = build_list_requests(kind, self._namespace, self._target, system=scope.cluster_context)
+        wanted[0] = replace(wanted[0], labels=labels)
         responses = await asyncio.gather(*(self._list_within_budget(listing) for listing in wanted))
         required = [responses[0]] if kind != kinds.LEASE else responses
         if all(response is None for response in required):
@@ -334,9 +387,8 @@ class _Gathering:
     async def read_versions(self, history: ChangeHistory) -> None:
         """Read recent versions from the change journal, newest first. An empty journal is not a gap."""
         now, source = self._calls.started, "change journal"
-        self._versions = (
-            await self._calls.run(source, lambda: history.since(self._namespace, now - _JOURNAL_LOOKBACK)) or ()
-        )
+        read = partial(read_versions_except, history, self._namespace, now - _JOURNAL_LOOKBACK, self._omitted)
+        self._versions = await self._calls.run(source, read) or ()
         for finding in await self._calls.run(source, lambda: history.findings(now)) or () if self._versions else ():
             self._gaps.add(finding, source)
 

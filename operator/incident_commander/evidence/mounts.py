@@ -58,6 +58,8 @@ def iter_volume_references(volume: Mapping[str, Any]) -> Iterator[Use]:
 def _find_references(holder: Mapping[str, Any], path: str, ending: str = "", variable: str = "") -> Iterator[Use]:
     """Yield the ConfigMap and Secret references in one env source or volume source."""
     for field, kind in _FIELDS:
+        if field + ending not in holder:
+            continue
         reference = fields.mapping(holder, field + ending)
         key = "secretName" if "secretName" in reference else "name"
         if name := fields.text(reference, key):

@@ -78,10 +78,13 @@ class ContainerProblem:
 
 def containers(pod: Object) -> Iterator[Container]:
     """Yield a pod's containers, init containers first. The status is empty if not yet reported."""
+    pod_spec, pod_status = fields.mapping(pod, "spec"), fields.mapping(pod, "status")
     for specs, statuses, init in (
         ("initContainers", "initContainerStatuses", True),
         ("containers", "containerStatuses", False),
     ):
+        if specs not in pod_spec and statuses not in pod_status:
+            continue
         by_name = {
             fields.text(s, "name"): (s, f"status.{statuses}[{n}]")
             for n, s in enumerate(_read_list(pod, "status", statuses))

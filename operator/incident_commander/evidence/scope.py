@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
+from incident_commander.evidence.narrowing import Precondition
 
 _NAMESPACED_KINDS: tuple[Kind, ...] = (
     kinds.POD,
@@ -66,8 +67,8 @@ class Scope:
 
     ``cluster_context`` adds shared kube-system components (``listing``), and request and node metrics
     (``namespace_queries``). ``custom`` adds all discoverable custom resources. ``target_only`` limits a workload
-    target's kind to the target, and pods and revisions to those that its selector matches. ``related_only`` omits
-    healthy objects that are unrelated to the target (``narrowing``).
+    target's kind to the target, and pods and revisions to those that its selector matches. If the target meets
+    ``narrow_if``, a large collection omits healthy objects that are unrelated to it (``narrowing``).
     """
 
     kinds: tuple[Kind, ...]
@@ -76,11 +77,11 @@ class Scope:
     cluster_context: bool = False
     custom: bool = False
     target_only: bool = False
-    related_only: bool = False
+    narrow_if: Precondition | None = None
 
     def covers(self, other: Scope) -> bool:
         """Return True if this scope includes everything in ``other``."""
-        if not other.target_only and (self.target_only or (self.related_only and not other.related_only)):
+        if not other.target_only and (self.target_only or self.narrow_if not in (None, other.narrow_if)):
             return False
         flags = ("logs", "metrics", "cluster_context", "custom")
         return set(other.kinds) <= set(self.kinds) and all(getattr(self, f) or not getattr(other, f) for f in flags)
@@ -160,7 +161,7 @@ class Limits:
     """Series per query."""
     gaps: int = 40
     versions: int = 500
-    """Change journal versions, newest first."""
+    """Change journal versions, the newest of each kind."""
 
 
 DEFAULT_LIMITS = Limits()

@@ -22,10 +22,12 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
 from incident_commander.evidence.listing import format_selector
 from incident_commander.evidence.mounts import Source, pod_spec, read_by
+from incident_commander.evidence.narrowing import format_exclusion, list_mentioned_hosts, select_skippable
 from incident_commander.evidence.owners import MAX_OWNER_DEPTH, Objects, Owner, find_controller, selects
 from incident_commander.evidence.rescalings import may_be_manually_scaled
 from incident_commander.evidence.revisions import list_revisions
 from incident_commander.evidence.scope import VOTER_SCOPE
+from incident_commander.evidence.topology import Topology
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
 
 _HISTORY: dict[str, Kind] = {
@@ -61,6 +63,7 @@ async def read_situation(
     *,
     with_config: bool = False,
     with_callers: bool = True,
+    trust_templates: bool = False,
 ) -> Situation:
     """Read the target and its related objects. ``changes`` is the change journal, if there is one.
 
@@ -69,7 +72,8 @@ async def read_situation(
     must never be computed from partial data.
 
     Finding a workload's callers takes all pods of its namespace. Without ``with_callers``, the result is enough to
-    compute a step, but not its blast radius.
+    compute a step, but not its blast radius. In a large namespace, ``trust_templates`` skips the pods of Deployments
+    whose templates mention none of its Services. That misses an address that an admission webhook injects.
     """
     kind = kinds.find_kind(target.api_version, target.kind)
     if kind is None or (kind not in _READABLE_KINDS and kind.group != GROUP):
@@ -83,7 +87,8 @@ async def read_situation(
         related_kind: cluster.list(related_kind, namespace, labels=selector if related_kind == history else None)
         for related_kind in _RELATED_KINDS.get(target.kind, ())
     }
-    if target.kind in _RUNS_PODS:
+    defers_pods = trust_templates and with_callers and history == kinds.REPLICA_SET
+    if target.kind in _RUNS_PODS and not defers_pods:
         requests[kinds.POD] = cluster.list(kinds.POD, namespace, labels=selector)
     if target.kind == "Pod":
         requests |= {kinds.POD: _read_siblings(cluster, obj), kinds.SERVICE: cluster.list(kinds.SERVICE, namespace)}
@@ -100,8 +105,11 @@ async def read_situation(
     ancestors = await _read_owners(cluster, obj)
     related = {requested.resource: items for requested, items in zip(requests, responses, strict=True)}
     callers: list[Dependant] = []
+    skipped = await _select_non_callers(cluster, obj, related, with_config) if defers_pods else []
+    if defers_pods:
+        related[kinds.POD.resource] = await cluster.list(kinds.POD, namespace, labels=format_exclusion(skipped))
     if history is not None:
-        callers = await _read_callers(cluster, obj, related, with_config) if with_callers else []
+        callers = await _read_callers(cluster, obj, related, skipped, with_config) if with_callers else []
         related[history.resource] = [o for o in related[history.resource] if _is_owned_by(o, obj)]
     if target.kind in _RUNS_PODS:
         owners = [obj, *related.get(kinds.REPLICA_SET.resource, [])]
@@ -131,12 +139,31 @@ async def read_situation(
     )
 
 
-async def _read_callers(cluster: Cluster, workload: Object, listed: Objects, with_config: bool) -> list[Dependant]:
-    """Return the workload's callers. Their controllers are listed only if a pod has the address of its Service."""
+def _list_own_services(workload: Object, listed: Objects) -> list[Object]:
     labels = fields.strings(workload, "spec", "template", "metadata", "labels")
-    services = [s for s in listed[kinds.SERVICE.resource] if selects(fields.strings(s, "spec", "selector"), labels)]
+    return [s for s in listed[kinds.SERVICE.resource] if selects(fields.strings(s, "spec", "selector"), labels)]
+
+
+async def _select_non_callers(cluster: Cluster, workload: Object, listed: Objects, with_config: bool) -> list[Object]:
+    """Return the ReplicaSets whose pods can be skipped, because their settings mention no Service of the workload."""
+    replica_sets = listed[kinds.REPLICA_SET.resource]
+    others = [o for o in replica_sets if fields.integer(o, "status", "replicas") and not _is_owned_by(o, workload)]
+    if not select_skippable(others, replica_sets):
+        return []
+    names = set(map(fields.name, _list_own_services(workload, listed)))
+    config_maps = await _read_caller_config(cluster, workload, others) if names and with_config else []
+    topology = Topology({kinds.CONFIG_MAP.resource: config_maps})
+    return select_skippable([o for o in others if names.isdisjoint(list_mentioned_hosts(o, topology))], replica_sets)
+
+
+async def _read_callers(
+    cluster: Cluster, workload: Object, listed: Objects, skipped: Sequence[Object], with_config: bool
+) -> list[Dependant]:
+    """Return the workload's callers. Their controllers are listed only if a pod has the address of its Service."""
+    services = _list_own_services(workload, listed)
     if services and with_config:
-        listed = {**listed, kinds.CONFIG_MAP.resource: await _read_caller_config(cluster, workload, listed)}
+        config_maps = await _read_caller_config(cluster, workload, listed[kinds.POD.resource], skipped)
+        listed = {**listed, kinds.CONFIG_MAP.resource: config_maps}
     if not find_clients(services, listed, Dependency.CALLER):
         return []
     missing = [kind for kind in WORKLOAD_KINDS if kind.resource not in listed]
@@ -168,11 +195,20 @@ async def _read_switched_config(cluster: Cluster, workload: Object, related: Obj
     return {fields.name(config): fields.strings(config, "data") for config in config_maps}
 
 
-async def _read_caller_config(cluster: Cluster, workload: Object, listed: Objects) -> list[Object]:
-    """Return the ConfigMaps that other pods read at start. The executor may get ConfigMaps, but not list them."""
-    sources = {s for pod in listed[kinds.POD.resource] for s, at_start in read_by(pod_spec(pod)).items() if at_start}
-    names = sorted(name for kind, name in sources - set(read_by(pod_spec(workload))) if kind == kinds.CONFIG_MAP)
-    wanted = [(kinds.CONFIG_MAP, name) for name in names[:_MAX_CALLER_CONFIG_MAPS]]
+async def _read_caller_config(
+    cluster: Cluster, workload: Object, readers: Sequence[Object], skipped: Sequence[Object] = ()
+) -> list[Object]:
+    """Return the ConfigMaps that other workloads read at start. The executor may get ConfigMaps, but not list them.
+
+    Those of ``skipped`` ReplicaSets are not read but use up the limit, so that skipping never reveals more callers.
+    """
+    sources, unread = (
+        {source for obj in objects for source, at_start in read_by(pod_spec(obj)).items() if at_start}
+        for objects in (readers, skipped)
+    )
+    foreign = (sources | unread) - set(read_by(pod_spec(workload)))
+    names = sorted(name for kind, name in foreign if kind == kinds.CONFIG_MAP)[:_MAX_CALLER_CONFIG_MAPS]
+    wanted = [source for name in names if (source := (kinds.CONFIG_MAP, name)) not in unread]
     return await _read_config_maps(cluster, fields.namespace(workload), wanted)
 
 

@@ -8,6 +8,8 @@ from collections.abc import Collection, Iterator, Sequence
 from datetime import timedelta
 from typing import Any
 
+from pydantic_core import to_json
+
 from incident_commander.api.kinds import ALL, CONFIG_MAP, EVENT, POD, SECRET, SERVICE, Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.consensus.canonical import compute_digest
@@ -150,7 +152,10 @@ def event_time(event: Object) -> str:
 
 def estimate_size(obj: Object) -> int:
     """Return the object's approximate JSON size in bytes."""
-    return len(json.dumps(obj, default=str))
+    try:
+        return len(to_json(obj))
+    except ValueError:  # deep nesting, a lone surrogate or a value that is not JSON
+        return len(json.dumps(obj, default=str))
 
 
 def _summarise_value(key: str, value: Any, services: Collection[str]) -> str:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import count
 from typing import Any
 
 from incident_commander.api.kinds import Kind, find_kind
@@ -19,6 +21,16 @@ def list_versions(versions: Iterable[Version], kind: Kind, namespace: str, name:
     return [
         version for version in versions if (version.kind, version.namespace, version.name) == (kind, namespace, name)
     ]
+
+
+def limit_versions(versions: Sequence[Version], limit: int) -> tuple[Version, ...]:
+    """Return at most ``limit`` versions in their given order, newest first.
+
+    Kinds take turns, so that hundreds of changing nodes cannot displace the one edit of a ConfigMap.
+    """
+    counters: defaultdict[Kind, Iterator[int]] = defaultdict(count)
+    ranked = sorted((next(counters[version.kind]), index) for index, version in enumerate(versions))
+    return tuple(versions[index] for index in sorted(index for _, index in ranked[:limit]))
 
 
 def to_json(version: Version) -> dict[str, Any]:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 from incident_commander.api.kinds import Kind
 from incident_commander.ports.cluster import Object
+
+ObjectName = tuple[str, str | None, str]
+"""An object's ``Kind.resource``, namespace and name."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,3 +61,23 @@ class ChangeHistory(Protocol):
     async def findings(self, moment: datetime) -> Sequence[str]:
         """Return user-facing messages about unavailable journals and gaps in the history since ``moment``."""
         ...
+
+
+@runtime_checkable
+class SelectiveHistory(Protocol):
+    """A change history that can skip objects without parsing their versions."""
+
+    async def read_except(
+        self, namespace: str | None, moment: datetime, skipped: Collection[ObjectName]
+    ) -> Sequence[Version]:
+        """Return the result of ``ChangeHistory.since`` without the ``skipped`` objects."""
+        ...
+
+
+async def read_versions_except(
+    history: ChangeHistory, namespace: str | None, moment: datetime, skipped: Collection[ObjectName]
+) -> Sequence[Version]:
+    """Return the result of ``history.since`` without the ``skipped`` objects."""
+    if skipped and isinstance(history, SelectiveHistory):
+        return await history.read_except(namespace, moment, skipped)
+    return [v for v in await history.since(namespace, moment) if (v.kind.resource, v.namespace, v.name) not in skipped]

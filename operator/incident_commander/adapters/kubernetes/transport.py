@@ -7,6 +7,7 @@ use.
 from __future__ import annotations
 
 import asyncio
+import gc
 import json
 import random
 import re
@@ -353,10 +354,15 @@ def _tls(configuration: Configuration) -> ClientTls:
 
 def _parse_json(content: bytes) -> Any:
     """Parse with pydantic's parser, which shares repeated strings. It refuses deep nesting and lone surrogates."""
+    was_enabled = gc.isenabled()
+    gc.disable()  # A large list would trigger hundreds of collections, although JSON has no cycles.
     try:
         return from_json(content)
     except ValueError:
         return json.loads(content)
+    finally:
+        if was_enabled:
+            gc.enable()
 
 
 def decode(request: str, content: bytes) -> dict[str, Any]:

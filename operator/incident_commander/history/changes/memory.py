@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 from difflib import SequenceMatcher
@@ -47,7 +47,15 @@ class Memory:
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
         """Return the object versions after ``moment``, newest first, plus each changed object's preceding version."""
-        versions = await self._read_merged(lambda named: namespace is None or named[1] in (None, namespace))
+        return await self.read_except(namespace, moment, ())
+
+    async def read_except(
+        self, namespace: str | None, moment: datetime, skipped: Collection[Named]
+    ) -> Sequence[Version]:
+        """Return the result of ``since`` without the ``skipped`` objects."""
+        versions = await self._read_merged(
+            lambda named: (namespace is None or named[1] in (None, namespace)) and named not in skipped
+        )
         selected: list[Version] = []
         needs_baseline: set[Key] = set()
         """Objects whose last version before ``moment`` has not been reached yet."""

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from incident_commander.evidence.versions import from_json, to_json
 from incident_commander.ports import Version
+from incident_commander.ports.change_history import ObjectName
 
 MAX_VERSIONS_PER_PACK = 1000
 """Maximum number of versions in a pack. Similar objects compress best together."""
@@ -15,8 +16,7 @@ _MAX_UNPACKED_BYTES = 64 * 1024 * 1024
 _FILTERS = [{"id": lzma.FILTER_LZMA2, "preset": 1, "dict_size": 4 * 1024 * 1024}]
 
 
-Named = tuple[str, str | None, str]
-"""An object: ``Kind.resource``, namespace, name."""
+Named = ObjectName
 
 
 def match_all(_: Named) -> bool:
