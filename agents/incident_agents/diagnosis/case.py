@@ -406,7 +406,7 @@ class Case:
 
     def is_unhealthy(self, pod: Object) -> bool:
         """Return True if the pod is unhealthy, or one of its containers crashed recently."""
-        return self.memoize(("unwell", reference(pod)), lambda: self._is_unhealthy(pod))
+        return self.memoize(("unhealthy", reference(pod)), lambda: self._is_unhealthy(pod))
 
     def _is_unhealthy(self, pod: Object) -> bool:
         if pods.is_overprovisioning_placeholder(pod):

@@ -4,12 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from datetime import timedelta
+from decimal import Decimal
 
 import structlog
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.evidence_source import EvidenceSource
-from incident_agents.prediction.capacity import Demand, can_schedule, compute_free_capacity, get_demand, get_template
+from incident_agents.prediction.capacity import (
+    Demand,
+    can_schedule,
+    compute_free_capacity,
+    get_demand,
+    get_template,
+    subtract_requests,
+)
 from incident_agents.prediction.forecast import build_forecast
 from incident_agents.prediction.vote import CapacityCheck, vote
 from incident_commander.api import kinds
@@ -25,8 +33,10 @@ from incident_commander.evidence.listing import format_selector
 from incident_commander.evidence.scope import Scope, build_polling_scope
 from incident_commander.evidence.situation import read_situation
 from incident_commander.ports import Cluster, Object
+from incident_commander.ports.cluster import iter_pages
 
 _CAPACITY_ACTIONS = frozenset({ActionName.SCALE_WORKLOAD, ActionName.SET_RESOURCES, ActionName.PATCH_HPA})
+_PAGE_SIZE = 250
 _RECENT_CRASH_WINDOW = timedelta(minutes=10)
 
 _log = structlog.get_logger(__name__)
@@ -67,26 +77,34 @@ class PredictionAgent:
         )
 
     async def _check_capacity(self, plan: Plan) -> CapacityCheck:
-        """Estimate whether the plan's extra pods fit on the nodes, and how many schedulable nodes a cordon leaves.
+        """Estimate whether each step's extra pods fit on the nodes, and how many schedulable nodes a cordon leaves.
 
         If a read fails, a demand with an unknown fit is returned, so that the agent cannot approve.
         """
         nodes_after: int | None = None
-        largest, template = Demand(0, {}), Object()
+        demand, fits = Demand(0, {}), None
         try:
             for step in plan.steps:
                 if step.action is ActionName.CORDON_NODE:
                     nodes_after = await self._count_other_schedulable_nodes(step.target.name)
-                elif step.action in _CAPACITY_ACTIONS:
-                    step_demand, pod = await self._read_demand(step)
-                    largest, template = (step_demand, pod) if step_demand.pods else (largest, template)
-            if not largest.pods:
-                return CapacityCheck(largest, None, nodes_after)
-            nodes, pods = await asyncio.gather(self._cluster.list(kinds.NODE), self._cluster.list(kinds.POD))
+                elif step.action in _CAPACITY_ACTIONS and fits is not False:
+                    step_demand, template = await self._read_demand(step)
+                    if step_demand.pods:
+                        demand = step_demand
+                        fits = can_schedule(demand, await self._read_free_capacity(template))
         except ClusterError as error:
             _log.warning("Cannot determine cluster capacity", plan=plan.digest, error=str(error))
-            return CapacityCheck(largest if largest.pods else Demand(1, {}), None, nodes_after)
-        return CapacityCheck(largest, can_schedule(largest, compute_free_capacity(nodes, pods, template)), nodes_after)
+            return CapacityCheck(demand if demand.pods else Demand(1, {}), None, nodes_after)
+        return CapacityCheck(demand, fits, nodes_after)
+
+    async def _read_free_capacity(self, template: Object) -> dict[str, dict[str, Decimal]]:
+        """Return each usable node's free capacity, holding only one page of the cluster's objects in memory."""
+        free_by_node: dict[str, dict[str, Decimal]] = {}
+        async for nodes in iter_pages(self._cluster, kinds.NODE, size=_PAGE_SIZE):
+            free_by_node |= compute_free_capacity(nodes, (), template)
+        async for pods in iter_pages(self._cluster, kinds.POD, size=_PAGE_SIZE):
+            subtract_requests(free_by_node, pods)
+        return free_by_node
 
     async def _read_demand(self, step: Step) -> tuple[Demand, Object]:
         """Return the extra capacity that the step needs, and a representative pod or template."""

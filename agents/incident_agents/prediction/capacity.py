@@ -88,14 +88,19 @@ def compute_free_capacity(
                 name: fields.quantity(node, "status", "allocatable", name) or Decimal(0)
                 for name in (*_RESOURCE_NAMES, "pods")
             }
-    for pod in all_pods:
+    subtract_requests(free_by_node, all_pods)
+    return free_by_node
+
+
+def subtract_requests(free_by_node: Mapping[str, dict[str, Decimal]], scheduled: Sequence[Object]) -> None:
+    """Reduce the free capacity of nodes by what these pods request."""
+    for pod in scheduled:
         capacity = free_by_node.get(fields.text(pod, "spec", "nodeName"))
         if capacity is None or pods.is_finished(pod):
             continue
         for name, amount in get_requests(pod).items():
             capacity[name] -= amount
         capacity["pods"] -= 1
-    return free_by_node
 
 
 def can_schedule(wanted: Demand, left: Mapping[str, Mapping[str, Decimal]]) -> bool:

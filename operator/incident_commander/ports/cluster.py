@@ -142,12 +142,12 @@ class Immediate(Protocol):
 
 
 async def iter_pages(
-    cluster: Cluster, kind: Kind, labels: str | None = None, namespace: str | None = None
+    cluster: Cluster, kind: Kind, labels: str | None = None, namespace: str | None = None, *, size: int = PAGE
 ) -> AsyncIterator[Sequence[Object]]:
     """Yield all objects of a kind, in pages if the cluster supports paging."""
     # Since Python 3.12, ``isinstance`` with a protocol ignores attributes forwarded by ``__getattr__``.
     if hasattr(cluster, "pages"):
-        async for page in cast(Paged, cluster).pages(kind, namespace, labels=labels, size=PAGE):
+        async for page in cast(Paged, cluster).pages(kind, namespace, labels=labels, size=size):
             yield page
     else:
         yield await cluster.list(kind, namespace, labels=labels)
