@@ -15,6 +15,7 @@ from incident_commander.api.incident import Certificate, Incident, Member, Recor
 from incident_commander.api.plan import Plan
 from incident_commander.api.policy import ConsensusPolicy
 from incident_commander.api.reasons import CertificateReason, StatementReason
+from incident_commander.api.role import Role
 from incident_commander.api.statement import Decision, Statement, Vote
 from incident_commander.consensus.ballot import signed_vote
 from incident_commander.consensus.digest import plan_digest
@@ -103,8 +104,18 @@ def verify_certificate(
         )
     approvals, lapsed = _verify_approvals(certificate, agents, members, at)
     _check_quorum(
-        len(approvals), certificate.quorum, {s.role for s in approvals}, policy.required_roles, "; ".join(lapsed)
+        len(approvals),
+        certificate.quorum,
+        {s.role for s in approvals},
+        list_required_roles(policy, plan),
+        "; ".join(lapsed),
     )
+
+
+def list_required_roles(policy: ConsensusPolicy, plan: Plan | None) -> list[Role]:
+    """Return the policy's required roles, plus diagnosis if the other voters rely on its earlier reading of logs."""
+    roles = policy.required_roles
+    return list(dict.fromkeys([*roles, Role.DIAGNOSIS])) if plan is not None and plan.rests_on_logs else roles
 
 
 def explain_invalid_certificate(
@@ -248,5 +259,5 @@ def _check_quorum(approvals: int, quorum: int, roles: Set[str], required_roles: 
     if lacking:
         raise InvalidCertificate(
             CertificateReason.REQUIRED_ROLE_MISSING,
-            f"missing approval from {', '.join(lacking)}, which the policy requires{detail}",
+            f"missing approval from {', '.join(lacking)}, which the policy or the plan requires{detail}",
         )

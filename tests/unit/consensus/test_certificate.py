@@ -8,7 +8,7 @@ import pytest
 
 from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Certificate
-from incident_commander.api.plan import Plan
+from incident_commander.api.plan import LOG_APPROVAL_REASON, Plan
 from incident_commander.api.policy import ConsensusPolicy
 from incident_commander.api.reasons import CertificateReason
 from incident_commander.api.role import Role
@@ -203,6 +203,12 @@ class TestQuorum:
         policy = ConsensusPolicy(required_roles=[Role.VERIFICATION])
         verify(policy=policy)
         assert refusal(COUNCIL.certificate(PLAN, range(5)), policy=policy) == CertificateReason.REQUIRED_ROLE_MISSING
+
+    def test_a_plan_that_rests_on_logs_needs_the_diagnosis_agent(self):
+        logged = plan(approval_reason=LOG_APPROVAL_REASON)
+        verify(COUNCIL.certificate(logged), of=logged)
+        others = [n for n, member in enumerate(COUNCIL.agents) if member.spec.role != Role.DIAGNOSIS]
+        assert refusal(COUNCIL.certificate(logged, others), of=logged) == CertificateReason.REQUIRED_ROLE_MISSING
 
     def test_a_vote_too_few_is_refused(self) -> None:
         assert refusal(changed(envelopes=GOOD.envelopes[:3])) == CertificateReason.QUORUM_NOT_REACHED

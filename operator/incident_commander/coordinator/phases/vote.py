@@ -27,6 +27,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.statement import Account, Assessment, Decision, Forecast
 from incident_commander.consensus import certificate
 from incident_commander.consensus.ballot import accept_vote
+from incident_commander.consensus.certificate import list_required_roles
 from incident_commander.consensus.membership import MIN_MEMBERS, list_members, quorum, tolerated_faults
 from incident_commander.consensus.suspicion import build_suspicion, detect_equivocation, detect_false_evidence
 from incident_commander.consensus.tally import Tally, tally
@@ -337,9 +338,7 @@ def execute(view: View, draft: Draft, reason: Reason, message: str) -> Transitio
 
 
 def _list_required_roles(view: View) -> list[Role]:
-    """Return the policy's required roles, plus diagnosis if the other voters rely on its earlier reading of logs."""
-    roles, plan = _get_consensus_policy(view).required_roles, view.incident.status.plan
-    return list(dict.fromkeys([*roles, Role.DIAGNOSIS])) if plan is not None and plan.rests_on_logs else roles
+    return list_required_roles(_get_consensus_policy(view), view.incident.status.plan)
 
 
 def _get_consensus_policy(view: View) -> ConsensusPolicy:
