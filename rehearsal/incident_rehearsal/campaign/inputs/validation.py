@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import difflib
+import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -33,6 +34,8 @@ from incident_rehearsal.writing import normalise_object
 
 _QUANTITY_FIELDS = frozenset({"limits", "requests", "overhead", "target", "sizeLimit", "divisor"})
 """The client types quantities as strings, but the API server also accepts numbers."""
+_POD_COUNT_PARENTS = ("spec", "spec.strategy.rollingUpdate", "spec.updateStrategy.rollingUpdate")
+_POD_COUNT_FIELDS = ("minAvailable", "maxUnavailable", "maxSurge")
 
 
 def load_policy(manifest: Manifest) -> RemediationPolicy:
@@ -104,6 +107,7 @@ def validate_object(manifest: Manifest, kind: Kind, body: Object) -> list[str]:
     if not fields.name(body):
         raise manifest.build_error("metadata.name: must be a non-empty string")
     unknown_paths = [] if kind.group == GROUP else _check_types(manifest, kind, body)
+    _check_pod_counts(manifest, body)
     defaulted = copy_json(body)
     normalise_object(kind, defaulted)
     try:
@@ -131,6 +135,14 @@ def _check_types(manifest: Manifest, kind: Kind, body: Object) -> list[str]:
                 problem = "Input should be a mapping" if detail["type"] == "model_type" else detail["msg"]
                 raise manifest.build_error(f"{path}: {problem}") from None
     return unknown_paths
+
+
+def _check_pod_counts(manifest: Manifest, body: Object) -> None:
+    """Raise ``InputError`` for an invalid disruption or rollout limit. The client's models accept any string."""
+    for parent in _POD_COUNT_PARENTS:
+        for name, value in fields.mapping(body, *parent.split(".")).items():
+            if name in _POD_COUNT_FIELDS and value is not None and not re.fullmatch(r"[0-9]+%?", str(value)):
+                raise manifest.build_error(f"{parent}.{name}: must be a non-negative integer or a percentage like 25%")
 
 
 def _format_path(parts: Sequence[str | int]) -> str:

@@ -44,6 +44,7 @@ spec:
     - name: restart
       action: RestartRollout
 """
+BUDGET = DEPLOYMENT + "---\napiVersion: policy/v1\nkind: PodDisruptionBudget\nmetadata: {name: web}\nspec:\n"
 ALIAS_BOMB = "a0: &a0 [x]\n" + "".join(f"a{n + 1}: &a{n + 1} [{f'*a{n},' * 10}]\n" for n in range(9))
 
 
@@ -108,6 +109,11 @@ def test_exports_and_bundles_equal_the_original_manifest(write):
         assert load_inputs(workloads=path).inputs == expected
 
 
+@pytest.mark.parametrize("value", ["0", "2", "50%", "null"])
+def test_valid_pod_counts_are_accepted(write, value):
+    assert load_inputs(workloads=write(f"{BUDGET}  minAvailable: {value}")).inputs.workloads
+
+
 def test_one_file_serves_all_options(write):
     path = write(f"{POLICY}---\n{RUNBOOK}---\n{DEPLOYMENT}")
     loaded = load_inputs(policies=path, runbooks=path, workloads=path, opt_in=True)
@@ -135,6 +141,9 @@ def test_one_file_serves_all_options(write):
         ("workloads", DEPLOYMENT + "          env: hunter2", r":13: .*containers\[0\].env"),
         ("workloads", DEPLOYMENT + "          resources: {limits: {cpu: lots}}", ":13: .*quantities"),
         ("workloads", DEPLOYMENT.replace("{name: web}", "{name: web, namespace: $NS}"), ":1: .*valid Namespace"),
+        ("workloads", BUDGET + "  minAvailable: ${MIN}", ":18: .*minAvailable: must be"),
+        ("workloads", BUDGET + "  maxUnavailable: -1", ":18: .*maxUnavailable: must be"),
+        ("workloads", DEPLOYMENT + "  strategy: {rollingUpdate: {maxSurge: 12.5%}}", ":13: .*maxSurge: must be"),
         ("policies", DEPLOYMENT, ": no RemediationPolicy"),
         ("policies", POLICY.replace("Auto", "auto"), ":5: .*supported values"),
         ("policies", POLICY.replace("RollbackRollout", ""), ":5: .*needs spec.actions"),
