@@ -32,13 +32,18 @@ app = group()
 )
 def rehearse(
     policies: Annotated[
-        Path | None, typer.Option(help="File or directory with RemediationPolicies; default: generated.")
+        list[Path] | None,
+        typer.Option(metavar="<path>", help="File or directory with RemediationPolicies; default: generated."),
     ] = None,
     runbooks: Annotated[
-        Path | None, typer.Option(help="File or directory with Runbooks that add to or replace the built-in ones.")
+        list[Path] | None,
+        typer.Option(
+            metavar="<path>", help="File or directory with Runbooks that add to or replace the built-in ones."
+        ),
     ] = None,
     workloads: Annotated[
-        Path | None, typer.Option(help="File, directory or bundle with rendered manifests; default: generated.")
+        list[Path] | None,
+        typer.Option(metavar="<path>", help="File, directory or bundle with rendered manifests; default: generated."),
     ] = None,
     namespace: Annotated[
         str | None, typer.Option("--namespace", "-n", help="Namespace of manifests that have none; default: default.")
@@ -77,6 +82,9 @@ def rehearse(
     Exits with 1 on any violation, 2 on invalid input, and 130 if interrupted before a violation was found.
     """
     selected = _select_seeds(seeds, minutes, seed)
+    policy_path = _get_single_path(policies, "--policies")
+    runbook_path = _get_single_path(runbooks, "--runbooks")
+    workload_path = _get_single_path(workloads, "--workloads")
     if trace and (seed is None or output is not Output.TABLE):
         raise typer.BadParameter("needs --seed N and cannot be combined with -o", param_hint="--trace")
     if (namespace or opt_in) and not workloads:
@@ -90,7 +98,7 @@ def rehearse(
     from incident_rehearsal.campaign.inputs.loading import load_inputs
     from incident_rehearsal.campaign.inputs.manifests import InputError
 
-    values = {"--policies": policies, "--runbooks": runbooks, "--workloads": workloads, "-n": namespace}
+    values = {"--policies": policy_path, "--runbooks": runbook_path, "--workloads": workload_path, "-n": namespace}
     arguments = [str(part) for pair in (values | {"--timeout": timeout}).items() if pair[1] for part in pair]
     try:
         options = CampaignOptions(
@@ -106,9 +114,9 @@ def rehearse(
         )
         try:
             loaded = load_inputs(
-                policies=policies,
-                runbooks=runbooks,
-                workloads=workloads,
+                policies=policy_path,
+                runbooks=runbook_path,
+                workloads=workload_path,
                 namespace=namespace or "default",
                 opt_in=opt_in,
             )
@@ -118,6 +126,13 @@ def rehearse(
     except IncidentCommanderError as error:
         code = fail(error, "rehearse", "incident-commander")
     raise typer.Exit(code)
+
+
+def _get_single_path(paths: list[Path] | None, option: str) -> Path | None:
+    """Reject a repeated option. For a scalar option, the parser would silently keep only the last value."""
+    if paths and len(paths) > 1:
+        raise typer.BadParameter("can be given only once; put the files in one directory", param_hint=option)
+    return paths[0] if paths else None
 
 
 def _select_seeds(seeds: str | None, minutes: float | None, seed: int | None) -> range:
