@@ -99,6 +99,17 @@ class TestReading:
         assert first == {"limit": "500", "labelSelector": "app=web", "fieldSelector": "spec.nodeName=n1"}
         assert second == {**first, "continue": "abc"}
 
+    async def test_compact_lists_drop_only_the_field_sets_of_controlled_pods(self, server, connect):
+        managed = {"managedFields": [{"manager": "kubelet", "fieldsV1": {"f:status": {}}}]}
+        items = [{"metadata": managed | {"ownerReferences": [{"controller": True}]}}, {"metadata": managed}]
+        server.answers = [(200, {"items": items})]
+        plain = connect()
+        compact = plain.with_identity("test", compact_pods=True).with_list_cache(1)
+        controlled, bare = await compact.list(POD, "shop")
+        assert controlled["metadata"]["managedFields"] == [{"manager": "kubelet"}]
+        for whole in (bare, *await compact.list(DEPLOYMENT, "shop"), *await plain.list(POD, "shop")):
+            assert whole["metadata"]["managedFields"] == managed["managedFields"]
+
     async def test_a_list_whose_pages_expired_is_started_over(
         self, server: ScriptedServer, connect: Callable[..., KubernetesCluster]
     ) -> None:

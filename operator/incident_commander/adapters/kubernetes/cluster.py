@@ -61,12 +61,14 @@ class KubernetesCluster:
         *,
         impersonate: str | None = None,
         observe: RequestObserver | None = None,
+        compact_pods: bool = False,
     ) -> KubernetesCluster:
         """Return a client with another identity that shares this connection pool.
 
         Without ``impersonate``, the credentials' user applies. ``observe`` is called after every request.
+        ``compact_pods`` drops ``managedFields[].fieldsV1`` from listed pods that have a controller, to save memory.
         """
-        identity = replace(self._identity, user_agent=user_agent, impersonate=impersonate)
+        identity = replace(self._identity, user_agent=user_agent, impersonate=impersonate, compact_pods=compact_pods)
         if observe is not None:
             identity = replace(identity, observe=observe)
         return KubernetesCluster(self._transport, identity)
@@ -153,6 +155,8 @@ class KubernetesCluster:
             for item in items:
                 item.setdefault("apiVersion", kind.api_version)
                 item.setdefault("kind", kind.kind)
+            if self._identity.compact_pods and kind == POD:
+                _drop_field_sets(items)
             yield items
             token = (response.get("metadata") or {}).get("continue") or ""
             if not token:
@@ -329,6 +333,14 @@ def _delete_options(uid: str | None, resource_version: str | None, dry_run: bool
     if dry_run:
         options["dryRun"] = ["All"]
     return options
+
+
+def _drop_field_sets(pods: _Objects) -> None:
+    """Remove the largest part of each controlled pod. Field ownership is read only from controllers and targets."""
+    for pod in pods:
+        if any(owner.get("controller") for owner in read.items(pod, "metadata", "ownerReferences")):
+            for entry in read.items(pod, "metadata", "managedFields"):
+                entry.pop("fieldsV1", None)
 
 
 def _build_write_query(dry_run: bool, field_manager: str) -> dict[str, str | int]:
