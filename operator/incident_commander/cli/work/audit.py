@@ -36,7 +36,7 @@ def open_sink(source: str | None, sinks: Path | None) -> tuple[str, EventSink]:
     name = source or (next(iter(available)) if len(available) == 1 else "")
     if name not in available:
         problem = (
-            f"no matching sink; available sinks: {', '.join(available)}"
+            f"{'no matching sink' if source else 'no sink was named'}; available sinks: {', '.join(available)}"
             if available
             else "no such file, and no sink is configured"
         )
