@@ -43,7 +43,7 @@ def decide(view: View) -> Transition:
 
 
 def _can_affect_ready_pods(transition: Transition) -> bool:
-    """Return True if the cause is compatible with ready pods: a memory leak, or one invisible to Kubernetes."""
+    """Return True if ready pods can have the cause: a memory leak, a full volume, or one invisible to Kubernetes."""
     top = next(
         (hypothesis for hypothesis in transition.status.hypotheses[:1] if hypothesis.cause is not Cause.UNKNOWN), None
     )
@@ -52,7 +52,7 @@ def _can_affect_ready_pods(transition: Transition) -> bool:
     reported = any(
         citation.kind is CitationKind.EVENT or citation.path.startswith("status") for citation in top.evidence
     )
-    return top.cause is Cause.MEMORY_LEAK or not reported
+    return top.cause in (Cause.MEMORY_LEAK, Cause.VOLUME_FULL) or not reported
 
 
 def escalates_without_changes(incident: Incident, transition: Transition) -> bool:

@@ -137,7 +137,10 @@ class Simulation:
             for state in history[1:]
         ]
         lines += [
-            ((entry.at - started).total_seconds(), f"Incident {incident.key}: {entry.reason}: {entry.message}")
+            (
+                (entry.at - started).total_seconds(),
+                f"Incident {incident.key} ({entry.phase}): {entry.reason}: {entry.message}",
+            )
             for incident in incidents
             for entry in incident.status.timeline
         ]
