@@ -10,8 +10,9 @@ from weakref import WeakValueDictionary
 
 from incident_agents.alert_series import AlertSeries
 from incident_agents.diagnosis.certainty import MIN_CERTAIN_CONFIDENCE, confirm_cause, get_required_kinds
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents.diagnosis.engine import build_case, diagnose
 from incident_agents.diagnosis.predicted import apply_forecast
+from incident_agents.diagnosis.topology.callers import list_failed_calls
 from incident_agents.pacing import Pacer
 from incident_agents.remote_calls import add_shared_health
 from incident_commander.api.causes import Cause
@@ -137,27 +138,30 @@ class EvidenceSource:
             snapshot.confirmed[key] = confirm_cause(snapshot.evidence, incident, self._clock.now(), cause)
         return (snapshot.evidence, snapshot.confirmed[key]) if snapshot.confirmed[key] else None
 
-    async def diagnosis(self, incident: Incident, *, changes: bool = False) -> tuple[Evidence, Diagnosis]:
+    async def diagnosis(
+        self, incident: Incident, *, changes: bool = False, narrow: bool = True
+    ) -> tuple[Evidence, Diagnosis]:
         """Return the evidence and its diagnosis, computed once per snapshot.
 
-        A failing rollout is diagnosed from narrowed evidence first, and again from all evidence unless the cause is
-        clearly in the target. ``changes`` includes change history even if this source omits it by default.
+        With ``narrow``, a failing rollout is diagnosed from narrowed evidence, and again from all evidence unless the
+        cause is clearly in the target. ``changes`` includes change history even if this source omits it by default.
         """
         changes = changes or self._changes
         async with self._slots:
-            snapshot = await self._get_narrowed_snapshot(incident, is_rollout_failing, changes=changes)
-            evidence, diagnosis = await self._diagnose(incident, snapshot)
-            if not evidence.omitted_hosts or _is_conclusive(evidence, diagnosis):
-                return evidence, diagnosis
+            if narrow:
+                snapshot = await self._get_narrowed_snapshot(incident, is_rollout_failing, changes=changes)
+                evidence, diagnosis = await self._diagnose(incident, snapshot)
+                if not evidence.omitted_hosts or _is_conclusive(evidence, diagnosis):
+                    return evidence, diagnosis
             return await self._diagnose(incident, await self._get_snapshot(incident, self._full_scope, changes=changes))
 
     async def _get_narrowed_snapshot(self, incident: Incident, narrow_if: Precondition, *, changes: bool) -> _Snapshot:
-        """Return a snapshot of every kind, without unrelated objects unless a log names one."""
+        """Return a snapshot of every kind, without unrelated objects unless the logs call for them."""
         if self._allow_partial:
             snapshot = await self._get_snapshot(
                 incident, replace(self._full_scope, narrow_if=narrow_if), changes=changes
             )
-            if not logs_mention_omitted(snapshot.evidence):
+            if not _do_logs_need_omitted(snapshot.evidence):
                 return snapshot
         return await self._get_snapshot(incident, self._full_scope, changes=changes)
 
@@ -235,6 +239,15 @@ class EvidenceSource:
         recent = [r for r in evidence.unanswered if now - self._outages[r][0] < _OUTAGE_GRACE_PERIOD]
         if recent:
             raise Unavailable(f"could not read {', '.join(recent)}; retrying before evaluating the evidence")
+
+
+def _do_logs_need_omitted(evidence: Evidence) -> bool:
+    """Return True if a log names an omitted object, or the target logs a failed call to a Service that may be gone."""
+    if not evidence.omitted_hosts or not evidence.logs:
+        return False
+    case = build_case(evidence, None, evidence.captured_at)
+    targets = (workload for workload in case.workloads if workload.ref in case.target_refs)
+    return logs_mention_omitted(evidence) or any(list_failed_calls(case, workload) for workload in targets)
 
 
 def _is_conclusive(evidence: Evidence, diagnosis: Diagnosis) -> bool:

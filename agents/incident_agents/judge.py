@@ -33,6 +33,7 @@ from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
+from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.relevance import assess_relevance
 from incident_commander.planning.blast_radius import find_unrecorded
 from incident_commander.planning.planner import Candidates, find_object
@@ -83,6 +84,16 @@ class Judge:
         (evidence, diagnosis), runbook_objects = await asyncio.gather(
             self._source.diagnosis(case.incident, changes=True), self._cluster.list(RUNBOOK)
         )
+        objection, hypothesis = await self._check_diagnosis(case, plan, evidence, diagnosis, runbook_objects)
+        if objection is None or not evidence.omitted_hosts:
+            return objection, hypothesis
+        evidence, diagnosis = await self._source.diagnosis(case.incident, changes=True, narrow=False)
+        return await self._check_diagnosis(case, plan, evidence, diagnosis, runbook_objects)
+
+    async def _check_diagnosis(
+        self, case: Case, plan: Plan, evidence: Evidence, diagnosis: Diagnosis, runbook_objects: Sequence[Object]
+    ) -> tuple[Ballot | None, Hypothesis | None]:
+        """Compare the plan with one diagnosis. Return the same values as ``_check_own_evidence``."""
         support = find_supporting_hypothesis(plan, diagnosis, case)
         if isinstance(support, Ballot):
             unknown = support.reason == VoteReason.CAUSE_UNKNOWN

@@ -135,6 +135,44 @@ async def test_a_log_that_names_an_omitted_service_widens_the_diagnosis(crowded)
     assert (status.outcome, was_narrowed) == (Outcome.REMEDIATED, False)
 
 
+async def test_a_failed_call_widens_the_diagnosis_so_that_a_missing_service_is_noticed(crowded):
+    crash = Behaviour(exit_after=1.0, exit=Exit(1, ("dial tcp: lookup ledger on 10.96.0.10:53: no such host",)))
+    _, was_narrowed = await release_web(crowded, lambda context: HEALTHY if context.tag == "1" else crash)
+    assert not was_narrowed
+
+
+async def test_objects_that_select_omitted_pods_yield_no_hypothesis(crowded):
+    selector, backend = {"matchLabels": {"app": "app-6"}}, {"service": {"name": "app-6", "port": {"name": "http"}}}
+    specs = {
+        kinds.POD_DISRUPTION_BUDGET: {"selector": selector, "minAvailable": 1},
+        kinds.NETWORK_POLICY: {"podSelector": selector, "ingress": [{"from": [{"podSelector": selector}]}]},
+        kinds.INGRESS: {"defaultBackend": backend},
+    }
+    for kind, spec in specs.items():
+        crowded.world.apply(kind, "shop", {"metadata": {"name": "extra"}, "spec": spec})
+    status, was_narrowed = await release_web(crowded, crashes_in_release_2)
+    assert ({hypothesis.object.name for hypothesis in status.hypotheses}, was_narrowed) == ({"web"}, True)
+
+
+async def test_a_dependency_behind_an_alias_is_retained(crowded):
+    crowded.deploy("postgres")
+    alias = {"type": "ExternalName", "externalName": "postgres.shop.svc.cluster.local"}
+    crowded.world.apply(kinds.SERVICE, "shop", {"metadata": {"name": "db"}, "spec": alias})
+    crowded.deploy("web", lambda _: CRASHING, env={"DB_HOST": "db"})
+    apps = list_apps((await collect(crowded, RELATED)).list_objects(kinds.POD))
+    assert apps & {"postgres", "app-6"} == {"postgres"}
+
+
+async def test_a_recent_rollback_to_an_old_replica_set_is_retained(crowded):
+    suspect = crowded.deploy("suspect")
+    for tag, seconds in (("1", 60), ("2", 7200), ("1", 120)):
+        suspect.roll_out(tag=tag)
+        crowded.world.clock.advance(seconds)
+    crowded.deploy("web", lambda _: CRASHING)
+    apps = list_apps((await collect(crowded, RELATED)).list_objects(kinds.POD))
+    assert apps & {"suspect", "app-6"} == {"suspect"}
+
+
 async def test_changing_nodes_do_not_displace_a_config_edit_from_the_evidence():
     shop = Shop()
     shop.deploy("web", config="settings")

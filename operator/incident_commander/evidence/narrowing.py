@@ -76,8 +76,9 @@ def select_unrelated(workload: Object, objects: Objects, topology: Topology) -> 
             continue
         (active,) = _list_active(deployment, topology)
         names = [fields.name(obj) for obj in (deployment, active, *topology.autoscalers(deployment))]
-        created = fields.created(active)
-        is_old = created is not None and released_at is not None and created < released_at - _RELEASE_WINDOW
+        # A rollback reuses an old ReplicaSet, so its age does not date the release.
+        progressed_at = fields.moment(fields.condition(deployment, "Progressing"), "lastUpdateTime")
+        is_old = progressed_at is not None and released_at is not None and progressed_at < released_at - _RELEASE_WINDOW
         if (is_old or _get_revision(active) == 1) and warned.isdisjoint([*names, _get_pod_name_prefix(active)]):
             unrelated.append(active)
     return select_skippable(unrelated[MIN_PEERS:], objects.get(kinds.REPLICA_SET.resource, ()))
@@ -176,6 +177,9 @@ def _find_related(workload: Object, objects: Objects, topology: Topology) -> set
     Any mention of a Service in a container's settings or ConfigMaps is treated as a call.
     """
     backends = {host: refs for service, refs in _list_backends(objects) for host in list_hosts(service)}
+    for service in objects.get(kinds.SERVICE.resource, ()):
+        if alias := fields.text(service, "spec", "externalName"):
+            backends[fields.name(service)] = backends.get(alias.partition(".")[0], set())
     callees = {
         reference(caller): {
             ref
