@@ -96,6 +96,8 @@ def _measure_clusters(house: House, rollbacks: Rollbacks, options: argparse.Name
         OUT.parent.mkdir(exist_ok=True)
         OUT.write_text(json.dumps(result, indent=2) + "\n")
         _report_progress(f"{series}: {count} Incident(s), last patch after {sample['seconds']:.2f} s")
+        for problem in sample["problems"]:
+            _report_progress(f"not remediated: {problem}")
 
     measure("warm_up", 1)
     for _ in range(options.samples):

@@ -33,6 +33,8 @@ class Sample:
     cpu_seconds: dict[str, float]
     outcomes: list[str]
     lost_leases: int
+    problems: list[str]
+    """The status message of each Incident that was not remediated."""
 
 
 class Rollbacks:
@@ -59,7 +61,7 @@ class Rollbacks:
             list(pool.map(self._post_alert if count == 1 else self._create_incident, names))
         self._house.wait("the rollbacks", self._resolve_alerts, seconds=_TIMEOUT_SECONDS)
         cpu = {name: seconds - cpu_before[name] for name, seconds in self._read_cpu_seconds().items()}
-        outcomes = self._house.wait("the outcomes", lambda: self._read_outcomes(names), seconds=_TIMEOUT_SECONDS)
+        statuses = self._house.wait("the outcomes", lambda: self._read_statuses(names), seconds=_TIMEOUT_SECONDS)
         patches: dict[str, str] = {}
         for entry in writes_to(self._plane, NAMESPACE, "deployments", position):
             patches.setdefault(entry["objectRef"]["name"], entry["stageTimestamp"])
@@ -74,8 +76,9 @@ class Rollbacks:
             (datetime.fromisoformat(last) - sent).total_seconds(),
             calls,
             cpu,
-            outcomes,
+            [status["outcome"] for status in statuses],
             self._count_lost_leases(position),
+            [fields.text(status, "message") for status in statuses if status["outcome"] != "Remediated"],
         )
 
     def _post_alert(self, name: str) -> None:
@@ -124,15 +127,15 @@ class Rollbacks:
                 self._prometheus.firing.discard((_ALERT, NAMESPACE, fields.name(deployment)))
         return not self._prometheus.firing
 
-    def _read_outcomes(self, names: list[str]) -> list[str]:
-        """Return the outcomes of the targets' Incidents, or nothing while one is open."""
+    def _read_statuses(self, names: list[str]) -> list[Object]:
+        """Return the statuses of the targets' Incidents, or nothing while one is open."""
         time.sleep(1)
-        outcomes = [
-            fields.text(incident, "status", "outcome")
+        statuses = [
+            fields.mapping(incident, "status")
             for incident in self._plane.request("GET", kinds.INCIDENT.path(NAMESPACE))["items"]
             if fields.text(incident, "spec", "targetRef", "name") in names
         ]
-        return outcomes if all(outcomes) else []
+        return statuses if all(status.get("outcome") for status in statuses) else []
 
     def _list_targets(self, kind: kinds.Kind) -> list[Object]:
         return fields.items(self._plane.request("GET", f"{kind.path(NAMESPACE)}?labelSelector=target"), "items")
