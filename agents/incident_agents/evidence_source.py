@@ -35,7 +35,7 @@ from incident_commander.evidence.scope import FULL, Scope
 from incident_commander.planning.provenance import same_object
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.ports.cache import TTLCache
-from incident_commander.ports.freshness import may_reuse, stamp_read
+from incident_commander.ports.freshness import may_reuse, require_fresh_reads, stamp_read
 
 _SNAPSHOT_TTL = timedelta(seconds=2)
 """Long enough for agents triggered together to share one read. A vote never uses a snapshot that predates it."""
@@ -115,10 +115,11 @@ class EvidenceSource:
             for step in steps
             if step.action is not ActionName.ESCALATE
         )
-        if not is_rollback:
-            return await self.evidence(incident)
-        async with self._slots:
-            return (await self._get_narrowed_snapshot(incident, is_settled, changes=self._changes)).evidence
+        with require_fresh_reads():  # A slow vote may have just cached evidence from before the change.
+            if not is_rollback:
+                return await self.evidence(incident)
+            async with self._slots:
+                return (await self._get_narrowed_snapshot(incident, is_settled, changes=self._changes)).evidence
 
     async def certain(self, incident: Incident, cause: Cause) -> tuple[Evidence, list[Hypothesis]] | None:
         """Confirm a cause from partial evidence, and return that evidence with the matching top hypotheses.

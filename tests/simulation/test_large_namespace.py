@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from incident_agents.evidence_source import EvidenceSource
 from incident_agents.history import SerialHistory
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
@@ -171,6 +172,17 @@ async def test_a_recent_rollback_to_an_old_replica_set_is_retained(crowded):
     crowded.deploy("web", lambda _: CRASHING)
     apps = list_apps((await collect(crowded, RELATED)).list_objects(kinds.POD))
     assert apps & {"suspect", "app-6"} == {"suspect"}
+
+
+async def test_verification_does_not_reuse_the_evidence_of_a_slow_vote():
+    shop = Shop()
+    await release_web(shop, crashes_in_release_2)
+    source = EvidenceSource(shop.world.cluster("admin"), None, shop.world.clock, parts=True)
+    with require_fresh_reads():
+        await source.diagnosis(shop.incident())
+    shop.label("web", {"changed": "after-the-vote"})
+    evidence = await source.collect_after_change(shop.incident())
+    assert "changed" in evidence.find(kinds.DEPLOYMENT, "shop", "web")["metadata"]["labels"]
 
 
 async def test_changing_nodes_do_not_displace_a_config_edit_from_the_evidence():
