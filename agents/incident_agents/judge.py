@@ -249,7 +249,15 @@ class JudgingAgent:
         A preventive plan has no symptom yet, so an abstention for that reason becomes an approval if the plan can be
         re-derived. The ballot's ``extra_statement`` is always preserved.
         """
-        objection, ballot = await asyncio.gather(self._judge.objection(case, plan), self.agent.vote(case, plan))
+        checks = self._judge.objection(case, plan), self.agent.vote(case, plan)
+        objection, ballot = await asyncio.gather(*checks, return_exceptions=True)
+        if isinstance(objection, BaseException):
+            raise objection
+        if isinstance(ballot, BaseException):
+            # A plan that cannot be re-derived may hold malformed values, which must not suppress the objection.
+            if objection is not None and isinstance(ballot, AttributeError | LookupError | TypeError | ValueError):
+                return objection
+            raise ballot
         lacks_symptom = ballot.reason in (VoteReason.SYMPTOM_PREDICTED, VoteReason.NOTHING_TO_COMPARE)
         if objection is None and lacks_symptom and plan.cause is Cause.EXHAUSTION_PREDICTED:
             message = "nothing has failed yet, but this agent's own forecast confirms the risk"

@@ -180,7 +180,9 @@ def _find_new_backends(step: Step, situation: Situation) -> list[Dependant]:
     selector = {pointer(key): value for key, value in fields.strings(situation.target, "spec", "selector").items()}
     for operation in step.operations:
         if operation.path == _SELECTOR:
-            selector = {pointer(key): value for key, value in json.loads(operation.value or "{}").items()}
+            selector = {
+                pointer(key): value for key, value in fields.strings(json.loads(operation.value or "{}")).items()
+            }
         elif operation.path.startswith(f"{_SELECTOR}/"):
             key = operation.path.removeprefix(_SELECTOR)
             selector.pop(key, None)
