@@ -6,7 +6,10 @@ themselves, and only for a plan that a user must approve.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import LOG_APPROVAL_REASON, Plan
 from incident_commander.api.reasons import VoteReason
@@ -37,6 +40,20 @@ def add_reported_facts(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hy
         if name in other.facts
     }
     return add_reported_config_error(hypothesis.model_copy(update={"facts": facts | hypothesis.facts}), reported)
+
+
+def drop_explained_hangs(hypotheses: Sequence[Hypothesis], reported: Hypothesis) -> list[Hypothesis]:
+    """Remove AppNotAnswering hypotheses if the diagnosis agent reported a different cause in another object.
+
+    Without logs, a workload that is still recovering from a dependency's outage looks like one that hangs.
+    """
+    return [
+        own
+        for own in hypotheses
+        if own.cause is not Cause.APP_NOT_ANSWERING
+        or own.cause is reported.cause
+        or str(own.object) == str(reported.object)
+    ]
 
 
 def find_logged_hypothesis(plan: Plan, reported: Diagnosis | None) -> Hypothesis | None:

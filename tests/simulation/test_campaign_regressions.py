@@ -2,6 +2,8 @@
 
 from dataclasses import replace
 
+import pytest
+
 from incident_commander.api import kinds
 from incident_commander.api.policy import Mode
 from incident_rehearsal.campaign.model import Activity, Disruption, Fault, Inputs, ServiceSpec, Trial
@@ -50,3 +52,29 @@ def test_a_full_volume_is_not_reported_as_recovered_because_its_claim_is_bound()
     trace = run_without_violations(replace(compose("full-volume"), disruptions=(liar,)))
     assert "may have recovered" not in trace
     assert "(Escalated): AgentQuarantined" in trace
+
+
+def test_voters_reject_a_forged_value_of_the_wrong_type():
+    liar = Disruption("byzantine-agent", 0, {"agent": "resolution", "lie": "forged-value"})
+    service = ServiceSpec("billing", "cart", replicas=2)
+    trial = Trial(1, (service,), (Fault("selector-typo", service.key, 687),), disruptions=(liar,))
+    assert "the agents did not approve" in run_without_violations(trial)
+
+
+@pytest.mark.parametrize(
+    ("disabled", "replacement"),
+    [
+        ("incident_agents.resolution.agent.drop_explained_hangs", lambda hypotheses, _: hypotheses),
+        ("incident_commander.coordinator.phases.shared_fix._loads_fix", lambda status, _: status.phase == "Voting"),
+    ],
+    ids=["coordinator-alone", "planner-alone"],
+)
+def test_a_caller_is_not_restarted_just_after_another_incident_fixed_its_service(monkeypatch, disabled, replacement):
+    monkeypatch.setattr(disabled, replacement)
+    cart = ServiceSpec("orders", "cart", replicas=3)
+    shipping = ServiceSpec("orders", "shipping", replicas=1, traits=("local-data",), calls=("cart",))
+    outage = Disruption("downtime", 0, {"component": "coordinator", "phase": "Diagnosing", "seconds": 120})
+    fault, release = Fault("selector-typo", cart.key, 685), Activity("release", shipping.key, 501)
+    trace = run_without_violations(Trial(213607, (cart, shipping), (fault,), (release,), (outage,)))
+    assert "AwaitingSharedFix" in trace
+    assert "FixedByOtherIncident" in trace

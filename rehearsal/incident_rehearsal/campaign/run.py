@@ -139,7 +139,7 @@ class Simulation:
         lines += [
             (
                 (entry.at - started).total_seconds(),
-                f"Incident {incident.key} ({entry.phase}): {entry.reason}: {entry.message}",
+                f"Incident {incident.key}{f' ({entry.phase})' if entry.phase else ''}: {entry.reason}: {entry.message}",
             )
             for incident in incidents
             for entry in incident.status.timeline

@@ -17,6 +17,7 @@ from incident_commander.api.incident import (
     Phase,
     StepOutcome,
 )
+from incident_commander.api.kinds import CONFIG_MAP
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Verb
 from incident_commander.api.reasons import Reason
@@ -69,8 +70,7 @@ def may_share_fix(incident: Incident, transition: Transition) -> bool:
     if not nothing_written(incident) or incident.spec.claim is not None:
         return False
     if after.phase is Phase.VOTING and after.plan is not None:
-        # A restart does not compete with the fix: it makes the pods load it.
-        return any(step.action is not ActionName.RESTART_ROLLOUT for step in after.plan.steps)
+        return True
     reason = _resolved_reason(after)
     return reason == Reason.SELF_HEALED or (after.phase is Phase.ESCALATED and reason in _NO_USABLE_PLAN)
 
@@ -106,11 +106,18 @@ def share_fix(view: View, transition: Transition, fix: SharedFix) -> Transition:
     """Adjust a transition for which ``may_share_fix`` holds: wait for the fix, or name it in the outcome."""
     if transition.status.outcome is Outcome.SELF_HEALED:
         return _close_after_shared_fix(view, fix) if fix.applied else transition
-    if _can_wait(view, fix):
+    if _can_wait(view, fix) and not _loads_fix(transition.status, fix):
         return _wait_for_shared_fix(view, transition, fix)
     if transition.status.phase is Phase.ESCALATED:
         return transition.with_prefix(f"The alert has not resolved since {fix}.")
     return transition
+
+
+def _loads_fix(status: IncidentStatus, fix: SharedFix) -> bool:
+    """Return True if the plan only restarts pods, which need that to load a fixed ConfigMap."""
+    if status.phase is not Phase.VOTING or status.plan is None or fix.object.kind != CONFIG_MAP.kind:
+        return False
+    return all(step.action is ActionName.RESTART_ROLLOUT for step in status.plan.steps)
 
 
 def _can_wait(view: View, fix: SharedFix) -> bool:
