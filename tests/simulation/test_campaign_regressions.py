@@ -78,3 +78,12 @@ def test_a_caller_is_not_restarted_just_after_another_incident_fixed_its_service
     trace = run_without_violations(Trial(213607, (cart, shipping), (fault,), (release,), (outage,)))
     assert "AwaitingSharedFix" in trace
     assert "FixedByOtherIncident" in trace
+
+
+def test_a_caller_that_breaks_before_the_write_is_recorded_fails_verification():
+    service = ServiceSpec("orders", "checkout", replicas=3, traits=("recreate",))
+    outage = Disruption(
+        "partition", 0, {"component": "executor", "phase": "", "seconds": 60, "write": 2, "after": True}
+    )
+    trial = Trial(1, (service,), (Fault("rollback-that-breaks-a-caller", service.key, 690),), disruptions=(outage,))
+    assert "checkout-web has 1 pod failing since the change" in run_without_violations(trial)

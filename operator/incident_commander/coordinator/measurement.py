@@ -76,7 +76,7 @@ async def observe(
     if (
         attempt is not None
         and since is not None
-        and (bystanders := await _observe_bystanders(cluster, incident, since, clock.now()))
+        and (bystanders := await _observe_bystanders(cluster, incident, attempt, since, clock.now()))
     ):
         failed = observation.failed_permanently or bystanders.result is CheckResult.FAIL
         observation = replace(observation, checks=(*observation.checks, bystanders), failed_permanently=failed)
@@ -99,7 +99,9 @@ async def observe(
     return replace(observation, checks=tuple(checks))
 
 
-async def _observe_bystanders(cluster: Cluster, incident: Incident, since: datetime, now: datetime) -> Check | None:
+async def _observe_bystanders(
+    cluster: Cluster, incident: Incident, attempt: Attempt, since: datetime, now: datetime
+) -> Check | None:
     """Check the plan's dependants other than the Incident's own target; return None if there are none."""
     plan, target = incident.status.plan, incident.spec.target_ref
     if plan is None or (radius := plan.blast_radius) is None:
@@ -116,7 +118,9 @@ async def _observe_bystanders(cluster: Cluster, incident: Incident, since: datet
     except ClusterError as error:
         message = f"dependants could not be read: {error}"
         return Check(name=BYSTANDERS_HEALTHY, result=CheckResult.INCONCLUSIVE, message=message[:1024])
-    return check_bystanders(bystanders, objects, since, now, omitted=radius.omitted_dependants or 0)
+    return check_bystanders(
+        bystanders, objects, since, now, omitted=radius.omitted_dependants or 0, intended_at=attempt.started_at
+    )
 
 
 def _add_health_check(

@@ -24,12 +24,21 @@ _RECENT_EXIT = timedelta(minutes=2)
 
 
 def check_bystanders(
-    bystanders: Sequence[AffectedWorkload], objects: Objects, since: datetime, now: datetime, *, omitted: int = 0
+    bystanders: Sequence[AffectedWorkload],
+    objects: Objects,
+    since: datetime,
+    now: datetime,
+    *,
+    omitted: int = 0,
+    intended_at: datetime | None = None,
 ) -> Check:
     """Check that other workloads affected by the fix (bystanders) have not degraded since its write at ``since``.
 
     Fail triggers an undo, which brings the original outage back. It is therefore reserved for a previously healthy
     reader of a written ConfigMap that has no new release of its own. Any other degradation is Inconclusive.
+
+    An interrupted executor records its write late, so a degradation since its intent (``intended_at``) also prevents
+    a Pass.
     """
     topology, degraded, result = Topology(objects), [], CheckResult.INCONCLUSIVE
     for bystander in bystanders:
@@ -39,7 +48,9 @@ def check_bystanders(
         workload = topology.find(kind, bystander.namespace, bystander.name) if kind is not None else custom
         if workload is None:
             continue  # deleted by its owner
-        failing = _find_newly_failing(topology.pods_of(workload), bystander, since, now)
+        own_pods = topology.pods_of(workload)
+        after_write = _find_newly_failing(own_pods, bystander, since, now)
+        failing = after_write or _find_newly_failing(own_pods, bystander, intended_at or since, now)
         if not failing:
             continue
         # The owners of a drained node's pods belong to other teams.
@@ -50,7 +61,7 @@ def check_bystanders(
             for release in merge_restart_revisions(list_revisions(workload, objects))
         )
         attributable = bystander.dependency is Dependency.READER and bystander.healthy and not released
-        if attributable and any(_is_persistently_failing(pod, since, now) for pod in failing):
+        if attributable and any(_is_persistently_failing(pod, since, now) for pod in after_write):
             result = CheckResult.FAIL
     if omitted:
         degraded.append(f"{omitted} more dependants were not checked")
