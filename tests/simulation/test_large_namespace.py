@@ -1,4 +1,4 @@
-"""What agents read and analyse among many healthy workloads."""
+"""Evidence collection in namespaces with many healthy workloads."""
 
 import asyncio
 

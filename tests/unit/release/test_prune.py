@@ -1,4 +1,4 @@
-"""What the image leaves out of its installed packages."""
+"""Removal of unused package files from the image."""
 
 import subprocess
 import sys
