@@ -1,15 +1,16 @@
 import { useSyncExternalStore } from "react";
+import { watchMediaQuery } from "./mediaQuery";
 
 type Theme = "light" | "dark";
 
 const STORAGE_KEY = "theme";
-const prefersDark = matchMedia("(prefers-color-scheme: dark)");
+const prefersDark = watchMediaQuery("(prefers-color-scheme: dark)");
 const listeners = new Set<() => void>();
 
 function getTheme(): Theme {
   const stored = localStorage.getItem(STORAGE_KEY);
   if (stored === "light" || stored === "dark") return stored;
-  return prefersDark.matches ? "dark" : "light";
+  return prefersDark.matches() ? "dark" : "light";
 }
 
 function applyTheme() {
@@ -22,7 +23,7 @@ function subscribe(listener: () => void) {
   return () => listeners.delete(listener);
 }
 
-prefersDark.addEventListener("change", applyTheme);
+prefersDark.subscribe(applyTheme);
 addEventListener("storage", applyTheme);
 applyTheme();
 

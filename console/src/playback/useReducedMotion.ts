@@ -1,12 +1,8 @@
 import { useSyncExternalStore } from "react";
+import { watchMediaQuery } from "../design/mediaQuery";
 
-const preference = matchMedia("(prefers-reduced-motion: reduce)");
-
-function subscribe(listener: () => void) {
-  preference.addEventListener("change", listener);
-  return () => preference.removeEventListener("change", listener);
-}
+const preference = watchMediaQuery("(prefers-reduced-motion: reduce)");
 
 export function useReducedMotion(): boolean {
-  return useSyncExternalStore(subscribe, () => preference.matches);
+  return useSyncExternalStore(preference.subscribe, preference.matches);
 }
