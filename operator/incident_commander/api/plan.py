@@ -20,6 +20,8 @@ from incident_commander.api.meta import LongText, Message, Model, ShortText, Tar
 MAX_STEPS = 28
 """Maximum steps in a plan: four from the Runbook, plus one per pod of a drained node."""
 
+MAX_PROMQL_CHECKS = 8
+
 LOG_APPROVAL_REASON = "the plan rests on logs that only the diagnosis agent can read"
 
 
@@ -172,7 +174,7 @@ class VerificationPlan(Model):
     """The workload must be healthy."""
     alert_resolved: bool = True
     """The alert must have stopped firing."""
-    promql: Annotated[list[PromQLCheck], Field(max_length=8), Key("name")] = []
+    promql: Annotated[list[PromQLCheck], Field(max_length=MAX_PROMQL_CHECKS), Key("name")] = []
     """Additional PromQL checks that must pass. An empty result is Inconclusive, never Pass."""
 
 

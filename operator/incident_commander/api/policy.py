@@ -10,7 +10,7 @@ from pydantic import Field
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import Condition, Generation, Model, ObjectMeta, Percent, ShortText
 from incident_commander.api.names import API_VERSION
-from incident_commander.api.plan import ActionName, PromQLCheck
+from incident_commander.api.plan import MAX_PROMQL_CHECKS, ActionName, PromQLCheck
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Severity
 
@@ -133,7 +133,7 @@ class VerificationPolicy(Model):
     """Grace period after the write, in seconds."""
     poll_seconds: Annotated[int, Field(ge=1, le=600)] | None = None
     """Interval between checks in seconds."""
-    promql: Annotated[list[PromQLCheck], Field(max_length=8), Key("name")] = []
+    promql: Annotated[list[PromQLCheck], Field(max_length=MAX_PROMQL_CHECKS), Key("name")] = []
     """PromQL checks that must pass in addition to the Runbook's."""
 
 

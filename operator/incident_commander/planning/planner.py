@@ -14,8 +14,9 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import API_VERSION
-from incident_commander.api.plan import ActionName, Plan, Risk, Step, VerificationPlan
+from incident_commander.api.plan import MAX_PROMQL_CHECKS, ActionName, Plan, PromQLCheck, Risk, Step, VerificationPlan
 from incident_commander.api.policy import GitOps, Mode, RemediationPolicy
+from incident_commander.api.reasons import VoteReason
 from incident_commander.api.runbook import Runbook, RunbookStep
 from incident_commander.api.statement import Hypothesis
 from incident_commander.api.stored_text import COMMAND_SEPARATOR
@@ -208,9 +209,23 @@ def merge_verification(plan: VerificationPlan, policy: RemediationPolicy | None)
     if policy is None:
         return plan
     overrides = policy.spec.verification
-    # The policy's checks first: they must not be crowded out.
-    checks = [*overrides.promql, *plan.promql][:8]
+    checks = _list_checks(plan, policy)[:MAX_PROMQL_CHECKS]  # only an escalation, which runs none, can have more
     return plan.model_copy(update=overrides.model_dump(exclude={"promql"}, exclude_none=True) | {"promql": checks})
+
+
+def _list_checks(plan: VerificationPlan, policy: RemediationPolicy | None) -> list[PromQLCheck]:
+    required = policy.spec.verification.promql if policy is not None else []
+    return [*required, *(check for check in plan.promql if check not in required)]
+
+
+def _require_checks_fit(plan: VerificationPlan, policy: RemediationPolicy | None) -> None:
+    """Raise ``Refusal`` if a check would be dropped, because a fix that fails it could then pass verification."""
+    if (count := len(_list_checks(plan, policy))) > MAX_PROMQL_CHECKS:
+        raise Refusal(
+            VoteReason.NOT_MEASURABLE,
+            f"the Runbook and the matching policies define {count} PromQL checks, and the limit is "
+            f"{MAX_PROMQL_CHECKS}; remove or combine entries of spec.verification.promql",
+        )
 
 
 def _runbook_matches(incident: Incident, hypothesis: Hypothesis, runbook: Runbook, alerts: Collection[str]) -> bool:
@@ -239,6 +254,7 @@ def derive(
     subject = find_object(incident, hypothesis)
     if any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
         require_no_obstacle(hypothesis)
+        _require_checks_fit(runbook.spec.verification, policy)
     for precondition in runbook.spec.preconditions:
         require(precondition, hypothesis, _require_situation(situations, subject))
     values = template.build_values(incident, hypothesis)

@@ -204,12 +204,12 @@ def _parse_limit(text: str) -> Decimal:
 
 
 def _merge_verification(left: VerificationPolicy, right: VerificationPolicy) -> VerificationPolicy:
-    """Merge to the longest durations and the union of queries, up to a plan's limit."""
-    return VerificationPolicy(
+    """Merge to the longest durations and the union of queries, which may exceed the schema's limit."""
+    return VerificationPolicy.model_construct(
         window_seconds=_max_optional(left.window_seconds, right.window_seconds),
         settle_seconds=_max_optional(left.settle_seconds, right.settle_seconds),
         poll_seconds=_max_optional(left.poll_seconds, right.poll_seconds),
-        promql=[*left.promql, *(check for check in right.promql if check not in left.promql)][:8],
+        promql=[*left.promql, *(check for check in right.promql if check not in left.promql)],
     )
 
 

@@ -11,9 +11,11 @@ from incident_commander.actions.action import Bounds
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import ActionName, Plan, Risk, Verb
+from incident_commander.api.statement import Severity
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import Refusal
 from incident_commander.planning.planner import MAX_PLANS, list_targets
+from incident_commander.planning.policy import select_policy
 from incident_commander.planning.runbooks import builtin_runbooks
 from tests.unit.actions.workloads import NOW, owned_by, pod, workload
 from tests.unit.planning.case import (
@@ -74,6 +76,25 @@ class TestOnePlan:
         (plan,) = find(runbook("r", RESTART, verification=own), policy=ruled).plans
         assert (plan.verification.window_seconds, plan.verification.poll_seconds) == (900, 7)
         assert [c.name for c in plan.verification.promql] == ["errors", "own"]
+
+    @pytest.mark.parametrize(
+        ("first", "second", "own", "fits"),
+        [("abcd", "efgh", "ah", True), ("abcde", "fghi", "", False), ("abcd", "efgh", "i", False)],
+    )
+    def test_a_fix_includes_every_promql_check_or_is_declined(self, first, second, own, fits):
+        def checks(names):
+            return {"promql": [{"name": name, "query": name, "operator": "<", "threshold": "1"} for name in names]}
+
+        policies = [policy(verification=checks(names)) for names in (first, second)]
+        merged = select_policy(
+            policies, namespace="shop", labels={}, severity=Severity.CRITICAL, target_kind="Deployment"
+        )
+        result = find(
+            runbook("fix", RESTART, verification=checks(own)), runbook("page", ASK, priority=1), policy=merged
+        )
+        assert [plan.runbook for plan in result.plans] == (["fix", "page"] if fits else ["page"])
+        assert [declined.reason for declined in result.declined] == ([] if fits else ["NotMeasurable"])
+        assert [check.name for check in result.plans[0].verification.promql] == list("abcdefgh")
 
 
 class TestActingOn:
