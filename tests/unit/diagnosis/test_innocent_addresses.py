@@ -203,6 +203,13 @@ def test_who_may_call_is_not_who_is_called() -> None:
     assert set(settings_by_host(Case(made.evidence(), None, NOW), NS)) == {"ticket-desk"}
 
 
+@pytest.mark.parametrize("second", ["http://fleet-seat:8080/v1", " http://fleet-seat:8080", "fleet-seat:8080/v1"])
+def test_every_address_in_a_list_is_a_dependency(second):
+    shop = _fleet()
+    has_env(shop, "fleet-ticket", BACKEND_URLS=f"http://ticket-desk:8080,{second}")
+    assert set(settings_by_host(Case(shop.evidence(), None, NOW), NS)) == {"ticket-desk", "fleet-seat"}
+
+
 def test_who_takes_traces_is_not_missed_by_who_does_its_work_without() -> None:
     made = _fleet()
     has_env(made, "fleet-ticket", OTEL_EXPORTER_OTLP_ENDPOINT="http://otel-collector:4317")

@@ -262,7 +262,7 @@ def _parse_setting(name: str, text: str, cite: Callable[[], Citation]) -> Iterat
     first = text.split("\n", 1)[0]
     parts = first.split(",")[:10]
     if "://" in first and len(parts) > 1:  # mongodb://one:27017,two:27017/app
-        parts[1:] = [part.split("/", 1)[0] for part in parts[1:] if "://" not in part]
+        parts[1:] = [part if "://" in part else part.split("/", 1)[0] for part in parts[1:]]
     for part in parts:
         for address in parse_config_addresses(part):
             explicit = address.port is not None or "://" in part
