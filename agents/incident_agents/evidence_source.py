@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping
+from contextlib import closing
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from weakref import WeakValueDictionary
@@ -246,9 +247,9 @@ def _do_logs_need_omitted(evidence: Evidence) -> bool:
     """Return True if a log names an omitted object, or the target logs a failed call to a Service that may be gone."""
     if not evidence.omitted_hosts or not evidence.logs:
         return False
-    case = build_case(evidence, None, evidence.captured_at)
-    targets = (workload for workload in case.workloads if workload.ref in case.target_refs)
-    return logs_mention_omitted(evidence) or any(list_failed_calls(case, workload) for workload in targets)
+    with closing(build_case(evidence, None, evidence.captured_at)) as case:
+        targets = (workload for workload in case.workloads if workload.ref in case.target_refs)
+        return logs_mention_omitted(evidence) or any(list_failed_calls(case, workload) for workload in targets)
 
 
 def _is_conclusive(evidence: Evidence, diagnosis: Diagnosis) -> bool:

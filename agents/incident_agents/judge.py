@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import closing
 from dataclasses import replace
 from decimal import Decimal
 
@@ -97,7 +98,8 @@ class Judge:
         support = find_supporting_hypothesis(plan, diagnosis, case)
         if isinstance(support, Ballot):
             unknown = support.reason == VoteReason.CAUSE_UNKNOWN
-            early = unknown and is_starting(build_case(evidence, case.incident, case.now))
+            with closing(build_case(evidence, case.incident, case.now)) as lookups:
+                early = unknown and is_starting(lookups)
             is_unexplained = unknown and not early and has_failing_pods(evidence, plan.object)
             own = filter_by_plan_object(plan, diagnosis.hypotheses, case) if is_unexplained else []
             return replace(support, deferred=early), next(iter(own), None)

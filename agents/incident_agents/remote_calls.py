@@ -6,6 +6,7 @@ The other namespace's objects never enter the caller's evidence, so no hypothesi
 from __future__ import annotations
 
 import asyncio
+from contextlib import closing
 from dataclasses import replace
 
 from incident_agents.diagnosis.absence import is_fully_listed
@@ -31,11 +32,11 @@ async def add_shared_health(cluster: Cluster, clock: Clock, evidence: Evidence) 
     """Add the health of the Services in logged connection errors, the target's first."""
     if not evidence.logs or not (followed := list_followed_namespaces(evidence)):
         return evidence
-    case = build_case(evidence, None, clock.now())
-    callers = sorted(case.workloads, key=lambda caller: caller.ref not in case.target_refs)
-    hosts = dict.fromkeys(
-        error.address.host for caller in callers for error in reversed(list_failed_calls(case, caller))
-    )
+    with closing(build_case(evidence, None, clock.now())) as case:
+        callers = sorted(case.workloads, key=lambda caller: caller.ref not in case.target_refs)
+        hosts = dict.fromkeys(
+            error.address.host for caller in callers for error in reversed(list_failed_calls(case, caller))
+        )
     called = dict.fromkeys(resolve_remote_service(evidence, host) for host in hosts)
     services = [service for service in called if service and service[0] in followed][:_MAX_SERVICES]
     results = await asyncio.gather(*(_read_health(cluster, clock, *service) for service in services))
@@ -53,10 +54,9 @@ async def _read_health(cluster: Cluster, clock: Clock, namespace: str, name: str
         return SharedHealth(False, "does not exist; check the address")
     if fields.text(service, "spec", "type") == "ExternalName":
         return SharedHealth(False, "is an alias for another host")
-    if (
-        service is None
-        or (ready := endpoints.count_ready_endpoints(build_case(evidence, None, clock.now()), service)) is None
-    ):
+    with closing(build_case(evidence, None, clock.now())) as case:
+        ready = endpoints.count_ready_endpoints(case, service) if service is not None else None
+    if ready is None:
         return SharedHealth(False, "could not be read; check its endpoints")
     if ready:
         return SharedHealth(False, "has ready endpoints; check the port and NetworkPolicies")

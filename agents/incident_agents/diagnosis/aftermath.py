@@ -69,7 +69,7 @@ def diagnose_after_change(evidence: Evidence, incident: Incident, now: datetime)
     )
     next_failure = _find_missing_reference(evidence, plan.object, verification.started_at)
     pending_edit = _find_pending_edit(after.case, original, restored) if original is not None else None
-    vars(after.case).clear()  # cached lookups refer back to the case, and the cycle would retain the evidence
+    after.case.close()
     hypotheses = [*filter(None, (masked, next_failure, pending_edit)), *after.diagnosis.hypotheses][:8]
     return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "after": verification.attempt_id})
 

@@ -94,6 +94,10 @@ class Case:
     find_serving: Callable[[Case], frozenset[str]] = lambda _: frozenset()
     """Returns the workloads whose metrics show that they currently serve requests without errors."""
 
+    def close(self) -> None:
+        """Release the evidence. Cached lookups form cycles, and an idle process never runs a full collection."""
+        vars(self).clear()
+
     @property
     def source_alerts(self) -> Sequence[Alert]:
         """The Incident's alerts, or those of the evidence when there is no Incident."""

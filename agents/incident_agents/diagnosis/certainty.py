@@ -78,7 +78,7 @@ def confirm_cause(evidence: Evidence, incident: Incident | None, now: datetime, 
         return []  # an owning custom resource or a webhook in another namespace may matter, but was not read
     case = build_case(evidence, incident, now)
     hypotheses = _find_certain_hypotheses(case, cause)
-    vars(case).clear()  # cached lookups refer back to the case, and the cycle would retain the evidence
+    case.close()
     return hypotheses
 
 

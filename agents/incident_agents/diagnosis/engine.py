@@ -65,9 +65,7 @@ def diagnose(evidence: Evidence, incident: Incident | None, now: datetime) -> Di
     Pure. Malformed evidence never raises.
     """
     workup = run_diagnosis(evidence, incident, now)
-    # Cached lookups refer back to the case. The cycle would retain the evidence until a full garbage collection,
-    # which an idle process never runs.
-    vars(workup.case).clear()
+    workup.case.close()
     return workup.diagnosis
 
 

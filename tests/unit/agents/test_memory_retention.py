@@ -14,9 +14,10 @@ from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import RulebookReader
 from incident_commander.adapters.kubernetes.recent import RecentLists, start_read_snapshot
 from incident_commander.api import kinds
+from incident_commander.evidence import narrowing
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.ports import cache
-from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.behaviour import Behaviour, Exit
 from incident_rehearsal.clock import VirtualClock
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.world import World
@@ -61,6 +62,25 @@ async def test_an_idle_agent_releases_its_snapshot(world: World, monkeypatch: py
     before = count_snapshots()
     await source.diagnosis(an_incident())
     assert count_snapshots() > before
+    world.clock.advance(3)
+    await fire_timers(monkeypatch, 3)
+    assert count_snapshots() == before
+
+
+async def test_a_narrowed_diagnosis_releases_its_snapshot(world, monkeypatch):
+    monkeypatch.setattr(narrowing, "MIN_OMITTED", 4)
+    for index in range(7):
+        Service(world, "shop", f"app-{index}", lambda _: Behaviour(), ("1.0",), 2).deploy()
+    crash = Behaviour(exit_after=1.0, exit=Exit(1, ("KeyError: 'region'",)))
+    api = Service(world, "shop", "api", lambda context: crash if context.tag == "2" else Behaviour(), ("1", "2"), 2)
+    api.deploy()
+    world.clock.advance(60)
+    api.roll_out(tag="2")
+    world.clock.advance(60)
+    incident = an_incident()
+    spec = incident.spec.model_copy(update={"target_ref": incident.spec.target_ref.model_copy(update={"name": "api"})})
+    source, before = EvidenceSource(world.cluster(), None, world.clock, parts=True), count_snapshots()
+    assert (await source.diagnosis(incident.model_copy(update={"spec": spec})))[0].omitted_hosts
     world.clock.advance(3)
     await fire_timers(monkeypatch, 3)
     assert count_snapshots() == before
