@@ -164,6 +164,12 @@ async def test_a_dependency_behind_an_alias_is_retained(crowded):
     assert apps & {"postgres", "app-6"} == {"postgres"}
 
 
+async def test_indirect_callers_are_retained_without_their_other_dependencies(shop):
+    shop.deploy("edge", env={"FRONT_URL": "http://front", "OTHER_URL": "http://app-6"})
+    apps = list_apps((await collect(shop, RELATED)).list_objects(kinds.POD))
+    assert apps & {"edge", "app-6"} == {"edge"}
+
+
 async def test_a_recent_rollback_to_an_old_replica_set_is_retained(crowded):
     suspect = crowded.deploy("suspect")
     for tag, seconds in (("1", 60), ("2", 7200), ("1", 120)):

@@ -15,6 +15,7 @@ from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import Evidence, reference
 from incident_commander.evidence.mounts import pod_spec, read_by
 from incident_commander.evidence.owners import Objects
+from incident_commander.evidence.revisions import get_revision_number
 from incident_commander.evidence.topology import LONG_RUNNING_KINDS, Topology
 from incident_commander.ports import Object
 
@@ -46,7 +47,7 @@ def is_rollout_failing(workload: Object, topology: Topology) -> bool:
 
     The older pods are a control group: they have the same clients and neighbouring workloads.
     """
-    active = sorted(_list_active(workload, topology), key=_get_revision)
+    active = sorted(_list_active(workload, topology), key=get_revision_number)
     if len(active) < 2 or _count(active[-1], "readyReplicas"):
         return False
     return not any(is_degraded(older, topology) for older in active[:-1])
@@ -79,7 +80,7 @@ def select_unrelated(workload: Object, objects: Objects, topology: Topology) -> 
         # A rollback reuses an old ReplicaSet, so its age does not date the release.
         progressed_at = fields.moment(fields.condition(deployment, "Progressing"), "lastUpdateTime")
         is_old = progressed_at is not None and released_at is not None and progressed_at < released_at - _RELEASE_WINDOW
-        if (is_old or _get_revision(active) == 1) and warned.isdisjoint([*names, _get_pod_name_prefix(active)]):
+        if (is_old or get_revision_number(active) == 1) and warned.isdisjoint([*names, _get_pod_name_prefix(active)]):
             unrelated.append(active)
     return select_skippable(unrelated[MIN_PEERS:], objects.get(kinds.REPLICA_SET.resource, ()))
 
@@ -172,7 +173,7 @@ def _get_subject(kind: kinds.Kind, obj: Object) -> str:
 
 
 def _find_related(workload: Object, objects: Objects, topology: Topology) -> set[str]:
-    """Return the workload, its callers, the other backends of its Services, and its transitive dependencies.
+    """Return the workload, its transitive callers and dependencies, and the other backends of its Services.
 
     Any mention of a Service in a container's settings or ConfigMaps is treated as a call.
     """
@@ -190,13 +191,18 @@ def _find_related(workload: Object, objects: Objects, topology: Topology) -> set
         for caller in _list_workloads(objects)
     }
     own = reference(workload)
-    related, pending = {own}, [own]
+    dependencies = _find_reachable(own, lambda ref: callees.get(ref, set()))
+    callers = _find_reachable(own, lambda ref: {caller for caller, refs in callees.items() if ref in refs})
+    return dependencies.union(callers, *(refs for refs in backends.values() if own in refs))
+
+
+def _find_reachable(start: str, list_adjacent: Callable[[str], set[str]]) -> set[str]:
+    visited, pending = {start}, [start]
     while pending:
-        reached = callees.get(pending.pop(), set()) - related
-        related |= reached
+        reached = list_adjacent(pending.pop()) - visited
+        visited |= reached
         pending += reached
-    callers = {caller for caller, refs in callees.items() if own in refs}
-    return related.union(callers, *(refs for refs in backends.values() if own in refs))
+    return visited
 
 
 def _list_backends(objects: Objects) -> list[tuple[Object, set[str]]]:
@@ -235,11 +241,6 @@ def _is_node_healthy(node: Object) -> bool:
 
 def _count(workload: Object, status_field: str) -> int:
     return fields.integer(workload, "status", status_field) or 0
-
-
-def _get_revision(replica_set: Object) -> int:
-    revision = fields.text(replica_set, "metadata", "annotations", "deployment.kubernetes.io/revision")
-    return int(revision) if revision.isdecimal() and len(revision) < 20 else 0
 
 
 def _get_hash(replica_set: Object) -> str:

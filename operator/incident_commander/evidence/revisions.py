@@ -181,7 +181,7 @@ def _list_replica_set_revisions(deployment: Object, objects: Objects) -> list[Re
     owned = [r for r in objects.get(kinds.REPLICA_SET.resource, ()) if owns(deployment, r)]
     # kubectl tables have no revision numbers, so fall back to age.
     owned.sort(key=lambda r: (fields.text(r, "metadata", "creationTimestamp"), fields.name(r)), reverse=True)
-    numbered = sorted(((_revision_number(r), r) for r in owned), key=lambda pair: -pair[0])
+    numbered = sorted(((get_revision_number(r), r) for r in owned), key=lambda pair: -pair[0])
     history: list[Revision] = []
     for index, (number, replica_set) in enumerate(numbered):
         since = fields.created(replica_set)
@@ -256,7 +256,8 @@ def _is_older(source: Object, others: Sequence[Object]) -> bool:
     return created is not None and any((fields.created(other) or created) > created for other in others)
 
 
-def _revision_number(replica_set: Object) -> int:
+def get_revision_number(replica_set: Object) -> int:
+    """Return a ReplicaSet's revision, or 0 if the annotation is missing or invalid."""
     annotations = fields.strings(replica_set, "metadata", "annotations")
     text = next((annotations[key] for key in _REVISION_ANNOTATIONS if key in annotations), "")
     return int(text) if text.isascii() and text.isdigit() and len(text) < 10 else 0

@@ -14,6 +14,7 @@ from incident_commander.adapters.kubernetes.recent import RecentLists
 from incident_commander.adapters.kubernetes.transport import Identity, RequestObserver, Transport, decode
 from incident_commander.api.kinds import POD, Kind, custom_kind
 from incident_commander.evidence import fields as read
+from incident_commander.evidence.owners import find_controller
 from incident_commander.ports import Object, PatchType, Propagation
 
 _PAGE_SIZE = 500
@@ -338,7 +339,7 @@ def _delete_options(uid: str | None, resource_version: str | None, dry_run: bool
 def _drop_field_sets(pods: _Objects) -> None:
     """Remove the largest part of each controlled pod. Field ownership is read only from controllers and targets."""
     for pod in pods:
-        if any(owner.get("controller") for owner in read.items(pod, "metadata", "ownerReferences")):
+        if find_controller(pod) is not None:
             for entry in read.items(pod, "metadata", "managedFields"):
                 entry.pop("fieldsV1", None)
 
