@@ -147,6 +147,7 @@ class TestHealth:
         assert 'incident_commander_gateway_alerts_total{fate="Created"} 2.0' in text
         assert 'incident_commander_gateway_alerts_total{fate="Unchanged"} 1.0' in text
         assert 'incident_commander_gateway_requests_total{code="200"} 2.0' in text
+        assert 'incident_commander_gateway_requests_total{code="415"} 0.0' in text
         assert "incident_commander_gateway_truncated_alerts_total 3.0" in text
         assert "shop" not in text
 

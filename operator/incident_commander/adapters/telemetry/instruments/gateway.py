@@ -8,7 +8,7 @@ GATEWAY_REQUESTS = counter(
     "gateway_requests_total",
     Source.GATEWAY,
     "Alert webhook requests by status code.",
-    code=("200", "400", "401", "403", "408", "411", "413", "500", "503"),
+    code=("200", "400", "401", "403", "408", "411", "413", "415", "500", "503"),
 )
 GATEWAY_SECONDS = histogram("gateway_request_duration_seconds", Source.GATEWAY, "Latency of alert webhook requests.")
 GATEWAY_ALERTS = counter(
