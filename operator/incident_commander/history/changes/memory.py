@@ -6,13 +6,14 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
 from difflib import SequenceMatcher
+from functools import cache
 
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import format_time
 from incident_commander.api.role import Role
 from incident_commander.evidence.bookkeeping import is_store
 from incident_commander.history.changes.journal import Key
-from incident_commander.history.changes.packing import Named
+from incident_commander.history.changes.packing import Named, parse_version
 from incident_commander.history.changes.store import Part, get_key, read_parts
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Cluster, Version
@@ -106,9 +107,10 @@ class Memory:
     async def _read_journals(self, wanted: Callable[[Named], bool]) -> list[list[Version]]:
         """Return the matching versions of each journal."""
         journals = []
+        parse = cache(parse_version)  # A version is stored again with the next change, and in both journals.
         for writer in WRITERS:
             parts = sorted(await self._read(writer), key=lambda part: max(part.packs, default=""))
-            journals.append([version for part in parts for version in part.versions(wanted)])
+            journals.append([version for part in parts for version in part.versions(wanted, parse)])
         return journals
 
 

@@ -33,7 +33,14 @@ def pack(versions: Sequence[Version]) -> bytes:
     return lzma.compress(lines.encode(), format=lzma.FORMAT_XZ, check=lzma.CHECK_CRC32, filters=_FILTERS)
 
 
-def unpack(packed: bytes, wanted: Callable[[Named], bool] = match_all) -> Iterator[Version]:
+def parse_version(payload: bytes) -> Version:
+    """Parse the JSON of one version."""
+    return from_json(json.loads(payload))
+
+
+def unpack(
+    packed: bytes, wanted: Callable[[Named], bool] = match_all, parse: Callable[[bytes], Version] = parse_version
+) -> Iterator[Version]:
     """Yield the versions that match ``wanted``. Others are skipped unparsed, which is about 100 times faster.
 
     Raises ``ValueError`` for an invalid or oversized pack.
@@ -50,7 +57,7 @@ def unpack(packed: bytes, wanted: Callable[[Named], bool] = match_all) -> Iterat
             name, _, payload = line.partition(b"\t")
             identity = tuple(json.loads(name))
             if wanted(identity):
-                version = from_json(json.loads(payload))
+                version = parse(payload)
                 if _get_name(version) != identity:
                     raise ValueError("a version is stored under the name of another object")
                 yield version

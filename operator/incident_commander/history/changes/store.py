@@ -19,7 +19,7 @@ from incident_commander.api.role import Role
 from incident_commander.errors import AlreadyExists, NotFound
 from incident_commander.evidence import fields
 from incident_commander.history.changes.journal import Key, Known
-from incident_commander.history.changes.packing import Named, iter_packed_batches, match_all, unpack
+from incident_commander.history.changes.packing import Named, iter_packed_batches, match_all, parse_version, unpack
 from incident_commander.history.changes.watched import LABEL, PARTS, store_names
 from incident_commander.ports import Cluster, Object, PatchType, Version
 
@@ -54,11 +54,13 @@ class Part:
             fields.moment(obj, "metadata", "annotations", COMPLETE_SINCE),
         )
 
-    def versions(self, wanted: Callable[[Named], bool] = match_all) -> Iterator[Version]:
+    def versions(
+        self, wanted: Callable[[Named], bool] = match_all, parse: Callable[[bytes], Version] = parse_version
+    ) -> Iterator[Version]:
         """Yield versions in storage order, skipping corrupt packs."""
         for packed in self.packs.values():
             try:
-                yield from unpack(packed, wanted)
+                yield from unpack(packed, wanted, parse)
             except ValueError:
                 continue
 
